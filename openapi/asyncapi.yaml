@@ -2,7 +2,7 @@ asyncapi: 3.0.0
 info:
   title: Synod sessions
   version: 1.0.0
-  description: "Many subscriptions and produces on one WebSocket. The first frame is `welcome`. Each frame is an object whose `type` is its name. In synod.v1.json it is one text message. In synod.v1.bin it is one binary message: the length of a header (u32, big-endian), the header, which is the object, then the values of its records as they are."
+  description: "Many subscriptions and produces on one WebSocket. The first frame is `welcome`. Each frame is an object whose `type` is its name. In synod.v1.json it is one text message. In synod.v1.bin it is one binary message: the length of a header (u32, big-endian), the header, which is the object, then the values of its records as they are. A client has to accept messages of up to 8388608 bytes (`welcome.limits.serverFrameBytes`). In a frame of the client, an optional field that is null counts as left out."
   license:
     name: Apache-2.0
     url: https://www.apache.org/licenses/LICENSE-2.0
@@ -871,7 +871,7 @@ components:
           description: The producer’s own time; only shown.
           example: 2026-01-31T12:00:00.000Z
       additionalProperties: false
-      description: At most one of value, text and base64; with none of them it is a tombstone.
+      description: At most one of value, text and base64; with none of them it is a tombstone. A field that is null counts as left out, except for `value` when neither text nor base64 is given.
     RecordsFrame:
       type: object
       properties:
@@ -1213,7 +1213,13 @@ components:
               type: integer
               minimum: 0
               maximum: 9007199254740991
-              description: A frame of the client.
+              description: The largest frame that the client may send.
+              format: int64
+            serverFrameBytes:
+              type: integer
+              minimum: 0
+              maximum: 9007199254740991
+              description: The largest frame that the broker sends. The client has to accept this size.
               format: int64
             recordBytes:
               type: integer
@@ -1224,6 +1230,7 @@ components:
           required:
             - subscriptions
             - frameBytes
+            - serverFrameBytes
             - recordBytes
           additionalProperties: false
       required:

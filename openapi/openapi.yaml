@@ -2,7 +2,7 @@ openapi: 3.1.0
 info:
   title: Synod
   version: 1.0.0
-  description: A replicated, durable message log. Produce with POST, read with GET or subscribe over WebSocket. Any broker takes any request. Failures are `application/problem+json`; `code` says what went wrong, `hint` what to try next, and /problems/{code} on any broker what it means. This document is at /docs for people to read.
+  description: A replicated, durable message log. Produce with POST, read with GET or subscribe over WebSocket. Any broker takes any request. Failures are `application/problem+json`; `code` says what went wrong, `hint` what to try next, and /problems/{code} on any broker what it means. This document is at /docs for people to read. In request bodies, an optional field that is null counts as left out, unless its description gives null a meaning.
   license:
     name: Apache-2.0
     identifier: Apache-2.0
@@ -215,7 +215,7 @@ components:
           description: The producer’s own time; only shown.
           example: 2026-01-31T12:00:00.000Z
       additionalProperties: false
-      description: At most one of value, text and base64; with none of them it is a tombstone.
+      description: At most one of value, text and base64; with none of them it is a tombstone. A field that is null counts as left out, except for `value` when neither text nor base64 is given.
     SeekFrame:
       type: object
       properties:
@@ -319,7 +319,13 @@ components:
               type: integer
               minimum: 0
               maximum: 9007199254740991
-              description: A frame of the client.
+              description: The largest frame that the client may send.
+              format: int64
+            serverFrameBytes:
+              type: integer
+              minimum: 0
+              maximum: 9007199254740991
+              description: The largest frame that the broker sends. The client has to accept this size.
               format: int64
             recordBytes:
               type: integer
@@ -330,6 +336,7 @@ components:
           required:
             - subscriptions
             - frameBytes
+            - serverFrameBytes
             - recordBytes
           additionalProperties: false
       required:
@@ -2362,7 +2369,7 @@ paths:
       tags:
         - records
       summary: "Append one record: the body is the value"
-      description: Any bytes of any content type; the type is kept with the record. Further headers `Record-Header-<name>` are kept as the record’s headers. Answered when a majority has the record on disk.
+      description: Any bytes of any content type; the type is kept with the record. A body with a JSON type must be valid JSON. A JSON object or array without a type is stored as JSON too. Further headers `Record-Header-<name>` are kept as the record’s headers. Answered when a majority has the record on disk.
       parameters:
         - schema:
             type: string
@@ -2414,9 +2421,9 @@ paths:
           in: query
         - schema:
             type: string
-            description: Makes sending the same request again safe while the partition remembers the key, unless the topic gets more partitions in between.
+            description: "Makes sending the same request again safe for 10 minutes (the topic’s dedupWindowMs), unless the topic gets more partitions in between. The key of an ingest has no time limit: a partition remembers its last 10,000 producers and ingest keys."
           required: false
-          description: Makes sending the same request again safe while the partition remembers the key, unless the topic gets more partitions in between.
+          description: "Makes sending the same request again safe for 10 minutes (the topic’s dedupWindowMs), unless the topic gets more partitions in between. The key of an ingest has no time limit: a partition remembers its last 10,000 producers and ingest keys."
           name: idempotency-key
           in: header
         - schema:
@@ -2549,7 +2556,7 @@ paths:
               required: true
               description: The same request there.
         "400":
-          description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`"
+          description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`, `malformed-json`"
           content:
             application/problem+json:
               schema:
@@ -2666,9 +2673,9 @@ paths:
               - leader
               - linearizable
             default: local
-            description: "local: what the broker that is asked knows to be committed, or the leader, if it knows that it is later than MaxLag. leader: what the partition’s leader knows. linearizable: not older than any answer that anybody got before this request; a majority is asked. Of what is followed it says where to begin."
+            description: "local: what this broker knows to be committed, including every write that it has acknowledged; a broker that lags by more than MaxLag asks the leader. leader: what the partition’s leader knows. linearizable: not older than any answer that anybody got before this request; a majority is asked. Of what is followed it says where to begin."
           required: false
-          description: "local: what the broker that is asked knows to be committed, or the leader, if it knows that it is later than MaxLag. leader: what the partition’s leader knows. linearizable: not older than any answer that anybody got before this request; a majority is asked. Of what is followed it says where to begin."
+          description: "local: what this broker knows to be committed, including every write that it has acknowledged; a broker that lags by more than MaxLag asks the leader. leader: what the partition’s leader knows. linearizable: not older than any answer that anybody got before this request; a majority is asked. Of what is followed it says where to begin."
           name: consistency
           in: query
         - schema:
@@ -2851,9 +2858,9 @@ paths:
           in: query
         - schema:
             type: string
-            description: Makes sending the same request again safe while the partition remembers the key, unless the topic gets more partitions in between.
+            description: "Makes sending the same request again safe for 10 minutes (the topic’s dedupWindowMs), unless the topic gets more partitions in between. The key of an ingest has no time limit: a partition remembers its last 10,000 producers and ingest keys."
           required: false
-          description: Makes sending the same request again safe while the partition remembers the key, unless the topic gets more partitions in between.
+          description: "Makes sending the same request again safe for 10 minutes (the topic’s dedupWindowMs), unless the topic gets more partitions in between. The key of an ingest has no time limit: a partition remembers its last 10,000 producers and ingest keys."
           name: idempotency-key
           in: header
         - schema:
@@ -3065,7 +3072,7 @@ paths:
       tags:
         - records
       summary: Append records without an end, one a line
-      description: 'Each line of the body is a record as in a batch; blank lines are skipped. Each line of the answer is the receipt of the record whose turn it is, sent when a majority has it on disk. The last line is `{"end":true,"accepted":n}` or `{"problem":{…}}` with `accepted`, the number of receipts, and `line`, the first line without one. Read the receipts while you send: when neither side takes what the other has to say, the broker stops reading. Producer-Seq and Expected-Offset count on over the lines, which then go to one partition. With an Idempotency-Key the whole may be sent again from its first line: lines that are stored are answered with their receipts, further ones are stored, and a line that is another one than before ends it with `idempotency-key-reused`.'
+      description: 'Each line of the body is a record as in a batch; blank lines are skipped. Each line of the answer is the receipt of the record whose turn it is, sent when a majority has it on disk. The last line is `{"end":true,"accepted":n}` or `{"problem":{…}}` with `accepted`, the number of receipts, and `line`, the first line without one; after a problem the connection breaks. A problem before the first receipt is the whole response, with its own status. Read the receipts while you send: when neither side takes what the other has to say, the broker stops reading. Producer-Seq and Expected-Offset count on over the lines, which then go to one partition. With an Idempotency-Key the whole may be sent again from its first line: lines that are stored are answered with their receipts, further ones are stored, and a line that is another one than before ends it with `idempotency-key-reused`.'
       parameters:
         - schema:
             type: string
@@ -3100,9 +3107,9 @@ paths:
           in: query
         - schema:
             type: string
-            description: Makes sending the same request again safe while the partition remembers the key, unless the topic gets more partitions in between.
+            description: "Makes sending the same request again safe for 10 minutes (the topic’s dedupWindowMs), unless the topic gets more partitions in between. The key of an ingest has no time limit: a partition remembers its last 10,000 producers and ingest keys."
           required: false
-          description: Makes sending the same request again safe while the partition remembers the key, unless the topic gets more partitions in between.
+          description: "Makes sending the same request again safe for 10 minutes (the topic’s dedupWindowMs), unless the topic gets more partitions in between. The key of an ingest has no time limit: a partition remembers its last 10,000 producers and ingest keys."
           name: idempotency-key
           in: header
         - schema:
@@ -3191,19 +3198,25 @@ paths:
               required: true
               description: The same request there.
         "400":
-          description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`"
+          description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`, `malformed-json`, `unknown-field`, `invalid-field`"
           content:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/Problem"
         "403":
-          description: "`origin-not-allowed`"
+          description: "`origin-not-allowed`, `producer-fenced`"
           content:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/Problem"
         "404":
-          description: "`topic-not-found`"
+          description: "`topic-not-found`, `partition-not-found`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "409":
+          description: "`sequence-gap`, `topic-closed`"
           content:
             application/problem+json:
               schema:
@@ -3214,14 +3227,44 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/Problem"
+        "412":
+          description: "`offset-mismatch`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "413":
+          description: "`record-too-large`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
         "415":
           description: "`unsupported-media-type`"
           content:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/Problem"
+        "422":
+          description: "`idempotency-key-reused`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
         "503":
-          description: "`no-leader`, `no-quorum`"
+          description: "`no-leader`, `no-quorum`, `not-enough-in-sync`, `partial-append`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "504":
+          description: "`outcome-unknown`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "507":
+          description: "`topic-full`, `disk-full`"
           content:
             application/problem+json:
               schema:
@@ -3272,10 +3315,10 @@ paths:
         - schema:
             type: string
             maxLength: 8200
-            description: "Where to end, in the forms of `from`: the page stops before that record. If both ends are offsets and the page is whole, it never changes: it has an ETag, may be cached for ever, and leaves out the high watermark."
+            description: "Where to end, in the forms of `from`: the page stops before that record. If both ends are offsets and the page is whole, it has an ETag and leaves out the high watermark. If one end is a cursor, which names the topic’s id, it is also `immutable`."
             example: "100"
           required: false
-          description: "Where to end, in the forms of `from`: the page stops before that record. If both ends are offsets and the page is whole, it never changes: it has an ETag, may be cached for ever, and leaves out the high watermark."
+          description: "Where to end, in the forms of `from`: the page stops before that record. If both ends are offsets and the page is whole, it has an ETag and leaves out the high watermark. If one end is a cursor, which names the topic’s id, it is also `immutable`."
           name: until
           in: query
         - schema:
@@ -3285,9 +3328,9 @@ paths:
               - leader
               - linearizable
             default: local
-            description: "local: what the broker that is asked knows to be committed, or the leader, if it knows that it is later than MaxLag. leader: what the partition’s leader knows. linearizable: not older than any answer that anybody got before this request; a majority is asked. Of what is followed it says where to begin."
+            description: "local: what this broker knows to be committed, including every write that it has acknowledged; a broker that lags by more than MaxLag asks the leader. leader: what the partition’s leader knows. linearizable: not older than any answer that anybody got before this request; a majority is asked. Of what is followed it says where to begin."
           required: false
-          description: "local: what the broker that is asked knows to be committed, or the leader, if it knows that it is later than MaxLag. leader: what the partition’s leader knows. linearizable: not older than any answer that anybody got before this request; a majority is asked. Of what is followed it says where to begin."
+          description: "local: what this broker knows to be committed, including every write that it has acknowledged; a broker that lags by more than MaxLag asks the leader. leader: what the partition’s leader knows. linearizable: not older than any answer that anybody got before this request; a majority is asked. Of what is followed it says where to begin."
           name: consistency
           in: query
         - schema:
@@ -3517,9 +3560,9 @@ paths:
               - leader
               - linearizable
             default: local
-            description: "local: what the broker that is asked knows to be committed, or the leader, if it knows that it is later than MaxLag. leader: what the partition’s leader knows. linearizable: not older than any answer that anybody got before this request; a majority is asked. Of what is followed it says where to begin."
+            description: "local: what this broker knows to be committed, including every write that it has acknowledged; a broker that lags by more than MaxLag asks the leader. leader: what the partition’s leader knows. linearizable: not older than any answer that anybody got before this request; a majority is asked. Of what is followed it says where to begin."
           required: false
-          description: "local: what the broker that is asked knows to be committed, or the leader, if it knows that it is later than MaxLag. leader: what the partition’s leader knows. linearizable: not older than any answer that anybody got before this request; a majority is asked. Of what is followed it says where to begin."
+          description: "local: what this broker knows to be committed, including every write that it has acknowledged; a broker that lags by more than MaxLag asks the leader. leader: what the partition’s leader knows. linearizable: not older than any answer that anybody got before this request; a majority is asked. Of what is followed it says where to begin."
           name: consistency
           in: query
         - schema:
@@ -3712,7 +3755,7 @@ paths:
       tags:
         - records
       summary: Read records as they arrive, one JSON object a line
-      description: 'NDJSON of `Record`. A blank line comes every 15 seconds in which no record did: skip it. A stream that fails after it began ends with a line `{"problem": …}`.'
+      description: 'NDJSON of `Record`. A blank line comes every 15 seconds in which no record did: skip it. A stream that fails after it began sends a line `{"problem": …}` and breaks the connection.'
       parameters:
         - schema:
             type: string
@@ -3760,9 +3803,9 @@ paths:
               - leader
               - linearizable
             default: local
-            description: "local: what the broker that is asked knows to be committed, or the leader, if it knows that it is later than MaxLag. leader: what the partition’s leader knows. linearizable: not older than any answer that anybody got before this request; a majority is asked. Of what is followed it says where to begin."
+            description: "local: what this broker knows to be committed, including every write that it has acknowledged; a broker that lags by more than MaxLag asks the leader. leader: what the partition’s leader knows. linearizable: not older than any answer that anybody got before this request; a majority is asked. Of what is followed it says where to begin."
           required: false
-          description: "local: what the broker that is asked knows to be committed, or the leader, if it knows that it is later than MaxLag. leader: what the partition’s leader knows. linearizable: not older than any answer that anybody got before this request; a majority is asked. Of what is followed it says where to begin."
+          description: "local: what this broker knows to be committed, including every write that it has acknowledged; a broker that lags by more than MaxLag asks the leader. leader: what the partition’s leader knows. linearizable: not older than any answer that anybody got before this request; a majority is asked. Of what is followed it says where to begin."
           name: consistency
           in: query
         - schema:
@@ -3879,7 +3922,7 @@ paths:
       tags:
         - records
       summary: Read records as they arrive, as server-sent events
-      description: "For EventSource: each event is one `Record` as JSON, its id the cursor after it. Nothing is skipped or repeated when the browser connects again. A comment comes every 15 seconds. A failure ends it with an event `problem`; one that passes does so from the beginning, with status 200, if `Accept` names `text/event-stream`: any other status would end an EventSource for good."
+      description: "For EventSource: each event is one `Record` as JSON, its id the cursor after it. Nothing is skipped or repeated when the browser connects again. A comment comes every 15 seconds. If the records at the cursor are gone, an event `reset` gives the `reason` and, after a trim, how many were `lost`; the first record that is left follows. A failure ends the stream with an event `problem`. If `Accept` names `text/event-stream`, a transient failure or a missing topic is reported that way from the start, with status 200: any other status would stop an EventSource for good."
       parameters:
         - schema:
             type: string
@@ -3916,9 +3959,9 @@ paths:
               - leader
               - linearizable
             default: local
-            description: "local: what the broker that is asked knows to be committed, or the leader, if it knows that it is later than MaxLag. leader: what the partition’s leader knows. linearizable: not older than any answer that anybody got before this request; a majority is asked. Of what is followed it says where to begin."
+            description: "local: what this broker knows to be committed, including every write that it has acknowledged; a broker that lags by more than MaxLag asks the leader. leader: what the partition’s leader knows. linearizable: not older than any answer that anybody got before this request; a majority is asked. Of what is followed it says where to begin."
           required: false
-          description: "local: what the broker that is asked knows to be committed, or the leader, if it knows that it is later than MaxLag. leader: what the partition’s leader knows. linearizable: not older than any answer that anybody got before this request; a majority is asked. Of what is followed it says where to begin."
+          description: "local: what this broker knows to be committed, including every write that it has acknowledged; a broker that lags by more than MaxLag asks the leader. leader: what the partition’s leader knows. linearizable: not older than any answer that anybody got before this request; a majority is asked. Of what is followed it says where to begin."
           name: consistency
           in: query
         - schema:
@@ -3931,6 +3974,14 @@ paths:
           required: false
           description: "true: answer 307 with the address of the broker that leads all that the request is about, if there is one."
           name: redirect
+          in: query
+        - schema:
+            type: string
+            maxLength: 8192
+            description: The same as the header Last-Event-ID, as EventSource polyfills send it. The header wins.
+          required: false
+          description: The same as the header Last-Event-ID, as EventSource polyfills send it. The header wins.
+          name: lastEventId
           in: query
         - schema:
             type: string
@@ -4079,9 +4130,9 @@ paths:
               - leader
               - linearizable
             default: local
-            description: "local: what the broker that is asked knows to be committed, or the leader, if it knows that it is later than MaxLag. leader: what the partition’s leader knows. linearizable: not older than any answer that anybody got before this request; a majority is asked. Of what is followed it says where to begin."
+            description: "local: what this broker knows to be committed, including every write that it has acknowledged; a broker that lags by more than MaxLag asks the leader. leader: what the partition’s leader knows. linearizable: not older than any answer that anybody got before this request; a majority is asked. Of what is followed it says where to begin."
           required: false
-          description: "local: what the broker that is asked knows to be committed, or the leader, if it knows that it is later than MaxLag. leader: what the partition’s leader knows. linearizable: not older than any answer that anybody got before this request; a majority is asked. Of what is followed it says where to begin."
+          description: "local: what this broker knows to be committed, including every write that it has acknowledged; a broker that lags by more than MaxLag asks the leader. leader: what the partition’s leader knows. linearizable: not older than any answer that anybody got before this request; a majority is asked. Of what is followed it says where to begin."
           name: consistency
           in: query
         - schema:
@@ -4104,6 +4155,16 @@ paths:
           required: false
           description: Frames are arrays of up to so many records.
           name: batch
+          in: query
+        - schema:
+            type: integer
+            format: int64
+            minimum: 1024
+            maximum: 8388608
+            description: "The largest frame to send. A record that does not fit comes as a reference: its position, `omitted: true`, the `size` of its value, and the `href` to fetch it from."
+          required: false
+          description: "The largest frame to send. A record that does not fit comes as a reference: its position, `omitted: true`, the `size` of its value, and the `href` to fetch it from."
+          name: maxBytes
           in: query
         - schema:
             type: string

@@ -193,10 +193,11 @@ class Broker implements RunningBroker {
   }
 
   #buildGateway(): Gateway {
-    const { autoCreateTopics, allowedOrigins, produceTimeoutMs, memory } = this.#config
+    const { autoCreateTopics, allowedOrigins, anyOriginTopics, produceTimeoutMs, memory } = this.#config
     return createGateway(this.#composition.ports, {
       autoCreateTopics,
       allowedOrigins,
+      anyOriginTopics,
       produceTimeoutMs,
       inFlightBytesMax: memory.bodyBytesMax,
       storingBytesMax: memory.storingBytesMax,

@@ -27,6 +27,7 @@ export interface BrokerConfig {
   readonly autoCreateTopics: boolean
   /** Origins of browsers; the word `loopback` stands for every origin on this machine. */
   readonly allowedOrigins: readonly string[]
+  readonly anyOriginTopics: readonly string[]
   readonly produceTimeoutMs: number
   readonly heartbeatMs: number
   readonly suspectMs: number

@@ -1,3 +1,4 @@
+import { OwnWritesLog } from '../partition/own-writes.ts'
 import type { BrokerId } from '../types/ids.ts'
 import type { Topic } from '../types/topic.ts'
 import { SynodError } from '../errors.ts'
@@ -37,12 +38,12 @@ export function gatewayPorts(options: {
       retryAfterMs: 1_000,
     })
   }
+  const log = new OwnWritesLog(() => services().log)
   return {
     log: {
-      append: async (request) => services().log.append(request),
-      read: async (request) => services().log.read(request),
-      resolve: async (topic, partition, position, freshness) =>
-        services().log.resolve(topic, partition, position, freshness),
+      append: (request) => log.append(request),
+      read: (request) => log.read(request),
+      resolve: (topic, partition, position, freshness) => log.resolve(topic, partition, position, freshness),
       leaderOf: (topic, partition) => options.services()?.log.leaderOf(topic, partition),
     },
     topics: {
@@ -54,7 +55,7 @@ export function gatewayPorts(options: {
       delete: async (name, ifRevision) => services().directory.delete(name, ifRevision),
       describe: async (topic) => describe(topic, await services().inspector.topic(topic)),
       moveLeader: async (topic, partition, to) => services().moves.move(topic, partition, to),
-      trim: async (topic, partition, beforeOffset) => services().log.trim(topic, partition, beforeOffset),
+      trim: (topic, partition, beforeOffset) => log.trim(topic, partition, beforeOffset),
       paxos: async (topic, partition) => paxosState(await services().inspector.partition(topic, partition)),
     },
     operations: {

@@ -91,8 +91,9 @@ export class LineSource {
     })
   }
 
-  #push(line: string): void {
-    this.#lineCount++
+  #push(text: string): void {
+    // Windows programs begin a file with a byte order mark, which is not part of the first line.
+    const line = this.#lineCount++ === 0 ? text.replace(/^\ufeff/, '') : text
     this.#lines.push(line.endsWith('\r') ? line.slice(0, -1) : line)
   }
 }

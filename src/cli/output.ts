@@ -1,3 +1,4 @@
+import { escapeLineSeparators } from '../types/json-line.ts'
 import { outColors } from './colors.ts'
 
 /** Where a command writes. Tests collect; the program gives the process's own streams. */
@@ -12,7 +13,7 @@ export interface Output {
 
 export function processOutput(): Output {
   return {
-    line: (text) => void process.stdout.write(`${text}\n`),
+    line: (text) => void process.stdout.write(`${escapeLineSeparators(text)}\n`),
     note: (text) => void process.stderr.write(`${text}\n`),
     async drained() {
       if (!process.stdout.writableNeedDrain) return

@@ -60,6 +60,11 @@ export const SCHEMA = z.strictObject({
     .max(100)
     .default([])
     .describe("Origins of browsers that may call; 'loopback': every one on this machine."),
+  anyOriginTopics: z
+    .array(z.string())
+    .max(100)
+    .default([])
+    .describe('Topics that every web page may write and read, also one opened from a file.'),
   produceTimeoutMs: z
     .int()
     .min(100)

@@ -11,8 +11,8 @@ import { ByteBudget } from './http/byte-budget.ts'
 import { answerConnectionError, ConnectionWatch, withdrawUpgrade } from './http/connection.ts'
 import type { ConnectionErrorParts } from './http/connection.ts'
 import type { GatewayContext } from './http/context.ts'
+import { OriginGuard } from './http/cors.ts'
 import { Dispatcher, REQUEST_HEADERS_MAX } from './http/dispatch.ts'
-import { isOriginAllowed } from './http/origin.ts'
 import { DEFAULT_GATEWAY_OPTIONS } from './options.ts'
 import type { GatewayOptions } from './options.ts'
 import type { Ports } from './ports.ts'
@@ -80,7 +80,8 @@ class HttpGateway implements Gateway {
     const ingests = this.#ingests
     this.#unfinished = new ByteBudget(options.sessionUnfinishedBytesMax)
     const context: GatewayContext = { ports, options, closing: this.#closing.signal, answers, ingests }
-    this.#dispatcher = new Dispatcher(context, this.#bodies)
+    const origins = new OriginGuard(context)
+    this.#dispatcher = new Dispatcher(context, this.#bodies, origins)
     const newRequestId = (): string => this.#dispatcher.newRequestId()
     const broker = String(ports.cluster.broker)
     this.#subscribe = createSubscribeUpgrade({
@@ -93,11 +94,9 @@ class HttpGateway implements Gateway {
         frameBytesMax: options.sessionFrameBytesMax,
       },
       newRequestId,
-      isOriginAllowed: ({ headers }) =>
-        headers.origin === undefined ||
-        isOriginAllowed(headers.origin, headers.host, this.#dispatcher.originRules),
+      origins,
       subscribersMax: options.subscribersMax,
-      headers: { 'Synod-Broker': broker },
+      headers: { 'Synod-Broker': broker, 'Cache-Control': 'no-store' },
       log: options.log,
     })
     const { headersTimeoutMs, lingerMs } = options

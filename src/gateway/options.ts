@@ -13,6 +13,8 @@ export interface GatewayOptions {
   readonly autoCreateTopics: boolean
   /** Origins of browsers that may call, as `https://host[:port]`; the word `loopback` stands for every local one. */
   readonly allowedOrigins: readonly string[]
+  /** Topics that pages of every origin may produce to and read, pages opened from a file among them. */
+  readonly anyOriginTopics: readonly string[]
   /** The log answers 'outcome-unknown' after this; the gateway does so itself a second later. */
   readonly produceTimeoutMs: number
   /** Key, value and headers of one record. A topic's own setting may be lower. */
@@ -29,6 +31,8 @@ export interface GatewayOptions {
   readonly ingestWindowBytesMax: number
   /** Lines of all ingests, unfinished ones included; beyond it no more of any body is read. */
   readonly ingestBytesMax: number
+  /** A chunked ingest that sends no record for this long gets the response head early. */
+  readonly ingestSilenceMs: number
   /** Pages and records that were read and have not left yet, of all requests; beyond it 'overloaded'. */
   readonly answerBytesMax: number
   readonly connectionsMax: number
@@ -64,6 +68,7 @@ const MIB = 1024 * 1024
 export const DEFAULT_GATEWAY_OPTIONS: Omit<GatewayOptions, 'version' | 'metrics' | 'log'> = {
   autoCreateTopics: false,
   allowedOrigins: [],
+  anyOriginTopics: [],
   produceTimeoutMs: 5_000,
   recordBytesMax: MIB,
   requestBytesMax: 4 * MIB,
@@ -72,6 +77,7 @@ export const DEFAULT_GATEWAY_OPTIONS: Omit<GatewayOptions, 'version' | 'metrics'
   storingBytesMax: 16 * MIB,
   ingestWindowBytesMax: MIB,
   ingestBytesMax: 64 * MIB,
+  ingestSilenceMs: 1_000,
   answerBytesMax: 64 * MIB,
   connectionsMax: 20_000,
   headersTimeoutMs: 5_000,

@@ -37,7 +37,7 @@ export interface Log {
   leaderOf(topic: Topic, partition: number): BrokerId | undefined
 }
 
-/** How new an answer has to be. Left out: what a replica near by knows to be committed. */
+/** How new an answer has to be. Left out: what a nearby replica knows to be committed, and all that this broker acknowledged. */
 export interface Freshness {
   /**
    * `leader`: what the leader knows to be committed. `linearizable`: not older than anything that anybody was told before this
@@ -78,6 +78,8 @@ export interface ReadRequest {
   readonly waitMs: number
   readonly signal: AbortSignal | undefined
   readonly freshness?: Freshness | undefined
+  /** The caller keeps reading, so this read need not include what this broker has just acknowledged. */
+  readonly isFollowing?: boolean
 }
 
 export interface ReadResult {

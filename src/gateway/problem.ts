@@ -135,7 +135,7 @@ const HINTS: Partial<Record<ErrorCode, string>> = {
 }
 
 const SAME_AGAIN =
-  'Send the same request again: its idempotency fields make sure that nothing is stored twice.'
+  'Send the same request again: its idempotency fields make sure that nothing is stored twice (an Idempotency-Key: for 10 minutes by default).'
 const DEFAULT_RETRY_AFTER_MS = 1_000
 
 /**

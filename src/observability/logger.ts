@@ -1,6 +1,7 @@
 import { Buffer } from 'node:buffer'
 import { writeSync } from 'node:fs'
 import { pino, stdTimeFunctions } from 'pino'
+import { escapeLineSeparators } from '../types/json-line.ts'
 
 export type LogLevel = 'debug' | 'info' | 'warn' | 'error'
 
@@ -41,7 +42,7 @@ export function createLogger(options: LoggerOptions): Logger {
     formatters: { level: (label: string) => ({ level: label }) },
     redact: { paths: HIDDEN, censor: '(hidden)' },
   }
-  return wrap(pino(settings, { write }))
+  return wrap(pino(settings, { write: (line: string) => write(escapeLineSeparators(line)) }))
 }
 
 /** A pipe whose reader is behind takes more a little later. Beyond this a broker goes on without its log. */

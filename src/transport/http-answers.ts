@@ -20,7 +20,11 @@ export class RequestProblem extends Error {
 
 export function sendJson(response: ServerResponse, status: number, body: unknown): void {
   const bytes = Buffer.from(`${JSON.stringify(body)}\n`)
-  response.writeHead(status, { 'content-type': 'application/json', 'content-length': bytes.length })
+  response.writeHead(status, {
+    'content-type': 'application/json',
+    'cache-control': 'no-store',
+    'content-length': bytes.length,
+  })
   response.end(bytes)
 }
 

@@ -50,3 +50,12 @@ export type Idempotency =
       /** SHA-256 of the request, 32 bytes. */ readonly fingerprint: Uint8Array
     }
   | { readonly kind: 'producer'; readonly id: string; readonly epoch: number; readonly seq: number }
+
+/**
+ * Whether a record in JSON gives this field. Many serializers write `null` for a field that is not set, so `null` counts as left out.
+ * The exception is `"value":null` without `text` or `base64`, which is the JSON value null.
+ */
+export function isFieldGiven(record: Readonly<Record<string, unknown>>, field: string): boolean {
+  if (record[field] !== null) return record[field] !== undefined
+  return field === 'value' && !isFieldGiven(record, 'text') && !isFieldGiven(record, 'base64')
+}

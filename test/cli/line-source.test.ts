@@ -21,6 +21,10 @@ async function all(source: LineSource, limits = MANY): Promise<string[]> {
 }
 
 describe('LineSource', () => {
+  test('skips a byte order mark', async () => {
+    assert.deepEqual(await all(new LineSource(stream('\ufeff{}\r\nb'))), ['{}', 'b'])
+  })
+
   test('gives the lines that are there without waiting for more', async () => {
     const source = new LineSource(stream('a\nb\nc', 'd\n', 'e'))
     assert.deepEqual(await source.take(MANY), ['a', 'b'])

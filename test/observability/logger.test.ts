@@ -13,6 +13,15 @@ function collect(level: LogLevel): { log: Logger; lines: () => Record<string, un
 }
 
 describe('createLogger', () => {
+  test('escapes Unicode line separators', () => {
+    let text = ''
+    createLogger({ level: 'info', write: (line) => void (text += line) }).info(
+      { origin: 'a\u0085' },
+      'Refused.',
+    )
+    assert.match(text, /"origin":"a\\u0085"/)
+  })
+
   test('writes one JSON object a line with time, level, message and facts', () => {
     const { log, lines } = collect('info')
     log.info({ group: 3, durationMs: 12 }, 'The group was recovered.')

@@ -21,6 +21,7 @@ export function brokerConfig(
     failureDomain: '',
     autoCreateTopics: false,
     allowedOrigins: [],
+    anyOriginTopics: [],
     produceTimeoutMs: swarm.produceTimeoutMs,
     heartbeatMs: swarm.heartbeatMs,
     suspectMs: swarm.suspectMs,

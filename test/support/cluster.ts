@@ -243,6 +243,7 @@ export class TestCluster {
       failureDomain: '',
       autoCreateTopics: false,
       allowedOrigins: [],
+      anyOriginTopics: [],
       produceTimeoutMs: 10_000,
       heartbeatMs: 100,
       suspectMs: 1_000,

@@ -56,3 +56,25 @@ test('What was just written is read on every broker by who asks for it, and a cu
   const unknown = await call(urls[1]!, '/v1/topics/orders/records', { headers: { 'Read-After': '0@99' } })
   assert.deepEqual([unknown.status, unknown.body['highWatermark']], [416, 10])
 })
+
+test('Every kind of read includes what the same broker has just acknowledged', async (t) => {
+  const urls = (await startDev(t)).brokers().map((broker) => broker.url)
+  const reads: ((offset: number) => [path: string, expected: string])[] = [
+    (offset) => [`partitions/0/records?from=${offset}`, `"v${offset}"`],
+    (offset) => ['records?limit=1000', `"v${offset}"`],
+    (offset) => ['records?from=-1', `"v${offset}"`],
+    (offset) => ['stream?follow=false', `"v${offset}"`],
+    (offset) => [`partitions/0/records/${offset}`, `v${offset}`],
+    (offset) => ['partitions/0/offsets', `"latest":${offset + 1}}`],
+  ]
+  let offset = 0
+  for (const url of [...urls, ...urls, ...urls]) {
+    for (const read of reads) {
+      const key = { 'Idempotency-Key': String(offset) }
+      await eventually(async () => assert.ok((await produce(url, 'own', `v${offset}`, key)).status < 300))
+      const [path, expected] = read(offset++)
+      const text = await (await fetch(`${url}/v1/topics/own/${path}`)).text()
+      assert.ok(text.includes(expected), `${path} lacks ${expected}: ${text.slice(-200)}`)
+    }
+  }
+})

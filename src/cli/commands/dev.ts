@@ -5,7 +5,7 @@ import { lockFolder } from '../dev/folder-lock.ts'
 import { forgetBroker, prepareCluster } from '../dev/prepare.ts'
 import { watchSlowStart } from '../dev/slow-start.ts'
 import { untilReady } from '../dev/until-ready.ts'
-import { brokerSpecs } from '../dev/specs.ts'
+import { brokerSpecs, type BrokerOptions } from '../dev/specs.ts'
 import { Supervisor } from '../dev/supervisor.ts'
 import type { BrokerEvent, RunningProcess } from '../dev/supervisor.ts'
 import { watchCluster } from '../dev/watch.ts'
@@ -15,12 +15,10 @@ import type { Output } from '../output.ts'
 import { asCommandError } from '../start-failure.ts'
 import { wholeNumber } from '../whole-number.ts'
 
-interface DevOptions {
+interface DevOptions extends BrokerOptions {
   readonly brokers?: number
   readonly port?: number
-  readonly host: string
   readonly data: string
-  readonly memory?: string
   readonly json?: boolean
   readonly restart: boolean
 }
@@ -48,6 +46,8 @@ export function addCommand(program: Command, output: Output): void {
     .addOption(new Option('--host <host>', 'address that clients reach').default('127.0.0.1'))
     .option('--data <folder>', 'where the cluster lives', './data')
     .option('--memory <size>', 'what each broker may take, as 512MiB (default: 1GiB)')
+    .option('--allowed-origins <list>', 'origins of web pages that may call, besides those on this machine')
+    .option('--any-origin-topics <list>', 'topics that every web page may write and read', 'demo')
     .option('--json', 'print JSON lines for programs')
     .option('--no-restart', 'leave a broker that ended as it is')
     .action(async (options: DevOptions) => {

@@ -99,7 +99,7 @@ export async function produce(
 
 /**
  * One record of the request's JSON. A line that is JSON goes in as it is, byte for byte; one that nests too deep is text, as it
- * is for brokers when it is the body of a request.
+ * is for brokers when it is a body without a content type.
  */
 function recordOf(line: string, lineNumber: number, options: ProduceOptions): string {
   const parsed = options.text === true ? undefined : parseJson(line)

@@ -62,9 +62,9 @@ export async function exportTopic(name: string, options: ExportOptions, output: 
   const progress = file === undefined || options.resume !== true ? undefined : readProgress(file)
   if (file !== undefined && options.resume === true && progress === undefined && existsSync(file))
     return output.note(`Nothing to do: ${file} is whole.`)
-  const topic = await tryAgain(options.retrySeconds, () =>
-    callJson<TopicAnswer>(options.url, topicPath(name)),
-  )
+  const findTopic = () =>
+    tryAgain(options.retrySeconds, () => callJson<TopicAnswer>(options.url, topicPath(name)))
+  const topic = await findTopic()
   if (progress !== undefined && (progress.topicId !== topic.id || progress.topic !== topic.name))
     throw new CommandError(EXIT.refused, `${file} is an export of another topic than the ${name} of now.`, {
       hint: 'Export into a new file.',
@@ -73,6 +73,11 @@ export async function exportTopic(name: string, options: ExportOptions, output: 
   const target = await openTarget(file, { topic, ranges, progress }, output)
   try {
     const count = await copy(name, ranges, target, options)
+    // Each partition is read by name and offset, which mean other records once the topic is created again.
+    if ((await findTopic()).id !== topic.id)
+      throw new CommandError(EXIT.refused, `${name} was deleted and created again during the export.`, {
+        hint: 'The output may mix records of both topics. Export again.',
+      })
     await target.finish()
     if (file !== undefined) tell(name, file, count, options, output)
   } finally {

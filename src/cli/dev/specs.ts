@@ -9,11 +9,19 @@ import type { BrokerSpec } from './supervisor.ts'
 const [, MAIN = ''] = process.argv
 const LOOPBACK_HOSTS = ['127.0.0.1', 'localhost', '::1']
 
+/** The options of `synod dev` that go to its brokers. Lists are separated by commas. */
+export interface BrokerOptions {
+  readonly host: string
+  readonly memory?: string
+  readonly allowedOrigins?: string
+  readonly anyOriginTopics: string
+}
+
 /** How each broker of the cluster is started: `synod serve` in a process of its own. */
 export function brokerSpecs(
   folder: string,
   cluster: DevClusterFile,
-  { host, memory }: { readonly host: string; readonly memory?: string | undefined },
+  { host, memory, allowedOrigins, anyOriginTopics }: BrokerOptions,
 ): BrokerSpec[] {
   const seeds = cluster.brokers.map(({ id, internalPort }) => `${id}=127.0.0.1:${internalPort}`).join(',')
   return cluster.brokers.map(({ id, publicPort, internalPort }) => {
@@ -27,7 +35,8 @@ export function brokerSpecs(
       '--internal-host': '127.0.0.1',
       '--internal-port': String(internalPort),
       '--seeds': seeds,
-      '--allowed-origins': 'loopback',
+      '--allowed-origins': allowedOrigins === undefined ? 'loopback' : `loopback,${allowedOrigins}`,
+      '--any-origin-topics': anyOriginTopics,
       ...(memory === undefined ? {} : { '--memory': memory }),
       ...(LOOPBACK_HOSTS.includes(host)
         ? {}

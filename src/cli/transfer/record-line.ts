@@ -1,4 +1,5 @@
 import { crc32 } from 'node:zlib'
+import { isFieldGiven } from '../../types/record.ts'
 import { CommandError, EXIT } from '../exit-codes.ts'
 import { memberSources } from '../json-members.ts'
 
@@ -60,6 +61,7 @@ export function recordOfLine(line: string, lineNumber: number, placement: Placem
   const sources = memberSources(line)
   for (const name of sources.keys())
     if (!FIELDS.includes(name)) throw refused(lineNumber, `has a field '${name.slice(0, 80)}'`, FIELDS_HINT)
+  for (const name of sources.keys()) if (!Object.hasOwn(parsed, name)) sources.delete(name)
   const isChosen = placement.isAnew || parsed.partition === undefined
   const partition = isChosen
     ? chosenPartition(parsed, lineNumber, placement)
@@ -88,7 +90,9 @@ function objectOf(line: string, lineNumber: number): Line {
     throw refused(lineNumber, 'is not JSON', 'Each line is one record, as synod topic export writes it.')
   }
   if (typeof parsed === 'object' && parsed !== null && !Array.isArray(parsed)) {
-    if (!Object.hasOwn(parsed, 'problem')) return parsed
+    const fields = parsed as Readonly<Record<string, unknown>>
+    if (!Object.hasOwn(fields, 'problem'))
+      return Object.fromEntries(Object.entries(fields).filter(([name]) => isFieldGiven(fields, name)))
     throw refused(
       lineNumber,
       'is a problem, no record',
@@ -130,7 +134,7 @@ function singleOf(parsed: Line, sources: ReadonlyMap<string, string>, lineNumber
   if (contentType !== undefined) headers['content-type'] = onWire(contentType)
   if (typeof timestamp === 'string') headers['record-timestamp'] = timestamp
   for (const [name, text] of Object.entries(parsed.headers ?? {}))
-    headers[`record-header-${name}`] = onWire(String(text))
+    if (text !== null) headers[`record-header-${name}`] = onWire(String(text))
   return { key: typeof key === 'string' ? key : undefined, value, headers }
 }
 

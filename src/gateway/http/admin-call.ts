@@ -4,8 +4,10 @@ import { SynodError } from '../../errors.ts'
 import { sendAnswer } from './answer.ts'
 import type { createAdmin } from './admin.ts'
 import type { RequestContext } from './context.ts'
+import { parseJson, withoutBom } from './json-slices.ts'
 import { namedContentType } from './record-draft.ts'
 import type { Route } from './route-table.ts'
+import { withoutUnsetFields } from './unset-fields.ts'
 
 /** The types under which JSON may come. One is documented for each operation, the other is understood as well. */
 const JSON_TYPES = ['application/json', 'application/merge-patch+json']
@@ -24,7 +26,8 @@ export async function callAdmin(
   const headers = new Headers()
   const ifMatch = request.headers['if-match']
   if (ifMatch !== undefined) headers.set('If-Match', ifMatch)
-  const type = documentedType(route)
+  const [type, media] = Object.entries(route.operation.request?.body?.content ?? {})[0] ?? []
+  let json: string | null = null
   if (
     body !== undefined &&
     type !== undefined &&
@@ -32,14 +35,12 @@ export async function callAdmin(
   ) {
     checkJsonType(request.headers['content-type'], type)
     headers.set('Content-Type', type)
+    const schema = media !== undefined && 'schema' in media ? media.schema : undefined
+    json = JSON.stringify(withoutUnsetFields(schema, parseJson(withoutBom(body))), keepInfinity)
   }
   const url = urlOf(context)
   const method = request.method === 'HEAD' ? 'GET' : (request.method ?? 'GET')
-  const hasContent = headers.has('Content-Type') && body !== undefined
-  const made = new Request(
-    url,
-    hasContent ? { method, headers, body: new Uint8Array(body) } : { method, headers },
-  )
+  const made = new Request(url, { method, headers, body: json })
   const answer = await admin.fetch(made, { context })
   const text = await answer.text()
   sendAnswer(response, { status: answer.status, headers: Object.fromEntries(answer.headers), body: text })
@@ -61,9 +62,9 @@ function urlOf({ path, search }: RequestContext): URL {
   )
 }
 
-function documentedType(route: Route): string | undefined {
-  const content = route.operation.request?.body?.content
-  return content === undefined ? undefined : Object.keys(content)[0]
+/** A number such as 1e999 parses as Infinity. It must fail validation, and not turn into `null`, which some settings accept. */
+function keepInfinity(_name: string, value: unknown): unknown {
+  return typeof value === 'number' && !Number.isFinite(value) ? Math.sign(value) * Number.MAX_VALUE : value
 }
 
 /** A body without a type, or with the one that curl adds by itself, is taken for what it has to be. */

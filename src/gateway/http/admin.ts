@@ -1,6 +1,5 @@
 import { OpenAPIHono } from '@hono/zod-openapi'
 import type { Context } from 'hono'
-import { HTTPException } from 'hono/http-exception'
 
 import { SynodError } from '../../errors.ts'
 import type { BrokerId } from '../../types/ids.ts'
@@ -39,11 +38,6 @@ export function createAdmin(): Admin {
   })
   // Thrown on, so that the one place that shapes problems shapes these too.
   app.onError((error) => {
-    if (error instanceof HTTPException && error.status === 400)
-      throw new SynodError('malformed-json', 'The body is not valid JSON.', {
-        hint: 'Check it with `jq . < file`.',
-        cause: error,
-      })
     throw error
   })
   addTopics(app)
@@ -86,16 +80,15 @@ function addTopics(app: Admin): void {
   })
   app.openapi(topics.alterTopic, async (c) => {
     const { partitions, config } = c.req.valid('json')
-    const { name } = await findTopic(c.env.context, c.req.valid('param').topic)
-    const ifRevision = revisionOf(c.req.valid('header')['if-match'])
+    const { name, ifRevision } = await findToChange(c, c.req.valid('param').topic)
     const change = { partitions, config: configChange(config) }
     const topic = await c.env.context.ports.topics.alter(name, change, ifRevision)
     c.header('ETag', etagOf(topic))
     return c.json(await describe(c, topic), 200)
   })
   app.openapi(topics.deleteTopic, async (c) => {
-    const { name } = await findTopic(c.env.context, c.req.valid('param').topic)
-    await c.env.context.ports.topics.delete(name, revisionOf(c.req.valid('header')['if-match']))
+    const { name, ifRevision } = await findToChange(c, c.req.valid('param').topic)
+    await c.env.context.ports.topics.delete(name, ifRevision)
     return c.body(null, 204)
   })
 }
@@ -111,7 +104,7 @@ function addPartitions(app: Admin): void {
     const partition = findPartition(topic, partitionText)
     const query = new Map(Object.entries({ redirect: c.req.valid('query').redirect ?? 'false' }))
     const location = leaderAddress(ports, { query, topic, partitions: [partition] }, { path, search })
-    if (location !== undefined) return c.body(null, 307, { Location: location, 'Cache-Control': 'no-store' })
+    if (location !== undefined) return c.body(null, 307, { Location: location })
     const position = plan.get(partition)
     const freshness = { consistency: linearizable === 'true' ? 'linearizable' : 'local' } as const
     const [earliest, latest, offset] = await Promise.all([
@@ -219,12 +212,14 @@ function addDocument(app: Admin): void {
   })
 }
 
-/** The revision that If-Match names; undefined when it is not given or `*`. Errors: 'etag-mismatch'. */
-function revisionOf(ifMatch: string | undefined): number | undefined {
-  if (ifMatch === undefined || ifMatch.trim() === '*') return undefined
-  const match = /^"(\d{1,16})"$/.exec(ifMatch.trim())
-  if (match !== null) return Number(match[1])
-  throw new SynodError('etag-mismatch', `If-Match ${ifMatch.slice(0, 80)} is not an ETag of a topic.`, {
+/** The topic, and the revision that If-Match demands of it, if any. Errors: 'topic-not-found', 'etag-mismatch'. */
+async function findToChange(c: AdminContext, name: string): Promise<{ name: string; ifRevision?: number }> {
+  const ifMatch = c.req.header('if-match')?.trim() ?? '*'
+  const topic = await findTopic(c.env.context, name, { linearizable: ifMatch !== '*' })
+  if (ifMatch === '*') return { name }
+  const [, id, revision] = /^"(.+)-(\d{1,16})"$/.exec(ifMatch) ?? []
+  if (id === topic.id) return { name, ifRevision: Number(revision) }
+  throw new SynodError('etag-mismatch', `If-Match ${ifMatch.slice(0, 80)} is not an ETag of this topic.`, {
     hint: 'Send the ETag of GET /v1/topics/{topic} as it is, with its quotes.',
   })
 }

@@ -1,5 +1,6 @@
 import type { IncomingMessage, OutgoingHttpHeaders, ServerResponse } from 'node:http'
 
+import { escapeLineSeparators } from '../../types/json-line.ts'
 import type { Problem } from '../problem.ts'
 import { problemHeaders } from '../problem.ts'
 import { hasBody } from './body.ts'
@@ -11,7 +12,7 @@ export interface Answer {
   readonly body: string | Uint8Array
 }
 
-/** What every answer has, besides CORS. */
+/** The headers of every response, besides CORS. A handler that allows caching replaces Cache-Control. */
 export function commonHeaders({ requestId, ports }: Pick<RequestContext, 'requestId' | 'ports'>): {
   readonly [name: string]: string
 } {
@@ -19,6 +20,7 @@ export function commonHeaders({ requestId, ports }: Pick<RequestContext, 'reques
     'Request-Id': requestId,
     'Synod-Broker': String(ports.cluster.broker),
     'X-Content-Type-Options': 'nosniff',
+    'Cache-Control': 'no-store',
   }
 }
 
@@ -82,7 +84,7 @@ export function sendProblem(
   limits: LingerLimits,
 ): void {
   if (response.headersSent || response.destroyed) return
-  const body = JSON.stringify(problem)
+  const body = escapeLineSeparators(JSON.stringify(problem))
   const headers = problemHeaders(problem)
   const isBodyComing = hasBody(request) && !request.complete
   if (!isBodyComing) return sendAnswer(response, { status: problem.status, headers, body })
@@ -106,12 +108,20 @@ function staysOpen(
 
 /** Ends an answer that is written, after a body that is still coming, within the limits; beyond them the connection ends, too. */
 export function endAfterBody(request: IncomingMessage, response: ServerResponse, limits: LingerLimits): void {
+  discardBody(request, limits, () => {
+    response.end()
+    if (!request.complete) request.socket.destroySoon()
+  })
+}
+
+/** Reads and drops the rest of a request's body, then calls `done`; earlier if a limit is reached. */
+export function discardBody(request: IncomingMessage, limits: LingerLimits, done: () => void): void {
+  if (request.readableEnded) return done()
   let bytesLeft = limits.lingerBytesMax
   const finish = (): void => {
     clearTimeout(timer)
     request.off('data', discard).off('end', finish).off('close', finish)
-    response.end()
-    if (!request.complete) request.socket.destroySoon()
+    done()
   }
   const discard = (chunk: Buffer): void => {
     bytesLeft -= chunk.byteLength

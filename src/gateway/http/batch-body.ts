@@ -1,14 +1,21 @@
 import { SynodError } from '../../errors.ts'
-import type { RecordDraft } from '../../types/record.ts'
+import { isFieldGiven, type RecordDraft } from '../../types/record.ts'
 import type { PlacedDraft } from './append.ts'
-import { BATCH_DEPTH, elementSlices, memberSlices, parseJson, RECORD_DEPTH } from './json-slices.ts'
+import {
+  BATCH_DEPTH,
+  elementSlices,
+  memberSlices,
+  parseJson,
+  RECORD_DEPTH,
+  withoutBom,
+} from './json-slices.ts'
 import { checkHeaders, checkKey, checkUnicode } from './record-draft.ts'
-import { meantOrAll } from './suggest.ts'
+import { meantOrAll, nearestWord } from './suggest.ts'
 import { parseTimestamp } from './timestamp.ts'
 
 export const BATCH_RECORDS_MAX = 1_000
 const RECORD_FIELDS = ['key', 'value', 'text', 'base64', 'headers', 'partition', 'timestamp'] as const
-export const VALUE_FIELDS = ['value', 'text', 'base64'] as const
+const VALUE_FIELDS = ['value', 'text', 'base64'] as const
 const PARTITION_MAX = 99_999
 
 /**
@@ -16,7 +23,8 @@ const PARTITION_MAX = 99_999
  * 2^53, the order of members and their spacing stay as they were sent.
  * Errors: 'malformed-json', 'unknown-field', 'invalid-field', each with a pointer; 'batch-too-large'.
  */
-export function parseBatch(source: Buffer): PlacedDraft[] {
+export function parseBatch(bytes: Buffer): PlacedDraft[] {
+  const source = withoutBom(bytes)
   const body = parseJson(source, BATCH_DEPTH)
   if (!isObject(body)) throw invalid('', 'The body is not an object.', 'Send {"records":[{"text":"hello"}]}.')
   checkFields(body, ['records'], '')
@@ -47,7 +55,10 @@ function checkedList(records: unknown): readonly unknown[] {
 
 /** Reads one record, as a line of an ingest has it. Errors: as `parseBatch`. */
 export function parseRecord(source: Buffer): PlacedDraft {
-  return placedDraft(parseJson(source, RECORD_DEPTH), '', source)
+  const record = parseJson(source, RECORD_DEPTH, 'line')
+  if (Array.isArray(record))
+    throw invalid('', 'The line is an array, not a record.', "Send one record per line: jq -c '.[]' file.")
+  return placedDraft(record, '', source)
 }
 
 function placedDraft(record: unknown, pointer: string, slice: Buffer | undefined): PlacedDraft {
@@ -55,7 +66,7 @@ function placedDraft(record: unknown, pointer: string, slice: Buffer | undefined
   checkFields(record, RECORD_FIELDS, pointer)
   const key = optionalText(record, 'key', pointer)
   checkKey(key, (detail, hint) => invalid(`${pointer}/key`, detail, hint))
-  const headers = headersOf(record['headers'], `${pointer}/headers`)
+  const headers = headersOf(record['headers'] ?? {}, `${pointer}/headers`)
   return {
     draft: {
       key,
@@ -64,7 +75,7 @@ function placedDraft(record: unknown, pointer: string, slice: Buffer | undefined
       timestampMs: timestampOf(record, pointer),
       ...valueOf(record, pointer, slice),
     },
-    partition: partitionOf(record['partition'], `${pointer}/partition`),
+    partition: partitionOf(record['partition'] ?? undefined, `${pointer}/partition`),
   }
 }
 
@@ -73,7 +84,7 @@ function valueOf(
   pointer: string,
   slice: Buffer | undefined,
 ): Pick<RecordDraft, 'form' | 'value'> {
-  const given = VALUE_FIELDS.filter((field) => Object.hasOwn(record, field))
+  const given = VALUE_FIELDS.filter((field) => isFieldGiven(record, field))
   const [field] = given
   if (given.length > 1)
     throw invalid(
@@ -121,16 +132,16 @@ function partitionOf(value: unknown, pointer: string): number | undefined {
     return value
   throw invalid(
     pointer,
-    `${JSON.stringify(value)} is not the number of a partition.`,
+    `${JSON.stringify(value).slice(0, 40)} is not the number of a partition.`,
     'Partitions are numbered from 0.',
   )
 }
 
 function headersOf(value: unknown, pointer: string): [string, string][] {
-  if (value === undefined) return []
   const hint = 'Write headers as {"trace":"abc"}.'
   if (!isObject(value)) throw invalid(pointer, '`headers` is not an object.', hint)
-  const pairs = Object.entries(value).map(([name, text]): [string, string] => {
+  const given = Object.entries(value).filter(([, text]) => text !== null)
+  const pairs = given.map(([name, text]): [string, string] => {
     if (typeof text !== 'string')
       throw invalid(pointer, `The header '${name.slice(0, 128)}' is not a text.`, hint)
     return [name.toLowerCase(), text]
@@ -140,9 +151,13 @@ function headersOf(value: unknown, pointer: string): [string, string][] {
 }
 
 function optionalText(record: JsonObject, field: string, pointer: string): string | undefined {
-  const value = record[field]
+  const value = record[field] ?? undefined
   if (value === undefined || typeof value === 'string') return value
-  throw invalid(`${pointer}/${field}`, `'${field}' is not a text.`, `Write it as {"${field}":"…"}.`)
+  throw invalid(
+    `${pointer}/${field}`,
+    `'${field}' is not a text.`,
+    `Write it as {"${field}":"…"}, or leave it out.`,
+  )
 }
 
 type JsonObject = Readonly<Record<string, unknown>>
@@ -157,10 +172,19 @@ function checkFields(value: JsonObject, known: readonly string[], pointer: strin
     if (known.includes(name)) continue
     const detail = `There is no field '${name.slice(0, 128)}' here.`
     throw new SynodError('unknown-field', detail, {
-      hint: meantOrAll(name.slice(0, 128), known),
+      hint: unknownFieldHint(name.slice(0, 128), known),
       facts: { errors: [{ pointer: `${pointer}/${name.slice(0, 128)}`, code: 'unknown-field', detail }] },
     })
   }
+}
+
+/** A name that resembles no known field usually means that the data came without the record around it. */
+function unknownFieldHint(name: string, known: readonly string[]): string {
+  const fields = meantOrAll(name, known)
+  if (nearestWord(name, known) !== undefined) return fields
+  return known === RECORD_FIELDS
+    ? `Put your own fields inside {"value":…}, for example with jq -c '{value: .}'. ${fields}`
+    : `Send {"records":[{"value":…}]}. ${fields}`
 }
 
 function invalid(pointer: string, detail: string, hint: string): SynodError {

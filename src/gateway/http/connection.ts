@@ -119,18 +119,28 @@ export function leaving(response: ServerResponse, closing?: AbortSignal): AbortS
   return left.signal
 }
 
+const URL_HINT = 'Percent-encode spaces and non-ASCII characters in the URL: a space is %20.'
+/** The usual causes of the parser's errors. */
+const PARSER_HINTS: Readonly<Record<string, string>> = {
+  HPE_INVALID_URL: URL_HINT,
+  HPE_INVALID_CONSTANT: URL_HINT,
+  HPE_INVALID_HEADER_TOKEN: 'A header has a space in its name, or a control character such as a line break.',
+}
+
 /** What node's parser or its timers object to, in our words. */
 function connectionError(error: ConnectionError, headersTimeoutMs: number): SynodError {
   if (error.code === 'HPE_HEADER_OVERFLOW')
     return new SynodError('headers-too-large', 'The headers have more than 16 KiB.', {
-      hint: 'Put long values into the body.',
+      hint:
+        'In a browser the cause is usually cookies, which all ports of a host share: clear them, or use another host name ' +
+        '(127.0.0.1 instead of localhost). Otherwise shorten the URL or the longest header.',
     })
   if (error.code === 'ERR_HTTP_REQUEST_TIMEOUT')
     return new SynodError('request-timeout', `The headers did not end within ${headersTimeoutMs} ms.`, {
       hint: 'Send them at once.',
     })
   return new SynodError('malformed-request', 'The request is not valid HTTP/1.1.', {
-    hint: 'Try the same with curl -v and compare.',
+    hint: PARSER_HINTS[error.code ?? ''] ?? 'Try the same with curl -v and compare.',
   })
 }
 

@@ -11,10 +11,9 @@ import type { ProduceInput, ProduceParts } from './append.ts'
 import { checkEncoding, ClientGone, hasBody } from './body.ts'
 import type { Body, BodyReader } from './body.ts'
 import type { GatewayContext, RequestContext } from './context.ts'
-import { admitHost, admitOrigin, answerOptions } from './cors.ts'
+import { answerOptions, type OriginGuard } from './cors.ts'
 import { handleEvents } from './events.ts'
 import { handleIngest } from './ingest/ingest.ts'
-import type { OriginRules } from './origin.ts'
 import { OPERATIONS } from './operations/all.ts'
 import { isPage, PAGE_METHODS, sendPage } from './pages.ts'
 import { PartitionTurns } from './partition-choice.ts'
@@ -73,12 +72,14 @@ const READ: ReadonlyMap<string, Read> = new Map<string, Read>([
 export class Dispatcher {
   readonly #gateway: GatewayContext
   readonly #bodies: BodyReader
+  readonly #origins: OriginGuard
   readonly #table = new RouteTable(OPERATIONS)
   readonly #admin = createAdmin()
   readonly #parts: ProduceParts
   #requestCount = 0
 
-  constructor(gateway: GatewayContext, bodies: BodyReader) {
+  constructor(gateway: GatewayContext, bodies: BodyReader, origins: OriginGuard) {
+    this.#origins = origins
     this.#gateway = gateway
     this.#bodies = bodies
     const admission = new Admission(gateway.options.storingBytesMax)
@@ -96,12 +97,6 @@ export class Dispatcher {
   /** For those who produce without a request. */
   get produceParts(): ProduceParts {
     return this.#parts
-  }
-
-  get originRules(): OriginRules {
-    const { cluster } = this.#gateway.ports
-    const self = cluster.brokers().find((broker) => broker.id === cluster.broker)
-    return { allowed: this.#gateway.options.allowedOrigins, publicUrl: self?.publicUrl }
   }
 
   /** `awaitsContinue`: the client wants to hear `100 Continue` before it sends its body. Never throws. */
@@ -143,8 +138,7 @@ export class Dispatcher {
         hint: 'HTTP/1.1 demands one: Host: localhost:8080.',
       })
     const method = request.method ?? 'GET'
-    if (request.headers.origin !== undefined) admitOrigin(request, response, this.originRules)
-    else if (method === 'GET' || method === 'HEAD') admitHost(request, () => this.originRules)
+    this.#origins.admit(request, response)
     if (method === 'OPTIONS') {
       const methods = isPage(context.path) ? PAGE_METHODS : this.#table.methods(context.path)
       if (methods.length > 0) {

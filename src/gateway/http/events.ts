@@ -1,33 +1,35 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 
+import { SynodError, type ErrorCode } from '../../errors.ts'
+import { jsonLine } from '../../types/json-line.ts'
 import { toProblem, type Problem } from '../problem.ts'
 import { encodeCursor } from '../reading/cursor.ts'
 import { TopicFollower, type Chunk } from '../reading/follow.ts'
 import { recordJson } from '../reading/record-json.ts'
-import { resolvePlan } from '../reading/resolve-plan.ts'
 import { CURSOR_PREFIX } from '../reading/start-position.ts'
-import { findTarget, type ReadTarget } from '../reading/target.ts'
+import type { ReadTarget } from '../reading/target.ts'
 import { systemTimers, type Timers } from '../reading/timers.ts'
+import { leaving } from './connection.ts'
 import type { RequestContext } from './context.ts'
+import { findEventsStart, type EventsStart } from './events-start.ts'
 import { freshnessOf } from './freshness.ts'
 import { redirected } from './redirect.ts'
 import { draining, pour } from './pour.ts'
 import type { Query } from './query.ts'
+import { streamHeaders } from './streamed-answer.ts'
 
 /** With an id of up to 8 KiB a record, a chunk is to stay small. */
 const CHUNK_BYTES_MAX = 64 * 1024
 const RETRY_MS = 1_000
-const HEADERS = {
-  'Content-Type': 'text/event-stream',
-  'Cache-Control': 'no-store',
-  'X-Accel-Buffering': 'no',
-}
+const HEADERS = streamHeaders('text/event-stream')
+/** Not retryable in general, but an open page should outlast them: the topic may be created a moment later. */
+const OUTLASTED: readonly ErrorCode[] = ['topic-not-found', 'topic-deleted', 'internal']
 
 /**
- * GET /v1/topics/{topic}/events: server-sent events, one record each. The id of an event is the cursor after it, which a
- * browser sends as `Last-Event-ID` when it connects again; it then counts, and not the `from` of the address, which is as old
- * as the page. Rejects with a SynodError as long as nothing was sent; later failures end the answer with an event `problem`, and
- * so do earlier ones that pass, for an EventSource.
+ * GET /v1/topics/{topic}/events: server-sent events, one record each. The id of an event is the cursor after it.
+ *
+ * An EventSource reconnects when a stream ends, but stops for good at any status other than 200. So it gets a failure that may pass
+ * as an event `problem`, as every client does once the head is sent. Other failures reject with a SynodError.
  */
 export async function handleEvents(
   request: IncomingMessage,
@@ -37,21 +39,26 @@ export async function handleEvents(
   try {
     await follow(request, response, call)
   } catch (error) {
-    const { requestId, path } = call.context
+    const { requestId, path, options } = call.context
     const problem = toProblem(error, requestId, path)
-    if (!problem.retryable || !isEventSource(request)) throw error
-    response.writeHead(200, HEADERS)
+    if (!response.headersSent) {
+      const isEventSource = request.headers.accept?.includes('text/event-stream') === true
+      if (!isEventSource || !(problem.retryable || OUTLASTED.includes(problem.code))) throw error
+      response.writeHead(200, HEADERS)
+    }
+    if (!(error instanceof SynodError)) options.log.error({ error, requestId }, 'A stream failed')
     response.end(`retry: ${RETRY_MS}\n${problemEvent(problem)}`)
   }
 }
 
-/** It gives up for good when any status but 200 comes, also from a broker that has only begun; after an end it connects again. */
-function isEventSource({ headers }: IncomingMessage): boolean {
-  return headers.accept?.includes('text/event-stream') === true
+function problemEvent(problem: Problem): string {
+  return `event: problem\ndata: ${jsonLine(problem)}\n`
 }
 
-function problemEvent(problem: Problem): string {
-  return `event: problem\ndata: ${JSON.stringify(problem)}\n\n`
+/** The newest position wins: `from` is as old as the page, and a browser that reconnects updates only the header. */
+function fromOf({ headers }: IncomingMessage, query: Query): string | undefined {
+  const lastId = String(headers['last-event-id'] ?? '') || (query.get('lastEventId') ?? '')
+  return lastId === '' ? query.get('from') : `${CURSOR_PREFIX}${lastId}`
 }
 
 async function follow(
@@ -59,41 +66,42 @@ async function follow(
   response: ServerResponse,
   { context, query, timers = systemTimers }: EventsCall,
 ): Promise<void> {
-  const { log, topics } = context.ports
-  const lastId = request.headers['last-event-id']
-  const target = await findTarget(topics, {
-    topicName: context.params[0] ?? '',
-    partition: query.get('partition'),
-    from: typeof lastId === 'string' && lastId !== '' ? `${CURSOR_PREFIX}${lastId}` : query.get('from'),
-    fallback: 'latest',
-    host: context.host,
-  })
-  if (redirected(response, context, { query, topic: target.topic, partitions: target.plan.keys() })) return
-  const starts = await resolvePlan(log, target.topic, target.plan, timers, freshnessOf(request, query))
-  if (context.closing.aborted) throw draining()
-  const follower = new TopicFollower(log, target.topic, starts, {
-    ends: undefined,
-    bytesMax: CHUNK_BYTES_MAX,
-    timers,
-    findTopic: target.isWholeTopic ? (name) => topics.find(name) : undefined,
-  })
-  response.writeHead(200, HEADERS)
-  const events = new Events(target, starts)
-  if (request.method === 'HEAD' || response.destroyed) {
-    follower.stop()
-    response.end()
+  const { ports, host } = context
+  const parts = { ports, timers, freshnessOf: freshnessOf(request, query) }
+  const asked = { topicName: context.params[0] ?? '', partition: query.get('partition'), host }
+  const find = (from: string | undefined) => findEventsStart(parts, { ...asked, from, fallback: 'latest' })
+  let start = await find(fromOf(request, query))
+  if (redirected(response, context, { query, topic: start.target.topic, partitions: start.starts.keys() }))
     return
+  if (context.closing.aborted) throw draining()
+  response.writeHead(200, HEADERS)
+  if (request.method === 'HEAD') return void response.end()
+  const left = leaving(response)
+  while (!response.destroyed) {
+    const { target, starts } = start
+    const events = new Events(target, starts)
+    response.write(firstEvent(start, events.cursor))
+    const follower = new TopicFollower(ports.log, target.topic, starts, {
+      ends: undefined,
+      bytesMax: CHUNK_BYTES_MAX,
+      timers,
+      findTopic: target.isWholeTopic ? (name) => ports.topics.find(name) : undefined,
+    })
+    const pieces = (chunk: Chunk) => events.of(chunk)
+    const problem = await pour(follower, response, { context, timers, pieces, left, heartbeat: ': hb\n\n' })
+    if (problem === undefined) return void response.end()
+    const next =
+      problem.code === 'offset-trimmed' ? await find(`${CURSOR_PREFIX}${events.cursor}`) : undefined
+    if (next?.reset === undefined) return void response.end(problemEvent(problem))
+    start = next
   }
-  // Who loses the connection before the first record comes is to go on from here all the same.
-  response.write(`id: ${events.cursor}\n\n`)
-  await pour(follower, response, {
-    context,
-    timers,
-    pieces: (chunk) => events.of(chunk),
-    lastPiece: problemEvent,
-    isEndless: true,
-    heartbeat: ': hb\n\n',
-  })
+}
+
+/** Carries an id, so that a client that loses the connection before the first record resumes here. */
+function firstEvent({ reset, starts }: EventsStart, cursor: string): string {
+  if (reset === undefined) return `id: ${cursor}\n\n`
+  const resumeFrom = [...starts].map(([partition, nextOffset]) => ({ partition, nextOffset }))
+  return `id: ${cursor}\nevent: reset\ndata: ${jsonLine({ ...reset, resumeFrom, cursor })}\n`
 }
 
 export interface EventsCall {

@@ -3,6 +3,7 @@ import type { IncomingMessage } from 'node:http'
 
 import { SynodError } from '../../errors.ts'
 import type { Idempotency } from '../../types/record.ts'
+import { withoutToolParameters } from './query.ts'
 
 const KEY = /^[\x21-\x7e]{1,255}$/
 const PRODUCER_ID = /^[\x21-\x7e]{1,64}$/
@@ -59,7 +60,9 @@ function keyed(request: IncomingMessage, key: string, search: string, body: Buff
       `'${key.slice(0, 80)}' is no Idempotency-Key.`,
       'It is 1 to 255 visible ASCII characters, as a UUID.',
     )
-  const hash = createHash('sha256').update(`${(request.url ?? '').split('?', 1)[0]}\n${search}\n`)
+  const hash = createHash('sha256').update(
+    `${(request.url ?? '').split('?', 1)[0]}\n${withoutToolParameters(search)}\n`,
+  )
   const { rawHeaders } = request
   for (let index = 0; index < rawHeaders.length; index += 2) {
     const name = (rawHeaders[index] ?? '').toLowerCase()

@@ -2,6 +2,7 @@ import { isUtf8 } from 'node:buffer'
 
 import { SynodError } from '../../errors.ts'
 import { invariant } from '../../types/invariant.ts'
+import { malformedJsonHint, type JsonSource } from './json-hints.ts'
 
 const QUOTE = 0x22
 const BACKSLASH = 0x5c
@@ -22,17 +23,31 @@ export const RECORD_DEPTH = 1
  * source that it accepted, so that a value can be kept byte for byte.
  * Errors: 'malformed-json', also for text that is not UTF-8 or nests deeper than JSON_DEPTH_MAX and the levels around its values.
  */
-export function parseJson(source: Buffer, levelsAround = 0): unknown {
-  if (!isUtf8(source)) throw malformed('The body is not valid UTF-8.')
+export function parseJson(source: Buffer, levelsAround = 0, kind: JsonSource = 'body'): unknown {
+  const subject = kind === 'line' ? 'The line' : 'The body'
+  if (!isUtf8(source)) throw malformed(`${subject} is not valid UTF-8.`, source, kind)
   const depthMax = JSON_DEPTH_MAX + levelsAround
-  if (depthOf(source) > depthMax) throw malformed(`The body nests deeper than ${depthMax} levels.`)
+  if (depthOf(source) > depthMax)
+    throw new SynodError('malformed-json', `${subject} nests deeper than ${depthMax} levels.`, {
+      hint: `A JSON value may nest ${JSON_DEPTH_MAX} levels. Flatten it, or store it as text.`,
+    })
   try {
     return JSON.parse(source.toString('utf8'))
   } catch (error) {
-    throw malformed(
-      `The body is not valid JSON: ${error instanceof Error ? error.message : 'it does not parse'}.`,
-    )
+    throw malformed(`${subject} is not valid JSON: ${(error as SyntaxError).message}.`, source, kind)
   }
+}
+
+/** Skips the byte order mark that Windows programs put before UTF-8, as RFC 8259 section 8.1 allows. */
+export function withoutBom(source: Buffer): Buffer {
+  return source[0] === 0xef && source[1] === 0xbb && source[2] === 0xbf ? source.subarray(3) : source
+}
+
+/** Whether the source is a JSON object or array. Text such as `[info] started` is ruled out without parsing it. */
+export function isJsonContainer(source: Buffer): boolean {
+  const start = skipBlank(source, 0)
+  if (source[start] !== OPEN_BRACE && source[start] !== OPEN_BRACKET) return false
+  return skipBlank(source, skipContainer(source, start)) === source.length && isJson(source)
 }
 
 /** Whether `parseJson` takes it. */
@@ -156,8 +171,7 @@ function depthOf(source: Buffer): number {
   return deepest
 }
 
-function malformed(detail: string): SynodError {
-  return new SynodError('malformed-json', detail, {
-    hint: 'Check the body with `jq . < file` before sending it.',
-  })
+function malformed(detail: string, source: Buffer, kind: JsonSource): SynodError {
+  const hint = malformedJsonHint(source, kind, skipValue(source, skipBlank(source, 0)))
+  return new SynodError('malformed-json', detail, { hint })
 }

@@ -12,7 +12,7 @@ import { startPage } from '../pages/start-page.ts'
 import { sendAnswer } from './answer.ts'
 import type { RequestContext } from './context.ts'
 import { openapiDocument } from './document.ts'
-import { isHeldByClient } from './immutable.ts'
+import { isHeldByClient } from './caching.ts'
 import { parseQuery } from './query.ts'
 import { nearestWord } from './suggest.ts'
 

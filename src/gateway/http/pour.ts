@@ -6,7 +6,6 @@ import { drained } from '../reading/drained.ts'
 import type { Chunk, TopicFollower } from '../reading/follow.ts'
 import type { Timers } from '../reading/timers.ts'
 import { READER_TURNS } from '../reading/turns.ts'
-import { leaving } from './connection.ts'
 import type { RequestContext } from './context.ts'
 
 /** Pieces of a chunk that wait to be written; beyond it the rest is not even encoded. */
@@ -18,27 +17,27 @@ export interface Pouring {
   readonly timers: Timers
   /** What is written for a chunk; asked for the next piece only when there is room for it. */
   readonly pieces: (chunk: Chunk) => Iterable<Buffer | string>
-  /** What a stream that fails ends with. */
-  readonly lastPiece: (problem: Problem) => string
-  /** Goes on until the client leaves. */
-  readonly isEndless: boolean
+  /** Aborts when the client leaves; undefined for a stream that ends by itself. */
+  readonly left: AbortSignal | undefined
   /** Written whenever nothing else was for 15 s. */
   readonly heartbeat: string
 }
 
-/** Writes what the follower reads as fast as the client takes it, until either ends. The head was sent before. */
+/**
+ * Writes what the follower reads as fast as the client takes it, until either ends. The caller sends the head and ends the response.
+ * Resolves with the problem that stopped the reading, if any.
+ */
 export async function pour(
   follower: TopicFollower,
   response: ServerResponse,
   pouring: Pouring,
-): Promise<void> {
-  const { context } = pouring
+): Promise<Problem | undefined> {
+  const { context, left } = pouring
   const stop = (): void => follower.stop()
   response.once('close', stop)
-  response.on('error', stop)
-  const left = pouring.isEndless ? leaving(response) : undefined
+  if (response.listenerCount('error') === 0) response.on('error', () => response.destroy())
   left?.addEventListener('abort', stop)
-  if (left?.aborted === true) stop()
+  if (left?.aborted === true || context.closing.aborted) stop()
   context.closing.addEventListener('abort', stop)
   const pulse = startPulse(response, pouring)
   try {
@@ -52,16 +51,17 @@ export async function pour(
       pulse.again()
     }
     if (context.closing.aborted) throw draining()
+    return undefined
   } catch (error) {
     if (!(error instanceof SynodError))
       context.options.log.error({ error, requestId: context.requestId }, 'A stream failed')
-    if (!response.destroyed)
-      response.write(pouring.lastPiece(toProblem(error, context.requestId, context.path)))
+    return toProblem(error, context.requestId, context.path)
   } finally {
     pulse.end()
     follower.stop()
     context.closing.removeEventListener('abort', stop)
-    if (!response.destroyed) response.end()
+    response.off('close', stop)
+    left?.removeEventListener('abort', stop)
   }
 }
 

@@ -6,6 +6,24 @@ export type Query = ReadonlyMap<string, string>
 const EMPTY: Query = new Map()
 
 /**
+ * Parameters that tools add without being asked: cache busters (jQuery's `_`, the `r` of EventSource polyfills) and link tracking.
+ * Every endpoint ignores them, so no parameter of the API may have one of these names.
+ */
+const ADDED_BY_TOOLS =
+  /^(?:_[a-z]*|r|t|ts|cb|nocache|cachebust(?:er)?|evs_preamble|utm_\w+|fbclid|gclid)(?:=|$)/i
+/** Other spellings that EventSource polyfills use. */
+const ALIASES: ReadonlyMap<string, string> = new Map([['evs_last_event_id', 'lastEventId']])
+
+/** The query string without the parameters that tools add. */
+export function withoutToolParameters(search: string): string {
+  if (search === '') return search
+  return search
+    .split('&')
+    .filter((part) => !ADDED_BY_TOOLS.test(part))
+    .join('&')
+}
+
+/**
  * Decodes what stands behind the question mark. A parameter that is not known is an error, because a client that
  * misspells one would otherwise get another answer than it asked for; so is one given twice.
  */
@@ -13,11 +31,12 @@ export function parseQuery(search: string, known: readonly string[]): Query {
   if (search === '') return EMPTY
   const query = new Map<string, string>()
   for (const part of search.split('&')) {
-    if (part === '') continue
+    if (part === '' || ADDED_BY_TOOLS.test(part)) continue
     const equals = part.indexOf('=')
-    const name = decode(equals === -1 ? part : part.slice(0, equals))
+    const written = decode(equals === -1 ? part : part.slice(0, equals))
+    const name = ALIASES.get(written) ?? written
     if (!known.includes(name))
-      throw new SynodError('unknown-parameter', `There is no parameter '${name}' here.`, {
+      throw new SynodError('unknown-parameter', `There is no parameter '${written}' here.`, {
         hint: meantOrAll(name, known),
       })
     if (query.has(name))

@@ -7,7 +7,7 @@ import type { Topic } from '../../types/topic.ts'
 import type { Freshness, ReadResult } from '../ports.ts'
 import { recordJson } from '../reading/record-json.ts'
 import { encodeCursor } from '../reading/cursor.ts'
-import { parseFrom } from '../reading/start-position.ts'
+import { CURSOR_PREFIX, parseFrom } from '../reading/start-position.ts'
 import { findTarget, type ReadTarget } from '../reading/target.ts'
 import { READER_TURNS } from '../reading/turns.ts'
 import { sendAnswer, sendJson } from './answer.ts'
@@ -15,7 +15,7 @@ import { leaving } from './connection.ts'
 import type { RequestContext } from './context.ts'
 import { freshnessOf, type FreshnessOf } from './freshness.ts'
 import { bytesOf, holdUntilSent, takeBytes } from './held-answer.ts'
-import { immutableHeaders, isHeldByClient } from './immutable.ts'
+import { cacheHeaders, isHeldByClient, type Unchanging } from './caching.ts'
 import { redirected } from './redirect.ts'
 import { PageLines, pageBounds, pageWaitMs, type PageBounds } from './page-bounds.ts'
 import type { Query } from './query.ts'
@@ -62,7 +62,11 @@ export async function readPage(
     })
     if (response.destroyed) return
     const range = { fromOffset, untilOffset, isFixed: isFixed(target, query) }
-    const page = await encode(context, result, () => pageOf(topic, partition, { range, result, bounds }))
+    const namesTopicId = ['from', 'until'].some((end) => query.get(end)?.startsWith(CURSOR_PREFIX))
+    const caching = { clusterId: context.ports.cluster.clusterId, namesTopicId }
+    const page = await encode(context, result, () =>
+      pageOf(topic, partition, { range, result, bounds, caching }),
+    )
     if (response.destroyed) return
     if (isHeldByClient(request, page.headers))
       return sendAnswer(response, { status: 304, headers: page.headers, body: '' })
@@ -131,6 +135,7 @@ interface PageSource {
   readonly range: { readonly fromOffset: number; readonly untilOffset: number; readonly isFixed: boolean }
   readonly result: ReadResult
   readonly bounds: PageBounds
+  readonly caching: Pick<Unchanging, 'clusterId' | 'namesTopicId'>
 }
 
 /**
@@ -140,7 +145,7 @@ interface PageSource {
 function pageOf(
   topic: Topic,
   partition: number,
-  { range, result, bounds }: PageSource,
+  { range, result, bounds, caching }: PageSource,
 ): { readonly body: string; readonly headers: OutgoingHttpHeaders } {
   const { fromOffset, untilOffset } = range
   const page = new PageLines(bounds)
@@ -159,7 +164,9 @@ function pageOf(
     body:
       `{"records":[${page.lines.join(',')}],"nextOffset":${nextOffset},${isUnchanging ? '' : live}` +
       `"upToDate":${upToDate},"cursor":"${cursor}"}`,
-    headers: isUnchanging ? immutableHeaders({ topicId: topic.id, partition, fromOffset, nextOffset }) : {},
+    headers: isUnchanging
+      ? cacheHeaders({ ...caching, topicId: topic.id, partition, fromOffset, nextOffset })
+      : {},
   }
 }
 

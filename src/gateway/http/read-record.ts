@@ -7,7 +7,7 @@ import { sendAnswer } from './answer.ts'
 import type { RequestContext } from './context.ts'
 import { freshnessOf } from './freshness.ts'
 import { bytesOf, holdUntilSent } from './held-answer.ts'
-import { immutableHeaders, isHeldByClient } from './immutable.ts'
+import { cacheHeaders, isHeldByClient } from './caching.ts'
 import type { Query } from './query.ts'
 import { redirected } from './redirect.ts'
 import { recordsFrom } from './read-page.ts'
@@ -46,8 +46,9 @@ export async function readRecord(
   if (response.destroyed) return
   const headers = headersOf(partition, record)
   if (status === 200) {
-    const nextOffset = fromOffset + 1
-    Object.assign(headers, immutableHeaders({ topicId: topic.id, partition, fromOffset, nextOffset }))
+    const { clusterId } = context.ports.cluster
+    const range = { topicId: topic.id, partition, fromOffset, nextOffset: fromOffset + 1 }
+    Object.assign(headers, cacheHeaders({ ...range, clusterId, namesTopicId: false }))
     if (isHeldByClient(request, headers)) return sendAnswer(response, { status: 304, headers, body: '' })
   }
   // The value is a view of its batch, which so stays whole.

@@ -2,8 +2,8 @@ import { isUtf8 } from 'node:buffer'
 import type { IncomingMessage } from 'node:http'
 
 import { SynodError } from '../../errors.ts'
-import type { RecordDraft, RecordForm } from '../../types/record.ts'
-import { isJson } from './json-slices.ts'
+import type { RecordDraft } from '../../types/record.ts'
+import { isJsonContainer, parseJson, withoutBom } from './json-slices.ts'
 import { parseTimestamp } from './timestamp.ts'
 
 export const KEY_BYTES_MAX = 4_096
@@ -35,18 +35,26 @@ export function isJsonType(contentType: string | undefined): boolean {
 }
 
 /**
- * What the value is: JSON only if it was called so and is so, text if it is UTF-8, else bytes. JSON that nests too deep for a
- * batch is text here: it would end readers that parse it.
+ * The value of a record whose body it is. It is JSON if the content type says so, or if there is none and the body is a JSON object or
+ * array. Otherwise it is text if it is UTF-8, else bytes. Errors: 'malformed-json' if it only claims to be JSON.
  */
-export function formOf(value: Buffer, contentType: string | undefined): RecordForm {
-  if (!isUtf8(value)) return 'bytes'
-  return isJsonType(contentType) && isJson(value) ? 'json' : 'text'
+export function valueOfBody(
+  body: Buffer,
+  contentType: string | undefined,
+): Pick<RecordDraft, 'form' | 'value'> {
+  const json = withoutBom(body)
+  if (isJsonType(contentType)) {
+    parseJson(json, 0, 'value')
+    return { form: 'json', value: json }
+  }
+  if (contentType === undefined && isJsonContainer(json)) return { form: 'json', value: json }
+  return { form: isUtf8(body) ? 'text' : 'bytes', value: body }
 }
 
-/** The record of a request whose body is the value. Errors: 'invalid-parameter'. */
+/** The record of a request whose body is the value. Errors: 'invalid-parameter', 'malformed-json'. */
 export function draftFromRequest(
   request: IncomingMessage,
-  value: Buffer,
+  body: Buffer,
   key: string | undefined,
 ): RecordDraft {
   const { headers } = request
@@ -61,8 +69,9 @@ export function draftFromRequest(
   if (headers['record-key'] !== undefined)
     throw invalid('A record gets its key from the address, not from a header.', 'Name it: …/records?key=ada.')
   checkKey(key, invalid)
+  const { form, value } = valueOfBody(body, contentType)
   return {
-    form: formOf(value, contentType),
+    form,
     key,
     value,
     contentType: contentType === undefined ? undefined : fromWire(contentType),

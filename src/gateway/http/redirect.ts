@@ -1,4 +1,4 @@
-import type { IncomingMessage, OutgoingHttpHeaders, ServerResponse } from 'node:http'
+import type { IncomingMessage, ServerResponse } from 'node:http'
 
 import type { Topic } from '../../types/topic.ts'
 import type { Ports } from '../ports.ts'
@@ -40,7 +40,7 @@ export function leaderAddress(
 export function redirected(response: ServerResponse, context: RequestContext, asked: Asked): boolean {
   const location = leaderAddress(context.ports, asked, context)
   if (location === undefined) return false
-  const headers = { ...commonHeaders(context), ...redirectHeaders(location) }
+  const headers = { ...commonHeaders(context), Location: location }
   sendAnswer(response, { status: 307, headers, body: '' })
   return true
 }
@@ -55,12 +55,8 @@ export function redirectedUnread(
   const location = leaderAddress(context.ports, asked, context)
   if (location === undefined) return false
   response.shouldKeepAlive = false
-  response.writeHead(307, { ...redirectHeaders(location), 'Content-Length': 0 })
+  response.writeHead(307, { Location: location, 'Content-Length': 0 })
   response.flushHeaders()
   endAfterBody(request, response, context.options)
   return true
-}
-
-function redirectHeaders(location: string): OutgoingHttpHeaders {
-  return { Location: location, 'Cache-Control': 'no-store' }
 }

@@ -239,7 +239,8 @@ export const recordInputSchema = z
     timestamp: time('The producer’s own time; only shown.').optional(),
   })
   .openapi('RecordInput', {
-    description: 'At most one of value, text and base64; with none of them it is a tombstone.',
+    description:
+      'At most one of value, text and base64; with none of them it is a tombstone. A field that is null counts as left out, except for `value` when neither text nor base64 is given.',
   })
 
 export const batchSchema = z

@@ -5,11 +5,13 @@ import { TopicFollower, type Chunk } from '../reading/follow.ts'
 import { resolvePlan } from '../reading/resolve-plan.ts'
 import { findTarget, type ReadTarget } from '../reading/target.ts'
 import { systemTimers, type Timers } from '../reading/timers.ts'
+import { leaving } from './connection.ts'
 import type { RequestContext } from './context.ts'
 import { freshnessOf, type FreshnessOf } from './freshness.ts'
 import { redirected } from './redirect.ts'
 import { draining, pour } from './pour.ts'
 import { choice, parseQuery } from './query.ts'
+import { abortWithProblem, streamHeaders } from './streamed-answer.ts'
 
 const PARAMETERS = ['from', 'follow', 'partition', 'consistency', 'redirect']
 const CHUNK_BYTES_MAX = 256 * 1024
@@ -17,7 +19,7 @@ const CHUNK_BYTES_MAX = 256 * 1024
 /**
  * GET /v1/topics/{topic}/stream: NDJSON, one record a line, as it arrives; `follow=false` ends at what was readable when
  * it began. A blank line comes every 15 s in which no record did. Rejects with a SynodError as long as nothing was sent; later
- * failures end the answer with a line {"problem"}. `context.params[0]` is the topic's name. A client that takes nothing of what
+ * failures abort it after a line {"problem"}. `context.params[0]` is the topic's name. A client that takes nothing of what
  * waits is the server's socket timeout's matter, as for every answer; here it only stops the reading.
  */
 export async function handleStream(
@@ -47,11 +49,7 @@ export async function handleStream(
     timers,
     findTopic: follows && target.isWholeTopic ? (name) => topics.find(name) : undefined,
   })
-  response.writeHead(200, {
-    'Content-Type': 'application/x-ndjson',
-    'Cache-Control': 'no-store',
-    'X-Accel-Buffering': 'no',
-  })
+  response.writeHead(200, streamHeaders('application/x-ndjson'))
   response.flushHeaders()
   if (request.method === 'HEAD' || response.destroyed) {
     follower.stop()
@@ -59,14 +57,15 @@ export async function handleStream(
     return
   }
   const topicName = target.topic.name
-  await pour(follower, response, {
+  const problem = await pour(follower, response, {
     context,
     timers,
     pieces: (chunk) => lines(topicName, chunk),
-    lastPiece: (problem) => `${JSON.stringify({ problem })}\n`,
-    isEndless: follows,
+    left: follows ? leaving(response) : undefined,
     heartbeat: '\n',
   })
+  if (problem === undefined) response.end()
+  else abortWithProblem(response, problem, context.options)
 }
 
 /** The high watermarks of this moment, for the partitions that are read. */

@@ -7,8 +7,9 @@ import type { partitionSchema, topicChangeSchema, topicSchema, topicSummarySchem
 
 /** Answers as the document has them: brokers' ids are texts, and what is not known is left out. */
 
+/** Includes the id, because revisions start again when a topic is deleted and created again. */
 export function etagOf(topic: Topic): string {
-  return `"${topic.revision}"`
+  return `"${topic.id}-${topic.revision}"`
 }
 
 export function topicJson(topic: Topic, partitions: readonly PartitionState[]): z.infer<typeof topicSchema> {

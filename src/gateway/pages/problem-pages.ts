@@ -108,7 +108,7 @@ function kindOf(code: ErrorCode): ProblemKind {
 
 function retrySentence(code: ErrorCode, { retryable, sideEffects, status }: ProblemKind): string {
   if (sideEffects === 'possible')
-    return 'Not as it is: something may have been stored or changed. It is safe if the request had an `Idempotency-Key`, or `Producer-Id`, `-Epoch` and `-Seq`, from its first try on: then nothing is stored twice, and `retryable` is true.'
+    return 'Not as it is: something may have been stored or changed. It is safe if the request had an `Idempotency-Key` (remembered for 10 minutes by default), or `Producer-Id`, `-Epoch` and `-Seq`, from its first try on: then nothing is stored twice, and `retryable` is true.'
   if (retryable)
     return `Yes. Nothing was stored or changed, and the same request may succeed later${status === 503 ? ': wait as long as `Retry-After` says' : ''}.`
   const same =

@@ -48,7 +48,7 @@ export const REQUEST_PROBLEMS: Readonly<Record<RequestCode, ProblemText>> = {
   },
   'malformed-json': {
     happened: 'The body is not JSON, not UTF-8, or has a value that nests deeper than 32 levels.',
-    todo: 'Check the body with `jq . < file`. Shells often eat quotes: put the body into single quotes or a file.',
+    todo: '`hint` names the likely cause. If your file is valid, it changed on the way: `curl -d` removes line breaks, and shells remove quotes. Send it with `curl --data-binary @file`.',
     example: {
       request: `curl ${AS_JSON} -d '{"records":[' ${HOST}${BATCHES}`,
       instance: BATCHES,
@@ -122,7 +122,7 @@ export const REQUEST_PROBLEMS: Readonly<Record<RequestCode, ProblemText>> = {
   'origin-not-allowed': {
     happened:
       'A page in a browser called, and its origin is not on the list; or the request came over the loopback of the broker’s machine, as from a proxy there, and called the broker by a name that it does not know, as such a page could. The request was refused before it did anything.',
-    todo: 'Start the brokers with the origin in `allowedOrigins`, or serve the page from the broker itself. A name of its own a broker knows by `publicUrl`.',
+    todo: 'Start the brokers with the origin in `allowedOrigins`, or give their own name as `publicUrl`. A program that is not a browser can leave out the Origin header (Python’s websocket-client: `suppress_origin=True`).',
     example: {
       request: `curl -H 'Origin: https://example.com' ${HOST}/v1/topics`,
       instance: '/v1/topics',
@@ -205,7 +205,7 @@ export const REQUEST_PROBLEMS: Readonly<Record<RequestCode, ProblemText>> = {
   },
   'headers-too-large': {
     happened: 'The headers have more than 16 KiB, or there are more than 64.',
-    todo: 'Put long values into the body. A page in a browser may send many cookies: use another host name.',
+    todo: 'In a browser, clear the cookies of this host or use another host name: all ports of a host share their cookies. Otherwise shorten the URL or the longest header.',
     example: {
       request: `curl -H "X-Long: $(head -c 20000 /dev/zero | tr '\\0' x)" ${HOST}/v1/topics`,
       instance: '/',

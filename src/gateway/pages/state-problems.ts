@@ -126,7 +126,7 @@ export const STATE_PROBLEMS: Readonly<Record<StateCode, ProblemText>> = {
     happened: 'The topic was changed since the ETag in `If-Match` was given out.',
     todo: 'GET the topic again, look at what changed, and send its new ETag.',
     example: {
-      request: `curl -X PATCH -H 'If-Match: "3"' ${AS_JSON} -d '{"partitions":6}' ${HOST}${ORDERS}`,
+      request: `curl -X PATCH -H 'If-Match: "t1-3"' ${AS_JSON} -d '{"partitions":6}' ${HOST}${ORDERS}`,
       instance: ORDERS,
       detail: 'The topic was changed since: its ETag is "4".',
     },
@@ -196,7 +196,7 @@ export const STATE_PROBLEMS: Readonly<Record<StateCode, ProblemText>> = {
   'outcome-unknown': {
     happened:
       'The records were handed to the leader, and no decision came back in time. They may be stored, be stored later, or never.',
-    todo: 'With idempotency fields, send the very same request again: it is stored once. Without, read the end of the partition first. Give each request an `Idempotency-Key` to be spared of this.',
+    todo: 'With idempotency fields, send the very same request again: it is stored once. Without, read the end of the partition first. Give each request an `Idempotency-Key` to avoid this; it is remembered for 10 minutes by default.',
     example: { request: PRODUCE, instance: RECORDS, detail: 'Partition 0 did not answer within 6000 ms.' },
   },
   'replica-behind': {
@@ -222,7 +222,7 @@ export const STATE_PROBLEMS: Readonly<Record<StateCode, ProblemText>> = {
   'partial-append': {
     happened:
       'The records of the request went to several partitions. Each part is stored wholly or not at all; some were, others were not.',
-    todo: 'Look at `results`, in the order of the request: a receipt or a problem each. Send again what failed; with an `Idempotency-Key` from the start, all of it.',
+    todo: 'Look at `results`, in the order of the request: a receipt or a problem each. Send again what failed; with an `Idempotency-Key` from the start, all of it (within 10 minutes by default).',
     example: {
       request: `curl ${AS_JSON} -d @records.json ${HOST}${BATCHES}`,
       instance: BATCHES,

@@ -202,6 +202,7 @@ export class TopicFollower {
         bytesMax: this.#options.bytesMax,
         waitMs: waits ? WAIT_MS : 0,
         signal: this.#abort.signal,
+        isFollowing: this.#options.ends === undefined,
       })
       if (!this.#isStopped) this.#keep(place, result, { waits, startedAtMs })
     } catch (error) {

@@ -2,8 +2,8 @@ import type { CommittedBatch } from '../../types/record.ts'
 import { keepEncoding } from './encoded-batch.ts'
 import type { Chunk } from './follow.ts'
 
-/** What is made of whole chunks: arrays of records, and frames of binary sessions. */
-export type ChunkForm = 'arrays' | 'binaryFrame'
+/** What is made of whole chunks: arrays of records, records within a size limit, and frames of binary sessions. */
+export type ChunkForm = 'arrays' | 'boundedRecords' | 'binaryFrame'
 
 interface Latest {
   readonly key: string

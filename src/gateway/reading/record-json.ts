@@ -1,13 +1,25 @@
+import { escapeLineSeparators } from '../../types/json-line.ts'
 import type { CommittedBatch, StoredRecord } from '../../types/record.ts'
 import { TIMESTAMP_MS_MAX } from '../http/timestamp.ts'
 
 /**
  * A record as readers get it, as one line of JSON without the line's end: topic, partition, offset, timestamp, key,
  * value or text or base64, contentType, headers. What is not there is left out; a tombstone has none of the three values.
- * A JSON value stands as it was sent, byte for byte, but line breaks between its tokens are shown as spaces.
+ * A JSON value appears byte for byte, except that line breaks between tokens become spaces and line separators are escaped.
  */
 export function recordJson(topicName: string, partition: number, record: StoredRecord): string {
   return lineOf(placeOf(topicName, partition), record)
+}
+
+/** Stands in for a record that is too large for its reader: the position, the size of the value, and the path to fetch it from. */
+export function recordReferenceJson(
+  topic: string,
+  partition: number,
+  { offset, timestampMs, value }: StoredRecord,
+): string {
+  const href = `/v1/topics/${topic}/partitions/${partition}/records/${offset}`
+  const timestamp = timeText(timestampMs)
+  return JSON.stringify({ topic, partition, offset, timestamp, omitted: true, size: value.byteLength, href })
 }
 
 /** One line a record of the batch, in offset order. The topic and partition are those that the batch belongs to. */
@@ -37,7 +49,7 @@ function lineOf(place: string, record: StoredRecord, value = valueMember(record)
   line += value
   if (record.contentType !== undefined) line += `,"contentType":${JSON.stringify(record.contentType)}`
   if (record.headers.length > 0) line += `,"headers":${headersText(record.headers)}`
-  return `${line}}`
+  return escapeLineSeparators(`${line}}`)
 }
 
 function valueMember(record: StoredRecord): string {

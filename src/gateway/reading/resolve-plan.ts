@@ -1,3 +1,5 @@
+import { SynodError } from '../../errors.ts'
+import { invariant } from '../../types/invariant.ts'
 import type { Freshness, Log, StartPosition } from '../ports.ts'
 import type { Topic } from '../../types/topic.ts'
 import type { StartPlan } from './start-position.ts'
@@ -57,4 +59,42 @@ async function startOf(
     freshness,
   })
   return position.offset
+}
+
+/** Like `resolvePlan` for the offsets of a cursor, but skips trimmed records and counts them. */
+export async function resolveCursor(
+  log: Log,
+  topic: Topic,
+  plan: StartPlan,
+  timers: Timers,
+  freshnessOf?: (partition: number) => Freshness | undefined,
+): Promise<{ readonly starts: ReadonlyMap<number, number>; readonly lostCount: number }> {
+  const starts = new Map<number, number>()
+  let lostCount = 0
+  // Most often nothing is lost, and all partitions are asked together; then it is one after the other.
+  try {
+    return { starts: await resolvePlan(log, topic, plan, timers, freshnessOf), lostCount }
+  } catch (error) {
+    if (trimmedTo(error) === undefined) throw error
+  }
+  for (const [partition, position] of plan) {
+    invariant(position.kind === 'offset', 'A cursor holds offsets.')
+    try {
+      const found = await resolvePlan(log, topic, new Map([[partition, position]]), timers, freshnessOf)
+      starts.set(partition, found.get(partition) ?? position.offset)
+    } catch (error) {
+      const logStart = trimmedTo(error)
+      if (logStart === undefined || logStart <= position.offset) throw error
+      starts.set(partition, logStart)
+      lostCount += logStart - position.offset
+    }
+  }
+  return { starts, lostCount }
+}
+
+/** The first offset that is still there, if that is what the error says. */
+export function trimmedTo(error: unknown): number | undefined {
+  if (!(error instanceof SynodError) || error.code !== 'offset-trimmed') return undefined
+  const logStart = error.facts['logStart']
+  return typeof logStart === 'number' ? logStart : undefined
 }

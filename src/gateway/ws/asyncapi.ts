@@ -2,6 +2,7 @@ import { stringify } from 'yaml'
 
 import { openapiDocument } from '../http/document.ts'
 import { CLOSE_CODE, CLOSE_REASONS } from './close-code.ts'
+import { SERVER_FRAME_BYTES_MAX } from './frame-size.ts'
 import { CLIENT_FRAMES, frameSchemaName, SERVER_FRAMES } from './session-frames.ts'
 
 /** Changes when the frames do, not with every release of the broker. */
@@ -43,7 +44,9 @@ export function asyncapiDocument(): object {
       description:
         'Many subscriptions and produces on one WebSocket. The first frame is `welcome`. Each frame is an object whose ' +
         '`type` is its name. In synod.v1.json it is one text message. In synod.v1.bin it is one binary message: the length of ' +
-        'a header (u32, big-endian), the header, which is the object, then the values of its records as they are.',
+        'a header (u32, big-endian), the header, which is the object, then the values of its records as they are. ' +
+        `A client has to accept messages of up to ${SERVER_FRAME_BYTES_MAX} bytes (\`welcome.limits.serverFrameBytes\`). ` +
+        'In a frame of the client, an optional field that is null counts as left out.',
       license: { name: 'Apache-2.0', url: 'https://www.apache.org/licenses/LICENSE-2.0' },
       contact: { name: 'Synod' },
       tags: [{ name: 'records', description: 'Producing and reading' }],

@@ -1,14 +1,15 @@
 import type { CommittedBatch, RecordForm, StoredRecord } from '../../types/record.ts'
-import type { Chunk } from '../reading/follow.ts'
+import { recordsOf, type Chunk } from '../reading/follow.ts'
 import { encodedFrom, encodedOnce, type EncodedBatch } from '../reading/encoded-batch.ts'
 import { latestAnswer } from '../reading/latest-answer.ts'
-import { asBuffer, batchLines } from '../reading/record-json.ts'
+import { asBuffer, batchLines, recordJson, recordReferenceJson } from '../reading/record-json.ts'
+import { SERVER_FRAME_BYTES_MAX } from './frame-size.ts'
 import { headerLength, textFrame, writeHeader, type Opcode } from './frame.ts'
 
-/** How a subscriber wants its records: one a frame, arrays of up to `batchMax`, or only the values. */
+/** How a subscriber wants its records: one a frame, arrays of up to `batchMax`, or only the values. `bytesMax` bounds a frame. */
 export type FrameStyle =
-  | { readonly kind: 'records' }
-  | { readonly kind: 'arrays'; readonly batchMax: number }
+  | { readonly kind: 'records'; readonly bytesMax?: number | undefined }
+  | { readonly kind: 'arrays'; readonly batchMax: number; readonly bytesMax?: number | undefined }
   | { readonly kind: 'values' }
 
 /**
@@ -17,16 +18,24 @@ export type FrameStyle =
  */
 export function chunkFrames(topicName: string, chunk: Chunk, style: FrameStyle): readonly Buffer[] {
   switch (style.kind) {
-    case 'records':
-      return chunk.batches.map((batch) =>
+    case 'records': {
+      const { bytesMax = Infinity } = style
+      const shared = chunk.batches.map((batch) =>
         encodedFrom(batch, recordFrames(topicName, chunk, batch), chunk.fromOffset),
       )
+      if (shared.every((frames) => frames.length <= bytesMax)) return shared
+      return latestAnswer(chunk, 'boundedRecords', String(bytesMax), () => [
+        Buffer.concat(linesWithin(bytesMax, topicName, chunk).map(textFrame)),
+      ])
+    }
     case 'values':
       return chunk.batches.map((batch) => encodedFrom(batch, valueFrames(batch), chunk.fromOffset))
-    case 'arrays':
-      return latestAnswer(chunk, 'arrays', String(style.batchMax), () => [
-        encodeArrays(topicName, chunk, style.batchMax),
+    case 'arrays': {
+      const { batchMax, bytesMax = SERVER_FRAME_BYTES_MAX } = style
+      return latestAnswer(chunk, 'arrays', `${batchMax} ${bytesMax}`, () => [
+        encodeArrays(linesWithin(bytesMax - '[]'.length, topicName, chunk), batchMax, bytesMax),
       ])
+    }
   }
 }
 
@@ -74,12 +83,29 @@ function roomFor(payloadLengths: readonly number[]): EncodedBatch {
   return { bytes: Buffer.allocUnsafeSlow(total), starts }
 }
 
-function encodeArrays(topicName: string, chunk: Chunk, batchMax: number): Buffer {
-  const lines = chunk.batches.flatMap((batch) => batchLines(topicName, chunk.partition, batch))
-  const begin = chunk.fromOffset - (chunk.batches[0]?.baseOffset ?? chunk.fromOffset)
-  const frames: Buffer[] = []
-  for (let at = Math.max(0, begin); at < lines.length; at += batchMax) {
-    frames.push(textFrame(`[${lines.slice(at, at + batchMax).join(',')}]`))
+/** Each record as JSON, or a reference to it if that has more than `bytesMax` bytes. */
+function linesWithin(bytesMax: number, topicName: string, chunk: Chunk): readonly string[] {
+  return recordsOf(chunk).map((record) => {
+    const line = recordJson(topicName, chunk.partition, record)
+    return Buffer.byteLength(line) <= bytesMax
+      ? line
+      : recordReferenceJson(topicName, chunk.partition, record)
+  })
+}
+
+function encodeArrays(lines: readonly string[], batchMax: number, bytesMax: number): Buffer {
+  const arrays: string[][] = []
+  let array: string[] = []
+  let bytesLeft = 0
+  for (const line of lines) {
+    // Each element is followed by a comma or the closing bracket.
+    const bytes = Buffer.byteLength(line) + 1
+    if (bytes > bytesLeft || array.length === batchMax) {
+      arrays.push((array = []))
+      bytesLeft = bytesMax - '['.length
+    }
+    array.push(line)
+    bytesLeft -= bytes
   }
-  return Buffer.concat(frames)
+  return Buffer.concat(arrays.map((elements) => textFrame(`[${elements.join(',')}]`)))
 }

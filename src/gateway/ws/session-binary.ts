@@ -3,7 +3,7 @@ import { isUtf8 } from 'node:buffer'
 import { SynodError } from '../../errors.ts'
 import type { RecordForm } from '../../types/record.ts'
 import type { PlacedDraft } from '../http/append.ts'
-import { placeHeads, VALUE_FIELDS } from '../http/batch-body.ts'
+import { placeHeads } from '../http/batch-body.ts'
 import { isJson } from '../http/json-slices.ts'
 import { recordsOf, type Chunk } from '../reading/follow.ts'
 import { latestAnswer } from '../reading/latest-answer.ts'
@@ -97,10 +97,10 @@ interface Shape {
 
 function shapeOf(record: unknown, index: number): Shape {
   if (typeof record !== 'object' || record === null || Array.isArray(record)) return { rest: record }
-  const { form, size, ...rest } = record as Readonly<Record<string, unknown>>
-  if (VALUE_FIELDS.some((field) => Object.hasOwn(rest, field)))
+  const { form, size, value, text, base64, ...rest } = record as Readonly<Record<string, unknown>>
+  if ((value ?? text ?? base64 ?? undefined) !== undefined)
     throw invalid(`/records/${index}`, 'A value stands in the header, and belongs behind it.')
-  return { form, size, rest }
+  return { form: form ?? undefined, size: size ?? undefined, rest }
 }
 
 function slice(values: Buffer, at: number, size: unknown, pointer: string): Buffer {

@@ -106,7 +106,8 @@ const welcome = z
     heartbeatMs: count('How often a `heartbeat` comes.'),
     limits: z.strictObject({
       subscriptions: count('Subscriptions at the same time.'),
-      frameBytes: count('A frame of the client.'),
+      frameBytes: count('The largest frame that the client may send.'),
+      serverFrameBytes: count('The largest frame that the broker sends. The client has to accept this size.'),
       recordBytes: count('Key, value and headers of one record.'),
     }),
   })

@@ -1,6 +1,7 @@
 import { SynodError } from '../../errors.ts'
-import { BATCH_DEPTH, parseJson } from '../http/json-slices.ts'
+import { BATCH_DEPTH, parseJson, withoutBom } from '../http/json-slices.ts'
 import { meantOrAll } from '../http/suggest.ts'
+import { withoutUnsetFields } from '../http/unset-fields.ts'
 import { encodedOnce, type EncodedBatch } from '../reading/encoded-batch.ts'
 import type { Chunk } from '../reading/follow.ts'
 import { batchHeads, batchLines } from '../reading/record-json.ts'
@@ -16,14 +17,16 @@ const LINES_OF = { elements: batchLines, heads: batchHeads } as const
 
 /** Errors: 'malformed-json', 'unknown-field', 'invalid-field' with a pointer: the frame is no frame. */
 export function readFrame(json: Buffer): ClientFrame {
-  const body = parseJson(json, BATCH_DEPTH)
+  const body = parseJson(withoutBom(json), BATCH_DEPTH)
   const type: unknown = typeof body === 'object' && body !== null && 'type' in body ? body.type : undefined
   const names = Object.keys(READ_FRAMES)
   if (typeof type !== 'string' || !Object.hasOwn(READ_FRAMES, type)) {
     const given = typeof type === 'string' ? type.slice(0, 64) : ''
     throw fault('invalid-field', '/type', `There is no frame of type '${given}'.`, meantOrAll(given, names))
   }
-  const parsed = READ_FRAMES[type as keyof typeof READ_FRAMES].safeParse(body)
+  const schema = READ_FRAMES[type as keyof typeof READ_FRAMES]
+  const asSent = schema.safeParse(body)
+  const parsed = asSent.success ? asSent : schema.safeParse(withoutUnsetFields(schema, body))
   if (parsed.success) return parsed.data
   const issue = parsed.error.issues[0]
   const pointer = (issue?.path ?? []).map((part) => `/${String(part).slice(0, 128)}`).join('')

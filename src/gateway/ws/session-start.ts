@@ -1,9 +1,8 @@
 import { SynodError } from '../../errors.ts'
-import { invariant } from '../../types/invariant.ts'
 import type { Topic } from '../../types/topic.ts'
 import type { Ports } from '../ports.ts'
-import { resolvePlan } from '../reading/resolve-plan.ts'
-import { CURSOR_PREFIX, type StartPlan } from '../reading/start-position.ts'
+import { resolveCursor, resolvePlan } from '../reading/resolve-plan.ts'
+import { CURSOR_PREFIX } from '../reading/start-position.ts'
 import { findTarget } from '../reading/target.ts'
 import type { Timers } from '../reading/timers.ts'
 
@@ -51,43 +50,7 @@ export async function findStart({ ports, timers }: StartPorts, request: StartReq
   const { topic, plan, isWholeTopic } = target
   const canLose = cursor !== undefined || from?.startsWith(CURSOR_PREFIX) === true
   const found = canLose
-    ? await startsAfterLoss({ ports, timers }, topic, plan)
+    ? await resolveCursor(ports.log, topic, plan, timers)
     : { starts: await resolvePlan(ports.log, topic, plan, timers), lostCount: 0 }
   return { topic, isWholeTopic, ...found }
-}
-
-/** The same places, or where the log begins now in partitions of which the next records are trimmed. */
-async function startsAfterLoss(
-  { ports, timers }: StartPorts,
-  topic: Topic,
-  plan: StartPlan,
-): Promise<{ readonly starts: ReadonlyMap<number, number>; readonly lostCount: number }> {
-  const starts = new Map<number, number>()
-  let lostCount = 0
-  // Most often nothing is lost, and all partitions are asked together; then it is one after the other.
-  try {
-    return { starts: await resolvePlan(ports.log, topic, plan, timers), lostCount }
-  } catch (error) {
-    if (trimmedTo(error) === undefined) throw error
-  }
-  for (const [partition, position] of plan) {
-    invariant(position.kind === 'offset', 'A cursor holds offsets.')
-    try {
-      const found = await resolvePlan(ports.log, topic, new Map([[partition, position]]), timers)
-      starts.set(partition, found.get(partition) ?? position.offset)
-    } catch (error) {
-      const logStart = trimmedTo(error)
-      if (logStart === undefined || logStart <= position.offset) throw error
-      starts.set(partition, logStart)
-      lostCount += logStart - position.offset
-    }
-  }
-  return { starts, lostCount }
-}
-
-/** The first offset that is still there, if that is what the error says. */
-export function trimmedTo(error: unknown): number | undefined {
-  if (!(error instanceof SynodError) || error.code !== 'offset-trimmed') return undefined
-  const logStart = error.facts['logStart']
-  return typeof logStart === 'number' ? logStart : undefined
 }

@@ -3,12 +3,14 @@ import { invariant } from '../../types/invariant.ts'
 import type { Topic } from '../../types/topic.ts'
 import { encodeCursor } from '../reading/cursor.ts'
 import { TopicFollower, type Chunk } from '../reading/follow.ts'
+import { trimmedTo } from '../reading/resolve-plan.ts'
 import { UNREADABLE_MS_MAX } from '../reading/retry.ts'
 import type { WebSocketConnection } from './connection.ts'
 import { granted, type Credit, type CreditGrant } from './credit.ts'
 import { Flow } from './flow.ts'
+import { frameSizedParts } from './frame-size.ts'
 import type { ServerFrame } from './session-frames.ts'
-import { trimmedTo, type SessionStart, type StartPorts } from './session-start.ts'
+import type { SessionStart, StartPorts } from './session-start.ts'
 import type { RecordsHead } from './session-codec.ts'
 
 /** Small, since a subscription without credit holds one. */
@@ -119,7 +121,7 @@ export class SessionSubscription {
       follower,
       connection,
       credit: this.#credit,
-      encode: (chunk) => this.#encode(stage, chunk),
+      encode: (chunk) => frameSizedParts(chunk).flatMap((part) => this.#encode(stage, part)),
       fanOut,
     })
     const epoch = before === undefined ? 0 : before.epoch + 1

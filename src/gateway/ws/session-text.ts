@@ -1,6 +1,6 @@
 import { SynodError } from '../../errors.ts'
 import { parseBatch } from '../http/batch-body.ts'
-import { memberSlices } from '../http/json-slices.ts'
+import { memberSlices, withoutBom } from '../http/json-slices.ts'
 import type { Chunk } from '../reading/follow.ts'
 import { headerLength, textFrame, writeHeader } from './frame.ts'
 import type { RecordsHead, SessionCodec } from './session-codec.ts'
@@ -22,7 +22,7 @@ export const TEXT_CODEC: SessionCodec = {
 
 /** The body of a batch, as HTTP takes it, cut out of a produce frame so that values stay byte for byte. */
 function batchOf(data: Buffer): Buffer {
-  const records = memberSlices(data).get('records') ?? Buffer.from('null')
+  const records = memberSlices(withoutBom(data)).get('records') ?? Buffer.from('null')
   return Buffer.concat([Buffer.from('{"records":'), records, Buffer.from('}')])
 }
 

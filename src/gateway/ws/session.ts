@@ -6,6 +6,7 @@ import { toProblem } from '../problem.ts'
 import type { Timers } from '../reading/timers.ts'
 import { CLOSE_CODE, findsNoQuorum } from './close-code.ts'
 import type { WebSocketConnection } from './connection.ts'
+import { SERVER_FRAME_BYTES_MAX } from './frame-size.ts'
 import type { SessionCodec } from './session-codec.ts'
 import type { ClientFrame, ClientFrameOf, ServerFrame } from './session-frames.ts'
 import { SessionProduces } from './session-produces.ts'
@@ -94,6 +95,7 @@ export class Session implements ServedSocket {
       limits: {
         subscriptions: SUBSCRIPTIONS_MAX,
         frameBytes: parts.frameBytesMax,
+        serverFrameBytes: SERVER_FRAME_BYTES_MAX,
         recordBytes: options.recordBytesMax,
       },
     })

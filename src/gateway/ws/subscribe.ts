@@ -4,6 +4,7 @@ import type { Duplex } from 'node:stream'
 import type { WebSocketServer } from 'ws'
 import { SynodError } from '../../errors.ts'
 import { invariant } from '../../types/invariant.ts'
+import type { OriginGuard } from '../http/cors.ts'
 import { parseQuery } from '../http/query.ts'
 import type { GatewayLog } from '../options.ts'
 import type { Ports } from '../ports.ts'
@@ -29,8 +30,7 @@ const CLOSE_MS_MAX = 2_000
 export interface SubscribeDependencies {
   readonly ports: Pick<Ports, 'log' | 'topics' | 'cluster'>
   readonly sessions: SessionParts
-  /** Whether the request's Origin, if it has one, is listed or the broker's own. */
-  readonly isOriginAllowed: (request: IncomingMessage) => boolean
+  readonly origins: OriginGuard
   /** Subscribers at the same time, handshakes included; more get 503. */
   readonly subscribersMax: number
   readonly newRequestId: () => string
@@ -152,12 +152,7 @@ class SubscribeServer {
 
   /** Everything that can be refused is looked at before the 101, in the order from cheap to dear. */
   async #prepare(request: IncomingMessage): Promise<Prepared> {
-    if (!this.#dependencies.isOriginAllowed(request)) {
-      const origin = (request.headers.origin ?? '').slice(0, 200)
-      throw new SynodError('origin-not-allowed', `Pages of '${origin}' may not subscribe.`, {
-        hint: 'Start the broker with this origin in its list of allowed origins.',
-      })
-    }
+    this.#dependencies.origins.checkOrigin(request)
     checkHandshake(request)
     const isSession = (request.url ?? '/').split('?', 1)[0] === SESSION_PATH
     if (isSession) parseQuery((request.url ?? '').slice(SESSION_PATH.length + 1), [])

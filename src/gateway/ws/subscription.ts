@@ -10,9 +10,10 @@ import { UNREADABLE_MS_MAX } from '../reading/retry.ts'
 import { findTarget } from '../reading/target.ts'
 import type { Timers } from '../reading/timers.ts'
 import type { FrameStyle } from './batch-frames.ts'
+import { FRAME_LIMIT_BYTES_MIN, SERVER_FRAME_BYTES_MAX } from './frame-size.ts'
 
 const PATH = /^\/v1\/topics\/([^/]+)\/subscribe$/
-const PARAMETERS = ['from', 'partition', 'batch', 'values', 'consistency', 'redirect']
+const PARAMETERS = ['from', 'partition', 'batch', 'maxBytes', 'values', 'consistency', 'redirect']
 const CHUNK_BYTES_MAX = 256 * 1024
 const ARRAY_RECORDS_MAX = 1_000
 
@@ -112,14 +113,15 @@ function topicOf(path: string): string {
 
 function styleOf(query: Query): FrameStyle {
   const batchMax = wholeNumber(query, 'batch', { min: 1, max: ARRAY_RECORDS_MAX })
+  const bytesMax = wholeNumber(query, 'maxBytes', { min: FRAME_LIMIT_BYTES_MIN, max: SERVER_FRAME_BYTES_MAX })
   const values = choice(query, 'values', ['only'])
-  if (batchMax !== undefined && values !== undefined) {
+  if ((batchMax ?? bytesMax) !== undefined && values !== undefined) {
     throw new SynodError(
       'invalid-parameter',
-      'batch and values=only do not go together: a value may be any bytes.',
+      `${batchMax === undefined ? 'maxBytes' : 'batch'} and values=only do not go together: a value may be any bytes.`,
       { hint: 'Leave one of the two out.' },
     )
   }
-  if (batchMax !== undefined) return { kind: 'arrays', batchMax }
-  return { kind: values === undefined ? 'records' : 'values' }
+  if (batchMax !== undefined) return { kind: 'arrays', batchMax, bytesMax }
+  return values === undefined ? { kind: 'records', bytesMax } : { kind: 'values' }
 }

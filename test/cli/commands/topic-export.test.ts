@@ -59,6 +59,17 @@ async function run(cluster: FakeCluster, options: Partial<ExportOptions> = {}): 
 const WHOLE = [line(0, 0), line(0, 1), line(0, 2), line(1, 0)].join('')
 
 describe('synod topic export', () => {
+  test('fails if the topic was created again meanwhile', async (t) => {
+    let lookups = 0
+    const cluster = await startTopic(t, {
+      ends: [3, 1],
+      get topicId() {
+        return `t${++lookups}`
+      },
+    })
+    await assert.rejects(run(cluster), /created again during the export/)
+  })
+
   test('writes each partition between the two ends, which are fixed first', async (t) => {
     const cluster = await startTopic(t, { ends: [3, 1] })
     assert.equal((await run(cluster)).map((text) => `${text}\n`).join(''), WHOLE)

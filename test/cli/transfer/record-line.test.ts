@@ -6,6 +6,12 @@ import { recordOfLine } from '../../../src/cli/transfer/record-line.ts'
 const KEPT = { partitionCount: 4, isAnew: false }
 
 describe('recordOfLine', () => {
+  test('takes null for a field that is left out', () => {
+    const line = '{"partition":null,"key":null,"value":null,"text":"a","contentType":null}'
+    assert.equal(recordOfLine(line, 1, KEPT).body, '{"text":"a","partition":0}')
+    assert.equal(recordOfLine('{"value":null}', 1, KEPT).body, '{"value":null,"partition":0}')
+  })
+
   test('keeps the source of what a batch takes and leaves out where the record was', () => {
     const line =
       '{"topic":"t","partition":2,"offset":7,"timestamp":"2026-01-31T12:00:00.000Z","key":"k","value":{"n": 12345678901234567890},"headers":{"a":"b"}}'

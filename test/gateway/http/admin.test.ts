@@ -21,7 +21,7 @@ test('PUT creates a topic, and again says that it is so already', async (t) => {
   }
   const created = await call('PUT', '/v1/topics/orders', spec)
   assert.equal(created.status, 201)
-  assert.equal(created.headers.get('etag'), '"1"')
+  assert.equal(created.headers.get('etag'), '"1-1"')
   const topic = created.json() as TopicBody
   assert.deepEqual(
     topic.partitions.map(({ partition, leader, replicas }) => [partition, leader, replicas]),
@@ -69,7 +69,7 @@ test('bodies that do not fit are refused, each fault with its pointer', async (t
   await put('invalid-config', '{"partitions":0}')
   await put('invalid-config', '{"partitions":1001}')
   await put('invalid-config', '{"config":{"recordBytesMax":0}}')
-  await put('invalid-field', '{"config":{"recordBytesMax":null}}')
+  await put('invalid-field', '{"config":{"recordBytesMax":"1"}}')
   await put('not-enough-brokers', '{"replicationFactor":5}')
   await put('malformed-json', '{')
   await put('batch-too-large', `{"partitions":1${' '.repeat(65_536)}}`)
@@ -100,16 +100,16 @@ test('PATCH changes what it names, and only at the ETag that it names', async (t
   const changed = await call(
     'PATCH',
     '/v1/topics/t',
-    patch({ partitions: 4, config: { minInSync: null, closed: true } }, { 'If-Match': '"1"' }),
+    patch({ partitions: 4, config: { minInSync: null, closed: true } }, { 'If-Match': '"1-1"' }),
   )
-  assert.equal(changed.headers.get('etag'), '"2"')
+  assert.equal(changed.headers.get('etag'), '"1-2"')
   const topic = changed.json() as TopicBody
   assert.deepEqual(
     [topic.partitions.length, topic.config['minInSync'], topic.config['closed']],
     [4, null, true],
   )
-  await refused('etag-mismatch', 'PATCH', '/v1/topics/t', patch({}, { 'If-Match': '"1"' }))
-  await refused('etag-mismatch', 'PATCH', '/v1/topics/t', patch({}, { 'If-Match': 'W/"2"' }))
+  await refused('etag-mismatch', 'PATCH', '/v1/topics/t', patch({}, { 'If-Match': '"1-1"' }))
+  await refused('etag-mismatch', 'PATCH', '/v1/topics/t', patch({}, { 'If-Match': 'W/"1-2"' }))
   assert.equal((await call('PATCH', '/v1/topics/t', patch({}, { 'If-Match': '*' }))).status, 200)
   await refused('invalid-config', 'PATCH', '/v1/topics/t', patch({ partitions: 3 }))
   await refused('unknown-field', 'PATCH', '/v1/topics/t', patch({ replicationFactor: 2 }))
@@ -120,8 +120,8 @@ test('PATCH changes what it names, and only at the ETag that it names', async (t
 test('DELETE removes a topic, at its ETag if one is named', async (t) => {
   const { call, refused, ports } = await openGateway(t)
   ports.topics.add('t')
-  await refused('etag-mismatch', 'DELETE', '/v1/topics/t', { headers: { 'If-Match': '"9"' } })
-  assert.equal((await call('DELETE', '/v1/topics/t', { headers: { 'If-Match': '"1"' } })).status, 204)
+  await refused('etag-mismatch', 'DELETE', '/v1/topics/t', { headers: { 'If-Match': '"1-9"' } })
+  assert.equal((await call('DELETE', '/v1/topics/t', { headers: { 'If-Match': '"1-1"' } })).status, 204)
   await refused('topic-not-found', 'DELETE', '/v1/topics/t')
 })
 

@@ -8,6 +8,7 @@ import { SynodError } from '../../../src/errors.ts'
 import { ByteBudget } from '../../../src/gateway/http/byte-budget.ts'
 import { handleEvents } from '../../../src/gateway/http/events.ts'
 import { DEFAULT_GATEWAY_OPTIONS } from '../../../src/gateway/options.ts'
+import { encodeCursor } from '../../../src/gateway/reading/cursor.ts'
 import { eventually } from '../../support/eventually.ts'
 import { fakePorts } from '../fakes.ts'
 import { VirtualTimers } from '../reading/virtual-timers.ts'
@@ -162,5 +163,32 @@ test('an EventSource is told to come again where another client is told what pas
   assert.equal(answer.headers.get('content-type'), 'text/event-stream')
   assert.match(answer.text, /^retry: 1000\nevent: problem\ndata: \{.*"code":"draining".*\}\n\n$/)
   await refused('draining', 'GET', `${EVENTS}?from=0`)
-  assert.equal((await fetch(`${url}/v1/topics/missing/events`, { headers })).status, 404)
+  assert.equal((await fetch(`${url}${EVENTS}?partition=9`, { headers })).status, 404)
+})
+
+test('a trim that overtakes an open stream is a reset, and the stream goes on', async (t) => {
+  const { url, ports } = await openGateway(t)
+  const topic = ports.topics.add('t')
+  const seen = await listen(t, `${url}${EVENTS}`)
+  await eventually(() => assert.equal(ports.log.waitingCount, 1))
+  ports.log.beforeRead = () => {
+    ports.log.beforeRead = () => undefined
+    for (const value of ['b', 'c', 'd']) ports.log.put(topic, 0, [{ value }])
+    ports.log.trim(topic, 0, 3)
+  }
+  ports.log.put(topic, 0, [{ value: 'a' }])
+  await eventually(() => assert.match(seen.text(), /"a"[^]*event: reset\ndata: .*"lost":2,[^]*"d"/))
+  assert.deepEqual(
+    seen.records().map(({ place }) => place),
+    ['0@0', '0@3'],
+  )
+})
+
+test('an id beyond the end of a restored topic is a reset', async (t) => {
+  const { url, ports } = await openGateway(t)
+  const topic = ports.topics.add('t')
+  ports.log.put(topic, 0, [{ value: 'a' }])
+  const id = encodeCursor({ topicId: topic.id, isWholeTopic: true, places: new Map([[0, 9]]), turn: 0 })
+  const seen = await listen(t, `${url}${EVENTS}`, { 'Last-Event-ID': id })
+  await eventually(() => assert.match(seen.text(), /event: reset\ndata: .*"offset-out-of-range"[^]*"a"/))
 })

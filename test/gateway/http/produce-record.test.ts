@@ -26,20 +26,19 @@ test('the body is the value, and curl’s default content type counts as none', 
   assert.equal(Buffer.from(draft.value).toString(), 'hello')
 })
 
-test('the form is JSON only if the content type says so and the value parses, within 32 levels', async (t) => {
-  const { call, ports } = await openGateway(t)
+test('a body with a JSON content type must be JSON of at most 32 levels', async (t) => {
+  const { call, refused, ports } = await openGateway(t)
   ports.topics.add('t')
-  const json = { 'Content-Type': 'application/vnd.order+json; charset=utf-8' }
-  await call('POST', '/v1/topics/t/records', { body: '{"a": 1e400}', headers: json })
-  await call('POST', '/v1/topics/t/records', { body: '{"a": ', headers: json })
-  await call('POST', '/v1/topics/t/records', { body: '{"a": 1}', headers: { 'Content-Type': 'text/plain' } })
-  await call('POST', '/v1/topics/t/records', { body: new Uint8Array([0xff, 0x00, 0xfe]), headers: json })
-  await call('POST', '/v1/topics/t/records', { body: '', headers: json })
+  const headers = { 'Content-Type': 'application/vnd.order+json; charset=utf-8' }
   const nested = (depth: number) => `${'['.repeat(depth)}${']'.repeat(depth)}`
-  await call('POST', '/v1/topics/t/records', { body: nested(32), headers: json })
-  await call('POST', '/v1/topics/t/records', { body: nested(33), headers: json })
-  const forms = ports.log.appends.map(({ records }) => records[0]?.form)
-  assert.deepEqual(forms, ['json', 'text', 'text', 'bytes', 'text', 'json', 'text'])
+  for (const body of ['{"a": 1e400}', nested(32)])
+    await call('POST', '/v1/topics/t/records', { body, headers })
+  for (const body of ['{"a": ', new Uint8Array([0xff, 0x00, 0xfe]), '', nested(33)])
+    await refused('malformed-json', 'POST', '/v1/topics/t/records', { body, headers })
+  assert.deepEqual(
+    ports.log.appends.map(({ records }) => records[0]?.form),
+    ['json', 'json'],
+  )
   assert.equal(ports.log.appends[0]?.records[0]?.contentType, 'application/vnd.order+json; charset=utf-8')
 })
 

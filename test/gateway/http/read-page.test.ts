@@ -135,7 +135,7 @@ test('a whole page between two offsets is the same for ever: it has an ETag and 
   const first = await call('GET', `${RECORDS}?from=2&until=5`)
   const etag = first.headers.get('etag') ?? ''
   assert.match(etag, /^"[^"]+"$/)
-  assert.equal(first.headers.get('cache-control'), 'max-age=31536000, immutable')
+  assert.equal(first.headers.get('cache-control'), 'no-cache')
   assert.equal(first.headers.get('vary'), 'Origin')
   assert.deepEqual(Object.keys(first.json() as Page), ['records', 'nextOffset', 'upToDate', 'cursor'])
   ports.log.put(topic, 0, [{ value: 'more' }])
@@ -167,7 +167,11 @@ test('a page that may still change is not kept by caches', async (t) => {
   ]) {
     const answer = await call('GET', `${RECORDS}?${query}`, { headers: { 'If-None-Match': '*' } })
     assert.equal(answer.status, 200, query)
-    assert.deepEqual([answer.headers.get('etag'), answer.headers.get('cache-control')], [null, null], query)
+    assert.deepEqual(
+      [answer.headers.get('etag'), answer.headers.get('cache-control')],
+      [null, 'no-store'],
+      query,
+    )
     assert.ok('highWatermark' in (answer.json() as Page), query)
   }
   const full = await call('GET', `${RECORDS}?from=2&until=11&limit=3`)

@@ -85,7 +85,7 @@ test('a value never changes: it has an ETag, and who holds it gets 304', async (
   ports.log.put(topic, 0, [{ value: 'a' }, { value: 'b' }])
   const first = await call('GET', '/v1/topics/t/partitions/0/records/0')
   const etag = first.headers.get('etag') ?? ''
-  assert.equal(first.headers.get('cache-control'), 'max-age=31536000, immutable')
+  assert.equal(first.headers.get('cache-control'), 'no-cache')
   const headers = { 'If-None-Match': etag }
   const held = await call('GET', '/v1/topics/t/partitions/0/records/0', { headers })
   assert.deepEqual([held.status, held.text], [304, ''])

@@ -6,7 +6,7 @@ import {
   checkHeaders,
   checkKey,
   draftBytes,
-  formOf,
+  valueOfBody,
   isJsonType,
   KEY_BYTES_MAX,
   RECORD_HEADERS_BYTES_MAX,
@@ -35,10 +35,10 @@ test('types are JSON by their essence', () => {
     assert.ok(!isJsonType(type), type)
 })
 
-test('a value with a byte order mark is no JSON', () => {
-  assert.equal(formOf(Buffer.from('\ufeff{}'), 'application/json'), 'text')
-  assert.equal(formOf(Buffer.from('"\\ud800"'), 'application/json'), 'json')
-  assert.equal(formOf(Buffer.from([0x22, 0xed, 0xa0, 0x80, 0x22]), 'application/json'), 'bytes')
+test('JSON may escape a lone surrogate, but not contain one', () => {
+  assert.equal(valueOfBody(Buffer.from('"\\ud800"'), 'application/json').form, 'json')
+  const raw = Buffer.from([0x22, 0xed, 0xa0, 0x80, 0x22])
+  assert.throws(() => valueOfBody(raw, 'application/json'), { code: 'malformed-json' })
 })
 
 test('keys and headers are taken up to their bounds', () => {

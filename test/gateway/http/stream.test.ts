@@ -108,7 +108,7 @@ test('follows from the latest record by default, and the headers come at once', 
   server.ports.log.put(topic, 0, text('old'))
   const { response, lines } = await tail(t, `${server.url}/t/stream`)
   assert.equal(response.headers.get('content-type'), 'application/x-ndjson')
-  assert.equal(response.headers.get('cache-control'), 'no-store')
+  assert.equal(response.headers.get('cache-control'), 'no-store, no-transform')
   server.ports.log.put(topic, 0, text('new'))
   server.ports.log.put(topic, 1, text('other'))
   await eventually(() => assert.equal(lines().length, 2))

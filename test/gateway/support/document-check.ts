@@ -25,6 +25,7 @@ export function checkAgainstDocument(method: string, path: string, answer: SeenA
   assert.ok(answer.headers.get('request-id'), `${where} names its request.`)
   assert.ok(answer.headers.get('synod-broker'), `${where} names its broker.`)
   assert.equal(answer.headers.get('x-content-type-options'), 'nosniff', where)
+  assert.ok(answer.headers.get('cache-control'), `${where} says what caches may do with it.`)
   if (method === 'OPTIONS' || method === 'HEAD') return
   const responses = responsesOf(method, path)
   if (answer.headers.get('content-type') === 'application/problem+json')

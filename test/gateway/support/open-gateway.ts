@@ -65,6 +65,7 @@ export async function openGateway(
     version: '0.0.0-test',
     metrics: () => Promise.resolve('synod_up 1\n'),
     log: { info: () => undefined, warn: () => undefined, error: (fields) => void logged.push(fields) },
+    ingestSilenceMs: 10,
     ...options,
   })
   const { port } = await gateway.listen({ host: '127.0.0.1', port: 0 })

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
 import { SynodError } from '../../../src/errors.ts'
+import { withoutUnsetFields } from '../../../src/gateway/http/unset-fields.ts'
 import { BINARY_CODEC } from '../../../src/gateway/ws/session-binary.ts'
 import { BINARY_FRAMES, CLIENT_FRAMES } from '../../../src/gateway/ws/session-frames.ts'
 import { TEXT_CODEC } from '../../../src/gateway/ws/session-text.ts'
@@ -70,7 +71,9 @@ test('rule 8: what no schema takes is refused in both forms', () => {
   fc.assert(
     fc.property(anyFrame, fc.noBias(fc.nat()), (drawn, seed) => {
       const spoilt = JSON.parse(JSON.stringify(spoilJson(drawn, new Random(seed)) ?? null)) as unknown
-      const isFrame = Object.values(CLIENT_FRAMES).some((schema) => schema.safeParse(spoilt).success)
+      const isFrame = Object.values(CLIENT_FRAMES).some(
+        (schema) => schema.safeParse(withoutUnsetFields(schema, spoilt)).success,
+      )
       for (const read of readBoth(spoilt)) assert.equal(read !== undefined, isFrame, JSON.stringify(spoilt))
     }),
     { numRuns: 1_000 },

@@ -402,7 +402,12 @@ test('rule 8: the first frame says what the session allows; an unknown parameter
   const client = await openSession(t, server, ['synod.v1.json'])
   assert.equal(client.socket.protocol, 'synod.v1.json')
   const { limits } = await client.next('welcome')
-  assert.deepEqual(limits, { subscriptions: 64, frameBytes: SESSION_FRAME_BYTES, recordBytes: 1024 * 1024 })
+  assert.deepEqual(limits, {
+    subscriptions: 64,
+    frameBytes: SESSION_FRAME_BYTES,
+    serverFrameBytes: 8_388_608,
+    recordBytes: 1024 * 1024,
+  })
   const { status, problem } = await refusal(`ws://127.0.0.1:${server.port}/v1/ws?from=earliest`)
   assert.deepEqual([status, problem['code']], [400, 'unknown-parameter'])
 })

@@ -3,6 +3,7 @@ import { createServer, type IncomingMessage } from 'node:http'
 import type { AddressInfo, Socket } from 'node:net'
 import type { TestContext } from 'node:test'
 import { WebSocket } from 'ws'
+import { OriginGuard } from '../../../src/gateway/http/cors.ts'
 import {
   createSubscribeUpgrade,
   type SubscribeDependencies,
@@ -77,7 +78,7 @@ export async function startSubscribeServer(
       unfinished,
       frameBytesMax: SESSION_FRAME_BYTES,
     },
-    isOriginAllowed: (request) => request.headers.origin !== 'https://evil.example',
+    origins: new OriginGuard(gateway),
     subscribersMax: 1_000,
     newRequestId: () => `request-${++requestCount}`,
     headers: { 'Synod-Broker': '1' },

@@ -3,7 +3,6 @@ import type { IncomingMessage, ServerResponse } from 'node:http'
 import { SynodError } from '../../../errors.ts'
 import type { Topic } from '../../../types/topic.ts'
 import { systemTimers, type Timers } from '../../reading/timers.ts'
-import { endAfterBody } from '../answer.ts'
 import { checkSize, placeOf, recordBytesMax, termsOf } from '../append.ts'
 import type { PlacedDraft, ProduceParts, Terms } from '../append.ts'
 import { parseRecord } from '../batch-body.ts'
@@ -15,8 +14,9 @@ import type { Query } from '../query.ts'
 import { namedContentType } from '../record-draft.ts'
 import { redirectedUnread } from '../redirect.ts'
 import { Inflow } from './inflow.ts'
+import { ingestProblem } from './ingest-problem.ts'
+import { IngestResponse } from './ingest-response.ts'
 import { Lane } from './lane.ts'
-import { lastLine } from './last-line.ts'
 import { LineSplitter, type SourceLine } from './line-splitter.ts'
 import { Receipts } from './receipts.ts'
 
@@ -35,7 +35,7 @@ export interface IngestInput {
 
 /**
  * POST /v1/topics/{topic}/ingest: records as lines, without an end; receipts as lines, in the same order. Rejects with a
- * SynodError as long as nothing was sent; later failures end the answer with a line {"problem"}.
+ * SynodError before the body is read; `IngestResponse` reports later failures.
  */
 export async function handleIngest(
   request: IncomingMessage,
@@ -53,22 +53,11 @@ export async function handleIngest(
   const { query } = input
   if (redirectedUnread(request, response, context, { query, topic, partitions })) return
   if (context.closing.aborted) throw draining()
-  if (input.awaitsContinue) response.writeContinue()
-  // What a client still sends when its ingest has failed must not be taken for its next request.
-  response.shouldKeepAlive = false
-  response.writeHead(200, {
-    'Content-Type': 'application/x-ndjson',
-    'Cache-Control': 'no-store',
-    'X-Accel-Buffering': 'no',
-  })
-  // Some clients send nothing before they have seen the head.
-  response.flushHeaders()
   const timers = input.timers ?? systemTimers
   const inflow = new Inflow(request, response, { context, timers })
-  await new Ingest(response, { context, timers, terms, topic, inflow, parts: input.parts }).run()
-  if (response.destroyed) return
-  if (request.readableEnded) response.end()
-  else endAfterBody(request, response, context.options)
+  const answer = new IngestResponse(response, context.options, timers)
+  answer.invite(input.awaitsContinue)
+  await new Ingest(answer, { context, timers, terms, topic, inflow, parts: input.parts }).run()
 }
 
 /** Errors: 'invalid-parameter'. */
@@ -92,7 +81,7 @@ function checkType(contentType: string | undefined): void {
   if (named === undefined) return
   if (TYPES.includes((named.split(';', 1)[0] ?? '').trim().toLowerCase())) return
   throw new SynodError('unsupported-media-type', `The body is '${named.slice(0, 100)}'.`, {
-    hint: 'Send one record a line, with Content-Type: application/x-ndjson.',
+    hint: 'Send one record per line with Content-Type: application/x-ndjson, or one JSON document to …/batches.',
   })
 }
 
@@ -107,7 +96,7 @@ interface IngestParts {
 
 /** One ingest, from its first line to its last receipt. */
 class Ingest {
-  readonly #response: ServerResponse
+  readonly #response: IngestResponse
   readonly #parts: IngestParts
   readonly #lines: LineSplitter
   readonly #receipts = new Receipts()
@@ -120,7 +109,7 @@ class Ingest {
   /** Why nothing more is sent to the log. */
   #stopError: unknown
 
-  constructor(response: ServerResponse, parts: IngestParts) {
+  constructor(response: IngestResponse, parts: IngestParts) {
     this.#response = response
     this.#parts = parts
     this.#topic = parts.topic
@@ -140,12 +129,13 @@ class Ingest {
       await inflow.change()
     }
     inflow.end()
-    if (this.#response.destroyed) return
     const error = this.#stopError ?? this.#readError
     if (error !== undefined && !(error instanceof SynodError))
       context.options.log.error({ error, requestId: context.requestId }, 'An ingest failed')
     const isRecognised = terms.idempotency !== undefined
-    this.#response.write(lastLine(context, this.#receipts, { error, isRecognised }))
+    const problem = ingestProblem(context, this.#receipts, { error, isRecognised })
+    if (problem === undefined) this.#response.end(this.#receipts.takenCount)
+    else this.#response.fail(problem)
   }
 
   /** Until the body ends, or nothing more can be taken of it. Errors: of the line, 'request-timeout', 'overloaded'. */
@@ -179,6 +169,7 @@ class Ingest {
   /** Errors: what is wrong with the line, with its number. */
   #take(line: SourceLine): void {
     if (isBlank(line.source)) return this.#parts.inflow.give(line.byteCount)
+    this.#response.holdHead()
     const { draft, partition } = this.#placed(line)
     const entry = {
       line: line.number,
@@ -255,7 +246,7 @@ class Ingest {
     const { inflow } = this.#parts
     const { text, byteCount } = this.#receipts.takeDue()
     inflow.give(byteCount)
-    if (text !== '' && !this.#response.destroyed) this.#response.write(text)
+    this.#response.write(text)
     inflow.wake()
   }
 }

@@ -1,8 +1,9 @@
 import { SynodError } from '../../../errors.ts'
+import { withoutBom } from '../json-slices.ts'
 
 const NEWLINE = 0x0a
 
-/** One line of an endless body, without its line break. */
+/** One line of an endless body, without its line break. Each line may begin with a byte order mark, as after `cat a b`: it is dropped. */
 export interface SourceLine {
   /** From 1; blank lines count. */
   readonly number: number
@@ -50,7 +51,7 @@ export class LineSplitter {
     if (this.#heldBytes <= this.#lineBytesMax) return
     const number = this.#count + 1
     throw new SynodError('record-too-large', `Line ${number} has more than ${this.#lineBytesMax} bytes.`, {
-      hint: 'Split the record, or keep its value elsewhere and produce the address.',
+      hint: 'If this is a whole file, send it with curl --data-binary: curl -d removes line breaks. Otherwise split the record.',
       facts: { line: number },
     })
   }
@@ -61,6 +62,6 @@ export class LineSplitter {
     this.#pieces = []
     this.#heldBytes = 0
     this.#count++
-    return { number: this.#count, source, byteCount: source.byteLength + breakBytes }
+    return { number: this.#count, source: withoutBom(source), byteCount: source.byteLength + breakBytes }
   }
 }

@@ -9,7 +9,6 @@ import {
   problems,
   redirect,
   seeLeader,
-  TOPIC_MISSING,
   topicParams,
 } from './responses.ts'
 
@@ -27,7 +26,7 @@ const partition = integerParameter('The partition; if left out, the key or the t
 const idempotencyHeaders = z.object({
   'idempotency-key': z.string().optional().openapi({
     description:
-      'Makes sending the same request again safe while the partition remembers the key, unless the topic gets more partitions in between.',
+      'Makes sending the same request again safe for 10 minutes (the topic’s dedupWindowMs), unless the topic gets more partitions in between. The key of an ingest has no time limit: a partition remembers its last 10,000 producers and ingest keys.',
   }),
   'producer-id': z
     .string()
@@ -89,7 +88,8 @@ export const produceRecord = createRoute({
   tags: ['records'],
   summary: 'Append one record: the body is the value',
   description:
-    'Any bytes of any content type; the type is kept with the record. Further headers `Record-Header-<name>` are kept as ' +
+    'Any bytes of any content type; the type is kept with the record. A body with a JSON type must be valid JSON. A JSON object ' +
+    'or array without a type is stored as JSON too. Further headers `Record-Header-<name>` are kept as ' +
     'the record’s headers. Answered when a majority has the record on disk.',
   request: {
     params: topicParams,
@@ -124,7 +124,7 @@ export const produceRecord = createRoute({
     },
     201: { description: 'Stored.', content: json(receiptSchema), headers: producedHeaders },
     307: seeLeader,
-    ...problems(...APPEND_CODES),
+    ...problems(...APPEND_CODES, 'malformed-json'),
   },
 })
 
@@ -171,7 +171,8 @@ export const ingestRecords = createRoute({
   description:
     'Each line of the body is a record as in a batch; blank lines are skipped. Each line of the answer is the receipt of the ' +
     'record whose turn it is, sent when a majority has it on disk. The last line is `{"end":true,"accepted":n}` or ' +
-    '`{"problem":{…}}` with `accepted`, the number of receipts, and `line`, the first line without one. Read the receipts while ' +
+    '`{"problem":{…}}` with `accepted`, the number of receipts, and `line`, the first line without one; after a problem ' +
+    'the connection breaks. A problem before the first receipt is the whole response, with its own status. Read the receipts while ' +
     'you send: when neither side takes what the other has to say, the broker stops reading. Producer-Seq and Expected-Offset ' +
     'count on over the lines, which then go to one partition. With an Idempotency-Key the whole may be sent again from its ' +
     'first line: lines that are stored are answered with their receipts, further ones are stored, and a line that is another ' +
@@ -197,6 +198,6 @@ export const ingestRecords = createRoute({
       headers: answerHeaders,
     },
     307: seeLeader,
-    ...problems(...TOPIC_MISSING, 'no-leader', 'no-quorum', 'unsupported-media-type'),
+    ...problems(...APPEND_CODES, 'malformed-json', 'unknown-field', 'invalid-field', 'partial-append'),
   },
 })

@@ -1,5 +1,6 @@
 import { createRoute, z } from '@hono/zod-openapi'
 
+import { FRAME_LIMIT_BYTES_MIN, SERVER_FRAME_BYTES_MAX } from '../../ws/frame-size.ts'
 import { pageSchema, topicPageSchema } from '../schemas.ts'
 import {
   answerHeaders,
@@ -51,7 +52,7 @@ const pageShape = {
 
 const consistency = z.enum(['local', 'leader', 'linearizable']).optional().openapi({
   description:
-    'local: what the broker that is asked knows to be committed, or the leader, if it knows that it is later than MaxLag. leader: what the partition’s leader knows. linearizable: not older than any answer that anybody got before this request; a majority is asked. Of what is followed it says where to begin.',
+    'local: what this broker knows to be committed, including every write that it has acknowledged; a broker that lags by more than MaxLag asks the leader. leader: what the partition’s leader knows. linearizable: not older than any answer that anybody got before this request; a majority is asked. Of what is followed it says where to begin.',
   default: 'local',
 })
 const readAfter = z.object({
@@ -101,7 +102,7 @@ export const readPage = createRoute({
       from,
       until: z.string().max(8_200).optional().openapi({
         description:
-          'Where to end, in the forms of `from`: the page stops before that record. If both ends are offsets and the page is whole, it never changes: it has an ETag, may be cached for ever, and leaves out the high watermark.',
+          'Where to end, in the forms of `from`: the page stops before that record. If both ends are offsets and the page is whole, it has an ETag and leaves out the high watermark. If one end is a cursor, which names the topic’s id, it is also `immutable`.',
         example: '100',
       }),
       consistency,
@@ -190,7 +191,7 @@ export const streamTopic = createRoute({
   tags: ['records'],
   summary: 'Read records as they arrive, one JSON object a line',
   description:
-    'NDJSON of `Record`. A blank line comes every 15 seconds in which no record did: skip it. A stream that fails after it began ends with a line `{"problem": …}`.',
+    'NDJSON of `Record`. A blank line comes every 15 seconds in which no record did: skip it. A stream that fails after it began sends a line `{"problem": …}` and breaks the connection.',
   request: {
     params: topicParams,
     headers: readAfter,
@@ -224,7 +225,7 @@ export const followEvents = createRoute({
   tags: ['records'],
   summary: 'Read records as they arrive, as server-sent events',
   description:
-    'For EventSource: each event is one `Record` as JSON, its id the cursor after it. Nothing is skipped or repeated when the browser connects again. A comment comes every 15 seconds. A failure ends it with an event `problem`; one that passes does so from the beginning, with status 200, if `Accept` names `text/event-stream`: any other status would end an EventSource for good.',
+    'For EventSource: each event is one `Record` as JSON, its id the cursor after it. Nothing is skipped or repeated when the browser connects again. A comment comes every 15 seconds. If the records at the cursor are gone, an event `reset` gives the `reason` and, after a trim, how many were `lost`; the first record that is left follows. A failure ends the stream with an event `problem`. If `Accept` names `text/event-stream`, a transient failure or a missing topic is reported that way from the start, with status 200: any other status would stop an EventSource for good.',
   request: {
     params: topicParams,
     headers: readAfter.extend({
@@ -232,7 +233,16 @@ export const followEvents = createRoute({
         description: 'The id of the last event that was seen; counts instead of `from`.',
       }),
     }),
-    query: z.object({ from, partition, consistency, redirect }),
+    query: z.object({
+      from,
+      partition,
+      consistency,
+      redirect,
+      lastEventId: z.string().max(8_192).optional().openapi({
+        description:
+          'The same as the header Last-Event-ID, as EventSource polyfills send it. The header wins.',
+      }),
+    }),
   },
   responses: {
     200: {
@@ -266,6 +276,10 @@ export const subscribeTopic = createRoute({
         max: 1_000,
         default: 1,
       }).openapi({ default: undefined }),
+      maxBytes: integerParameter(
+        'The largest frame to send. A record that does not fit comes as a reference: its position, `omitted: true`, the `size` of its value, and the `href` to fetch it from.',
+        { min: FRAME_LIMIT_BYTES_MIN, max: SERVER_FRAME_BYTES_MAX, default: SERVER_FRAME_BYTES_MAX },
+      ).openapi({ default: undefined }),
       values: z.enum(['only']).optional().openapi({ description: 'only: frames are the values alone.' }),
     }),
   },

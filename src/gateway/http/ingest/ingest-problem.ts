@@ -1,5 +1,5 @@
 import { SynodError } from '../../../errors.ts'
-import { PROBLEMS, toProblem } from '../../problem.ts'
+import { PROBLEMS, toProblem, type Problem } from '../../problem.ts'
 import type { RequestContext } from '../context.ts'
 import type { Entry, Receipts } from './receipts.ts'
 
@@ -12,19 +12,23 @@ export interface Ending {
 }
 
 /**
- * The last line of the answer: how many records have their receipts, and what went wrong. A problem names the first line without
- * a receipt; if records of lines after it are stored, or may be, it is 'partial-append' and says what became of each.
+ * Why an ingest failed, or undefined if every line has its receipt. The problem counts the receipts (`accepted`) and names the first
+ * line without one. If later lines are stored, or may be, it is 'partial-append' and lists the result of each.
  */
-export function lastLine(context: RequestContext, receipts: Receipts, ending: Ending): string {
+export function ingestProblem(
+  context: RequestContext,
+  receipts: Receipts,
+  ending: Ending,
+): Problem | undefined {
   const accepted = receipts.takenCount
   const left = receipts.left()
   const [first] = left
-  if (ending.error === undefined && first === undefined) return `{"end":true,"accepted":${accepted}}\n`
+  if (ending.error === undefined && first === undefined) return undefined
   const problemOf = (error: unknown) => toProblem(error, context.requestId, context.path, ending.isRecognised)
   const line = first === undefined ? {} : { line: first.line }
   const lastTouched = left.findLastIndex((entry, index) => index > 0 && mayBeStored(entry))
   if (first === undefined || lastTouched === -1)
-    return lineOf({ problem: { ...problemOf(first?.error ?? ending.error), ...line, accepted } })
+    return { ...problemOf(first?.error ?? ending.error), ...line, accepted }
   const results = left
     .slice(0, lastTouched + 1)
     .map((entry): unknown =>
@@ -40,14 +44,10 @@ export function lastLine(context: RequestContext, receipts: Receipts, ending: En
       facts: { results },
     },
   )
-  return lineOf({ problem: { ...problemOf(partial), ...line, accepted } })
+  return { ...problemOf(partial), ...line, accepted }
 }
 
 function mayBeStored({ receipt, error }: Entry): boolean {
   if (receipt !== undefined) return true
   return error instanceof SynodError && PROBLEMS[error.code].sideEffects === 'possible'
-}
-
-function lineOf(value: object): string {
-  return `${JSON.stringify(value)}\n`
 }

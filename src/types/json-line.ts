@@ -1,0 +1,16 @@
+const SEPARATORS = /[\u0085\u2028\u2029]/g
+
+/**
+ * Escapes U+0085, U+2028 and U+2029. JSON allows them inside strings, but many line readers (Python's `splitlines`, Java's
+ * `Scanner`) end a line at them. The result parses to the same value.
+ */
+export function escapeLineSeparators(json: string): string {
+  // Three plain searches are faster than the regular expression, and almost no line has a match.
+  if (!json.includes('\u2028') && !json.includes('\u2029') && !json.includes('\u0085')) return json
+  return json.replaceAll(SEPARATORS, (found) => `\\u${found.charCodeAt(0).toString(16).padStart(4, '0')}`)
+}
+
+/** The value as JSON that every reader sees as one line, with the line feed. */
+export function jsonLine(value: object): string {
+  return `${escapeLineSeparators(JSON.stringify(value))}\n`
+}
