@@ -3107,6 +3107,17 @@ paths:
           in: query
         - schema:
             type: string
+            enum:
+              - "true"
+              - "false"
+            default: "true"
+            description: "false: answer only at the end, with the last line or with a problem and its status. For clients and proxies that cannot read while they send."
+          required: false
+          description: "false: answer only at the end, with the last line or with a problem and its status. For clients and proxies that cannot read while they send."
+          name: receipts
+          in: query
+        - schema:
+            type: string
             description: "Makes sending the same request again safe for 10 minutes (the topic’s dedupWindowMs), unless the topic gets more partitions in between. The key of an ingest has no time limit: a partition remembers its last 10,000 producers and ingest keys."
           required: false
           description: "Makes sending the same request again safe for 10 minutes (the topic’s dedupWindowMs), unless the topic gets more partitions in between. The key of an ingest has no time limit: a partition remembers its last 10,000 producers and ingest keys."

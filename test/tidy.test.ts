@@ -18,7 +18,7 @@ function filesBelow(folder: string, ending: string): string[] {
 
 const sources = filesBelow('src', '.ts')
 const modules = [...sources, ...filesBelow('test', '.ts'), ...filesBelow('bench', '.ts')]
-const pages = ['README.md', 'CHANGELOG.md'].concat(
+const pages = ['README.md', 'CONTRIBUTING.md', 'CHANGELOG.md'].concat(
   ['docs', 'src', 'test', 'bench', 'openapi'].flatMap((folder) => filesBelow(folder, '.md')),
 )
 const text = (path: string): string => readFileSync(path, 'utf8')
@@ -78,10 +78,12 @@ describe('the house', () => {
     )
   })
 
-  test('shows every folder of src in the map of README.md', () => {
+  test('shows every folder of src in the map of CONTRIBUTING.md', () => {
     const folders = readdirSync('src', { withFileTypes: true }).filter((entry) => entry.isDirectory())
     assert.deepEqual(
-      folders.filter(({ name }) => !text('README.md').includes(`\`src/${name}\``)).map(({ name }) => name),
+      folders
+        .filter(({ name }) => !text('CONTRIBUTING.md').includes(`\`src/${name}\``))
+        .map(({ name }) => name),
       [],
     )
   })

@@ -32,8 +32,17 @@ describe('streams, for clients that look only at the status and at how a respons
     const reply = await send('POST', 'half/ingest', body)
     assert.match(reply.text, /"offset":0.*\n\{"problem":.*"accepted":1\}\}\n$/)
     assert.equal(reply.response.complete, false)
-    await assert.rejects((await fetch(url('half/ingest'), { method: 'POST', body })).text())
+    await assert.rejects(
+      (await fetch(url('half/ingest'), { method: 'POST', body: Buffer.from(body) })).text(),
+    )
     assert.equal((await send('POST', 'half/ingest', '{"text":"a"}')).response.complete, true)
+  })
+
+  test('with receipts=false the status covers the whole ingest', async () => {
+    const path = 'quiet/ingest?receipts=false'
+    assert.equal((await send('POST', path, '{"text":"a"}\n{"text":"b"}')).text, '{"end":true,"accepted":2}\n')
+    const { status, json } = await send('POST', path, '{"text":"c"}\nrubbish\n')
+    assert.deepEqual([status, json['accepted'], json['sideEffects']], [400, 1, 'possible'])
   })
 
   test('a stream that fails breaks the connection, with a reset in HTTP/1.0', async () => {

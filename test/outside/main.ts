@@ -4,6 +4,7 @@ import { checkWithAutobahn } from './autobahn/check.ts'
 import { checkWithBrowser } from './browser/check.ts'
 import { checkWithEventSource } from './eventsource/check.ts'
 import { ToolMissing, type CheckOutcome } from './prepare.ts'
+import { checkWithProxies } from './proxies/check.ts'
 import { checkWithSchemathesis } from './schemathesis/check.ts'
 
 const CHECKS: Readonly<Record<string, () => Promise<CheckOutcome>>> = {
@@ -11,6 +12,7 @@ const CHECKS: Readonly<Record<string, () => Promise<CheckOutcome>>> = {
   autobahn: checkWithAutobahn,
   eventsource: checkWithEventSource,
   browser: checkWithBrowser,
+  proxies: checkWithProxies,
 }
 
 const USAGE = `npm run test:outside -- [${Object.keys(CHECKS).join('] [')}] [--all-required]

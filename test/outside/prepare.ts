@@ -39,6 +39,11 @@ export function chromiumProgram(): string {
   return runScript('chromium.sh')
 }
 
+/** The program of nginx, haproxy, caddy or traefik. */
+export function proxyProgram(name: string): string {
+  return runScript('proxy.sh', name, join(CACHE, name))
+}
+
 /** What the script wrote. */
 function runScript(name: string, ...args: readonly string[]): string {
   const { status, stdout } = spawnSync('sh', [join(OUTSIDE, name), ...args], {

@@ -14,6 +14,7 @@ import { lookAtDocs } from './docs.ts'
 import { servePage } from './page-server.ts'
 import { openEvents } from './page-events.ts'
 import { speakFromPage } from './page-calls.ts'
+import { tryReadmePage } from './readme-page.ts'
 import type { CheckOutcome } from '../prepare.ts'
 
 const SCRIPT = fileURLToPath(new URL('./client-script.js', import.meta.url))
@@ -36,6 +37,7 @@ export async function checkWithBrowser(): Promise<CheckOutcome> {
     await look('fetch and WebSocket', (cluster) => speakFromPage(browser, server.url, cluster))
     await look('the console', (cluster) => tryInConsole(browser, cluster.urls[0]!))
     await look('/docs', (cluster) => lookAtDocs(browser, cluster.urls[0]!))
+    sentences.push(`README page: ${await tryReadmePage(browser)}`)
     sentences.push(`TypeScript client: ${await runClient()}`)
   } finally {
     await browser.close()

@@ -111,7 +111,11 @@ export class Inflow {
     const timeoutMs = this.#parts.context.options.bodyTimeoutMs
     if (nowMs - this.#stuckSinceMs < timeoutMs) return
     throw new SynodError(code, detail, {
-      hint: `Begin a line only when you have all of it: it has ${timeoutMs} ms to end.`,
+      hint:
+        code === 'overloaded'
+          ? undefined
+          : `A line has ${timeoutMs} ms to end. If you sent all of it, a proxy held it back: nginx stalls a large upload ` +
+            'once receipts flow. Send it with ?receipts=false.',
     })
   }
 }

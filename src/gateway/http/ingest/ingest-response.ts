@@ -7,6 +7,13 @@ import type { Timers } from '../../reading/timers.ts'
 import { sendProblem } from '../answer.ts'
 import { abortWithProblem, streamHeaders } from '../streamed-answer.ts'
 
+interface ResponseParts {
+  readonly options: GatewayOptions
+  readonly timers: Timers
+  /** False for clients and proxies that cannot read while they send: nothing is written before the end. */
+  readonly wantsReceipts: boolean
+}
+
 /**
  * The response to an ingest. Its status waits for the first receipt or problem, because many clients look at nothing else.
  *
@@ -14,14 +21,12 @@ import { abortWithProblem, streamHeaders } from '../streamed-answer.ts'
  */
 export class IngestResponse {
   readonly #response: ServerResponse
-  readonly #options: GatewayOptions
-  readonly #timers: Timers
+  readonly #parts: ResponseParts
   #cancelEarlyHead: (() => void) | undefined
 
-  constructor(response: ServerResponse, options: GatewayOptions, timers: Timers) {
+  constructor(response: ServerResponse, parts: ResponseParts) {
     this.#response = response
-    this.#options = options
-    this.#timers = timers
+    this.#parts = parts
   }
 
   /**
@@ -32,10 +37,10 @@ export class IngestResponse {
     const { req: request } = this.#response
     if (awaitsContinue) this.#response.writeContinue()
     // A client that knows the length has its whole body at hand. It is slow, not waiting.
-    if (request.headers['content-length'] !== undefined) return
+    if (request.headers['content-length'] !== undefined || !this.#parts.wantsReceipts) return
     // After `100 Continue` the body needs another round trip.
-    const silenceMs = this.#options.ingestSilenceMs * (awaitsContinue ? 2 : 1)
-    this.#cancelEarlyHead = this.#timers.after(silenceMs, () => {
+    const silenceMs = this.#parts.options.ingestSilenceMs * (awaitsContinue ? 2 : 1)
+    this.#cancelEarlyHead = this.#parts.timers.after(silenceMs, () => {
       this.#sendHead()
       this.#response.flushHeaders()
     })
@@ -47,23 +52,31 @@ export class IngestResponse {
     this.#cancelEarlyHead = undefined
   }
 
-  write(lines: string): void {
-    if (lines === '' || this.#response.destroyed) return
+  sendReceipts(lines: string): void {
+    if (lines === '' || !this.#parts.wantsReceipts || this.#response.destroyed) return
     this.#sendHead()
     this.#response.write(lines)
   }
 
   end(accepted: number): void {
     this.holdHead()
-    this.write(jsonLine({ end: true, accepted }))
-    this.#response.end()
+    this.#sendHead()
+    this.#response.end(jsonLine({ end: true, accepted }))
   }
 
-  fail(problem: Problem): void {
+  /** `isIdempotent`: the request has idempotency fields, so the log recognises lines that are sent again. */
+  fail(problem: Problem, isIdempotent: boolean): void {
     this.holdHead()
     const response = this.#response
-    if (response.headersSent) abortWithProblem(response, problem, this.#options)
-    else sendProblem(response.req, response, problem, this.#options)
+    if (response.headersSent) return abortWithProblem(response, problem, this.#parts.options)
+    // As a whole response the problem speaks for the whole request, including the lines that were stored.
+    const partly = { sideEffects: 'possible', retryable: problem.retryable && isIdempotent } as const
+    sendProblem(
+      response.req,
+      response,
+      problem['accepted'] === 0 ? problem : { ...problem, ...partly },
+      this.#parts.options,
+    )
   }
 
   #sendHead(): void {

@@ -10,7 +10,7 @@ import type { RequestContext } from '../context.ts'
 import { ingestProducer } from '../idempotency.ts'
 import { partitionOfKey } from '../partition-choice.ts'
 import { draining } from '../pour.ts'
-import type { Query } from '../query.ts'
+import { choice, type Query } from '../query.ts'
 import { namedContentType } from '../record-draft.ts'
 import { redirectedUnread } from '../redirect.ts'
 import { Inflow } from './inflow.ts'
@@ -45,6 +45,7 @@ export async function handleIngest(
 ): Promise<void> {
   checkType(request.headers['content-type'])
   const terms = ingestTerms(request, context, input)
+  const wantsReceipts = choice(input.query, 'receipts', ['true', 'false']) !== 'false'
   const topic = await input.parts.creator.findOrCreate(context, context.params[0] ?? '')
   const { idempotency } = terms
   // With a key of the request, lines with keys of their own still go where those lead.
@@ -55,7 +56,7 @@ export async function handleIngest(
   if (context.closing.aborted) throw draining()
   const timers = input.timers ?? systemTimers
   const inflow = new Inflow(request, response, { context, timers })
-  const answer = new IngestResponse(response, context.options, timers)
+  const answer = new IngestResponse(response, { options: context.options, timers, wantsReceipts })
   answer.invite(input.awaitsContinue)
   await new Ingest(answer, { context, timers, terms, topic, inflow, parts: input.parts }).run()
 }
@@ -135,7 +136,7 @@ class Ingest {
     const isRecognised = terms.idempotency !== undefined
     const problem = ingestProblem(context, this.#receipts, { error, isRecognised })
     if (problem === undefined) this.#response.end(this.#receipts.takenCount)
-    else this.#response.fail(problem)
+    else this.#response.fail(problem, isRecognised)
   }
 
   /** Until the body ends, or nothing more can be taken of it. Errors: of the line, 'request-timeout', 'overloaded'. */
@@ -246,7 +247,7 @@ class Ingest {
     const { inflow } = this.#parts
     const { text, byteCount } = this.#receipts.takeDue()
     inflow.give(byteCount)
-    this.#response.write(text)
+    this.#response.sendReceipts(text)
     inflow.wake()
   }
 }

@@ -179,7 +179,18 @@ export const ingestRecords = createRoute({
     'one than before ends it with `idempotency-key-reused`.',
   request: {
     params: topicParams,
-    query: z.object({ acks, redirect }),
+    query: z.object({
+      acks,
+      redirect,
+      receipts: z
+        .enum(['true', 'false'])
+        .optional()
+        .openapi({
+          description:
+            'false: answer only at the end, with the last line or with a problem and its status. For clients and proxies that cannot read while they send.',
+          default: 'true',
+        }),
+    }),
     headers: idempotencyHeaders,
     body: {
       description: 'Records as lines of JSON, each a RecordInput.',
