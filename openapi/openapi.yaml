@@ -3245,7 +3245,7 @@ paths:
               schema:
                 $ref: "#/components/schemas/Problem"
         "413":
-          description: "`record-too-large`"
+          description: "`record-too-large`, `batch-too-large`"
           content:
             application/problem+json:
               schema:

@@ -23,7 +23,7 @@ export interface EventReader {
 
 /**
  * Somebody reads a topic by EventSource from one broker, which is killed in the middle and comes back; records are written
- * through another one all the time. Each is seen once and in order. A topic that is not there ends an EventSource for good.
+ * through another one all the time. Each is seen once and in order. A mistake in the URL ends an EventSource for good.
  */
 export async function readEventsOverAKill(
   cluster: ChaosCluster,
@@ -52,7 +52,7 @@ export async function readEventsOverAKill(
   } finally {
     await reader.close()
   }
-  const refused = await open(`${cluster.urlOf(writing)}/v1/topics/nowhere/events`)
+  const refused = await open(`${cluster.urlOf(writing)}/v1/topics/${TOPIC}/events?from=nowhere`)
   await eventually(async () => assert.equal(await refused.readyState(), 2), { timeoutMs: WAIT_MS })
   assert.equal(await refused.openedCount(), 0)
   await refused.close()

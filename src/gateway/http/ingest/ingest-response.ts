@@ -5,10 +5,13 @@ import type { GatewayOptions } from '../../options.ts'
 import type { Problem } from '../../problem.ts'
 import type { Timers } from '../../reading/timers.ts'
 import { sendProblem } from '../answer.ts'
+import type { ByteBudget } from '../byte-budget.ts'
 import { abortWithProblem, streamHeaders } from '../streamed-answer.ts'
+import { HeldReceipts, isBehindHalfDuplexProxy, tooManyHeldReceipts } from './held-receipts.ts'
 
 interface ResponseParts {
   readonly options: GatewayOptions
+  readonly ingests: ByteBudget
   readonly timers: Timers
   /** False for clients and proxies that cannot read while they send: nothing is written before the end. */
   readonly wantsReceipts: boolean
@@ -22,11 +25,14 @@ interface ResponseParts {
 export class IngestResponse {
   readonly #response: ServerResponse
   readonly #parts: ResponseParts
+  /** Set while receipts must wait for the end of the upload. */
+  #held: HeldReceipts | undefined
   #cancelEarlyHead: (() => void) | undefined
 
   constructor(response: ServerResponse, parts: ResponseParts) {
     this.#response = response
     this.#parts = parts
+    if (isBehindHalfDuplexProxy(response.req)) this.#held = new HeldReceipts(parts.ingests)
   }
 
   /**
@@ -36,8 +42,9 @@ export class IngestResponse {
   invite(awaitsContinue: boolean): void {
     const { req: request } = this.#response
     if (awaitsContinue) this.#response.writeContinue()
+    if (!this.#parts.wantsReceipts || this.#held !== undefined) return
     // A client that knows the length has its whole body at hand. It is slow, not waiting.
-    if (request.headers['content-length'] !== undefined || !this.#parts.wantsReceipts) return
+    if (request.headers['content-length'] !== undefined) return
     // After `100 Continue` the body needs another round trip.
     const silenceMs = this.#parts.options.ingestSilenceMs * (awaitsContinue ? 2 : 1)
     this.#cancelEarlyHead = this.#parts.timers.after(silenceMs, () => {
@@ -54,8 +61,19 @@ export class IngestResponse {
 
   sendReceipts(lines: string): void {
     if (lines === '' || !this.#parts.wantsReceipts || this.#response.destroyed) return
+    const { complete, headers } = this.#response.req
+    // With a declared length, a proxy that drops lines at least makes the request fail.
+    const mayBegin = complete || (this.#held?.isFull === true && headers['content-length'] !== undefined)
+    if (this.#held !== undefined && !mayBegin) return this.#held.add(lines)
     this.#sendHead()
     this.#response.write(lines)
+  }
+
+  /** Errors: 'batch-too-large' if further receipts could be neither sent nor held. */
+  checkRoom(): void {
+    const { complete, headers } = this.#response.req
+    if (this.#held?.isFull === true && !complete && headers['content-length'] === undefined)
+      throw tooManyHeldReceipts()
   }
 
   end(accepted: number): void {
@@ -67,6 +85,7 @@ export class IngestResponse {
   /** `isIdempotent`: the request has idempotency fields, so the log recognises lines that are sent again. */
   fail(problem: Problem, isIdempotent: boolean): void {
     this.holdHead()
+    this.#held?.release()
     const response = this.#response
     if (response.headersSent) return abortWithProblem(response, problem, this.#parts.options)
     // As a whole response the problem speaks for the whole request, including the lines that were stored.
@@ -80,6 +99,9 @@ export class IngestResponse {
   }
 
   #sendHead(): void {
-    if (!this.#response.headersSent) this.#response.writeHead(200, streamHeaders('application/x-ndjson'))
+    if (this.#response.headersSent) return
+    this.#response.writeHead(200, streamHeaders('application/x-ndjson'))
+    for (const piece of this.#held?.release() ?? []) this.#response.write(piece)
+    this.#held = undefined
   }
 }

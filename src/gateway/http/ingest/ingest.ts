@@ -56,7 +56,7 @@ export async function handleIngest(
   if (context.closing.aborted) throw draining()
   const timers = input.timers ?? systemTimers
   const inflow = new Inflow(request, response, { context, timers })
-  const answer = new IngestResponse(response, { options: context.options, timers, wantsReceipts })
+  const answer = new IngestResponse(response, { ...context, timers, wantsReceipts })
   answer.invite(input.awaitsContinue)
   await new Ingest(answer, { context, timers, terms, topic, inflow, parts: input.parts }).run()
 }
@@ -145,6 +145,7 @@ class Ingest {
     for (;;) {
       this.#checkEnd()
       if (this.#stopError !== undefined) return
+      this.#response.checkRoom()
       const isFull =
         this.#receipts.count >= INGEST_RECORDS_MAX ||
         this.#receipts.byteCount >= context.options.ingestWindowBytesMax

@@ -182,14 +182,11 @@ export const ingestRecords = createRoute({
     query: z.object({
       acks,
       redirect,
-      receipts: z
-        .enum(['true', 'false'])
-        .optional()
-        .openapi({
-          description:
-            'false: answer only at the end, with the last line or with a problem and its status. For clients and proxies that cannot read while they send.',
-          default: 'true',
-        }),
+      receipts: z.enum(['true', 'false']).optional().openapi({
+        description:
+          'false: answer only at the end, with the last line or with a problem and its status. For clients and proxies that cannot read while they send.',
+        default: 'true',
+      }),
     }),
     headers: idempotencyHeaders,
     body: {
@@ -209,6 +206,13 @@ export const ingestRecords = createRoute({
       headers: answerHeaders,
     },
     307: seeLeader,
-    ...problems(...APPEND_CODES, 'malformed-json', 'unknown-field', 'invalid-field', 'partial-append'),
+    ...problems(
+      ...APPEND_CODES,
+      'malformed-json',
+      'unknown-field',
+      'invalid-field',
+      'batch-too-large',
+      'partial-append',
+    ),
   },
 })

@@ -43,3 +43,30 @@ test('a slow append is not silence: its failure decides the status', async (t) =
   socket.write(`${HEAD}\r\n${RECORD}`)
   await eventually(() => assert.match(received(), /^HTTP\/1.1 507 [^]*"accepted":0/))
 })
+
+const PROXIED = `${HEAD}X-Forwarded-Host: log.example\r\n`
+
+test('behind a half-duplex proxy, receipts wait for the end of the upload', async (t) => {
+  const { port, ports, gateway, call } = await openGateway(t)
+  ports.topics.add('t')
+  const { socket, received } = await rawConnection(t, port)
+  socket.write(`${PROXIED}\r\n${RECORD}`)
+  await eventually(() => assert.equal(ports.log.appends.length, 1))
+  await call('GET', '/livez')
+  assert.equal(received(), '')
+  socket.write(`${RECORD}0\r\n\r\n`)
+  await eventually(() => assert.match(received(), /"offset":0[^]*"offset":1[^]*"accepted":2/))
+  assert.equal(gateway.inFlightBytes, 0)
+  const configured = await rawConnection(t, port)
+  configured.socket.write(`${PROXIED}Synod-Full-Duplex: true\r\n\r\n${RECORD}`)
+  await eventually(() => assert.match(configured.received(), /"offset":2/))
+})
+
+test('held receipts are bounded, and the problem says what was stored', async (t) => {
+  const { port, ports, gateway } = await openGateway(t, { ingestBytesMax: 1_000 })
+  ports.topics.add('t')
+  const { socket, received } = await rawConnection(t, port)
+  socket.write(`${PROXIED}\r\n${RECORD.repeat(10)}`)
+  await eventually(() => assert.match(received(), /^HTTP\/1.1 413 [^]*receipts=false[^]*"accepted":10/))
+  assert.equal(gateway.inFlightBytes, 0)
+})
