@@ -220,7 +220,10 @@ async function assertDeletedTopic(
   const closed = once(webSocket, 'close') as Promise<[number, Buffer]>
   await once(webSocket, 'open')
   const stream = await fetch(`${second.url}/v1/topics/doomed/stream`)
-  const streamed = stream.text()
+  let streamed = ''
+  const broken = assert.rejects(async () => {
+    for await (const text of stream.body!.pipeThrough(new TextDecoderStream())) streamed += text
+  })
   const wait = call(third.url, '/v1/topics/doomed/partitions/0/records?from=latest&wait=30s')
   await topicOf(first.url, 'doomed')
   assert.equal((await call(third.url, '/v1/topics/doomed', { method: 'DELETE' })).status, 204)
@@ -228,7 +231,8 @@ async function assertDeletedTopic(
   assert.equal(code, 4507)
   assert.equal(reason.toString(), 'topic-deleted')
   assert.equal(problemOf(messages.at(-1)), 'topic-deleted')
-  assert.equal(problemOf((await streamed).trimEnd().split('\n').at(-1)), 'topic-deleted')
+  await broken
+  assert.equal(problemOf(streamed.trimEnd().split('\n').at(-1)), 'topic-deleted')
   const waited = await wait
   assert.ok(waited.status === 410 || waited.status === 404, `${waited.status}`)
   const again = new WebSocket(webSocketUrl(first, '/v1/topics/doomed/subscribe'))

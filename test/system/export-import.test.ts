@@ -41,7 +41,7 @@ async function fill(url: string): Promise<void> {
       '?partition=1',
       { headers: { 'content-type': 'application/json', 'record-header-b': 'c' }, body: '{"a" : 1}' },
     ],
-    ['?partition=2', { headers: { 'content-type': 'application/json' }, body: 'no json' }],
+    ['?partition=2', { headers: { 'content-type': 'text/plain' }, body: '{"looks":"like JSON"}' }],
     [
       '?partition=0',
       { headers: { 'content-type': 'image/png', 'record-timestamp': TIME }, body: Buffer.from([0, 255]) },

@@ -67,6 +67,8 @@ test('held receipts are bounded, and the problem says what was stored', async (t
   ports.topics.add('t')
   const { socket, received } = await rawConnection(t, port)
   socket.write(`${PROXIED}\r\n${RECORD.repeat(10)}`)
-  await eventually(() => assert.match(received(), /^HTTP\/1.1 413 [^]*receipts=false[^]*"accepted":10/))
+  await eventually(() => assert.match(received(), /^HTTP\/1.1 413 [^]*receipts=false[^]*"accepted":\d+\}/))
+  const storedCount = ports.log.appends.flatMap(({ records }) => records).length
+  assert.ok(received().endsWith(`"accepted":${storedCount}}`))
   assert.equal(gateway.inFlightBytes, 0)
 })
