@@ -1,4 +1,5 @@
 import { randomUUID } from 'node:crypto'
+import { uptime } from 'node:os'
 import { httpUrl } from './types/http-url.ts'
 import type { BrokerId } from './types/ids.ts'
 import { Composition } from './broker/composition.ts'
@@ -113,7 +114,8 @@ class Broker implements RunningBroker {
       transport,
       founding: foundingCalls(config),
       clock: SYSTEM_CLOCK,
-      wallMs: Date.now,
+      wallMs: () => Date.now(),
+      uptimeMs: () => uptime() * 1_000,
       bootId,
       drawId: randomUUID,
       logger,

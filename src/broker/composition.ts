@@ -35,6 +35,8 @@ export interface CompositionOptions {
   readonly clock: LoopClock
   /** Epoch milliseconds. */
   readonly wallMs: () => number
+  /** Milliseconds since boot, including the time that the machine was suspended. */
+  readonly uptimeMs?: () => number
   /** Drawn at each start of the process. */
   readonly bootId: string
   /** An id that nobody draws twice: of a cluster, of a request. */
@@ -103,10 +105,11 @@ export class Composition {
     })
     this.#fullDisk = new FullDisk({ ...this.engine, warn, fatal: (error) => this.fail(error) })
     this.disk = new DiskWatch({ store, clock, onLook: (isFull) => this.#fullDisk.seen(isFull), warn })
-    this.#clockWatch = new ClockWatch({ time: this.engine.time, clock, warn })
+    const { time, registry } = this.engine
+    this.#clockWatch = new ClockWatch({ time, clock, partitions: () => registry.partitions(), warn })
     this.damage = new DamageWatch({
       store,
-      registry: this.engine.registry,
+      registry,
       clock,
       scrubIntervalMs: config.scrubIntervalHours * 3_600_000,
       warn,
@@ -153,11 +156,12 @@ export class Composition {
   }
 
   async #join(): Promise<void> {
-    const { heartbeats, vouching, digests, hosting } = this.engine
+    const { heartbeats, vouching, digests, hosting, time } = this.engine
     const { store, config, logger, onRemoved } = this.#options
     await this.disk.start()
     const recovered = await store.recover()
     this.damage.recovered(recovered)
+    for (const group of recovered) time.own.noteStoredDate(group.applied.lastAppendedAtMs)
     const start = await this.membership.join(recovered)
     if (start === undefined || this.#isStopped) return
     const partitions = recovered.filter(({ group }) => group !== CONTROLLER_GROUP)
@@ -297,6 +301,7 @@ export class Composition {
       ready: this.#isReady && !this.#isDraining && !this.#isStopped && vouching.reason === undefined,
       started: isStarted,
       reason: this.#whyNotReady(),
+      clockWarning: this.#clockWatch.warning,
     }
   }
 

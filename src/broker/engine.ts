@@ -46,6 +46,7 @@ export interface EngineOptions {
   readonly clock: LoopClock
   /** The own machine's clock, epoch milliseconds. */
   readonly wallMs: () => number
+  readonly uptimeMs?: () => number
   /** Drawn at each start of the process. */
   readonly bootId: string
   readonly drawId: () => string
@@ -63,7 +64,11 @@ export function buildEngine(options: EngineOptions): Engine {
   const self: ReplicaId = { broker: config.brokerId, store: store.identity.storeId }
   const registry = new Registry()
   const loop = new Loop(clock, () => !store.isSyncing)
-  const time = new ClusterTime({ nowMs: () => clock.nowMs(), wallMs: options.wallMs })
+  const time = new ClusterTime({
+    nowMs: () => clock.nowMs(),
+    wallMs: options.wallMs,
+    uptimeMs: options.uptimeMs,
+  })
   const witness = new Witness({ storeId: self.store, bootId: options.bootId })
   const heartbeats: Heartbeats = buildHeartbeats(options, registry, {
     witness,
@@ -96,7 +101,7 @@ export function buildEngine(options: EngineOptions): Engine {
     cache: new TailCache(config.memory.tailCacheBytes),
     ahead: new ReadAhead(config.memory.readAheadBytes, () => clock.nowMs()),
     store,
-    wallMs: () => time.nowMs(),
+    time,
     registeredStore: (broker) => options.registeredStore(broker),
     presentStore: (broker) => options.presentStore(broker),
     warn: (sentence) => logger.warn({}, sentence),

@@ -29,6 +29,7 @@ export interface Health {
   readonly live: boolean
   readonly ready: boolean
   readonly started: boolean
+  readonly clockWarning?: string | undefined
   readonly reason: string | undefined
 }
 

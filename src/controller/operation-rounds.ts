@@ -272,16 +272,15 @@ export class OperationRounds {
   /** Whoever cancels a repair gets as long again as the broker had: otherwise the next round would begin it anew. */
   #isCalledOff(broker: BrokerId): boolean {
     const { metadata, wallMs, replaceAfterMs = 0 } = this.#options
-    const sinceMs = wallMs() - replaceAfterMs
-    return metadata
-      .operations()
-      .some(
-        ({ subject, state, endedAtMs = 0 }) =>
-          subject.kind === 'repair-broker' &&
-          subject.broker === broker &&
-          state === 'cancelled' &&
-          endedAtMs > sinceMs,
-      )
+    const nowMs = wallMs()
+    return metadata.operations().some(
+      ({ subject, state, endedAtMs = 0 }) =>
+        subject.kind === 'repair-broker' &&
+        subject.broker === broker &&
+        state === 'cancelled' &&
+        // A date far in the future came from a wrong clock, and must not block repairs until then.
+        Math.abs(nowMs - endedAtMs) < replaceAfterMs,
+    )
   }
 
   #picture(): Picture {

@@ -1,14 +1,8 @@
 import type { BrokerId } from '../types/ids.ts'
+import { CLOCK_SETTLE_MS, CLOCK_TOLERANCE_MS, SteadyClock, type Clocks } from './steady-clock.ts'
 
-/** Wall clocks that are so near to each other count as equal: a heartbeat may have been on its way for as long. */
-export const CLOCK_TOLERANCE_MS = 1_000
-
-export interface ClusterTimeOptions {
-  /** Monotonic milliseconds. */
-  readonly nowMs: () => number
-  /** Epoch milliseconds, as the own machine has them. */
-  readonly wallMs: () => number
-}
+/** Delayed heartbeats alone can move the time by a few seconds. */
+const STEP_MS_MIN = 5 * CLOCK_TOLERANCE_MS
 
 /**
  * The time that records are stamped with, and by which they and what is known of retries grow old. It is that of the own
@@ -16,14 +10,21 @@ export interface ClusterTimeOptions {
  * are right the bounds hold the right time between them, so a correction never makes it worse, whoever was heard.
  */
 export class ClusterTime {
-  readonly #options: ClusterTimeOptions
+  readonly own: SteadyClock
+  readonly #options: Clocks
   /** Epoch milliseconds of each peer's clock at monotonic 0, as it was last heard; undefined: never. */
   readonly #peers = new Map<BrokerId, number | undefined>()
   #earliest = -Infinity
   #latest = Infinity
+  /** This time minus the monotonic one at the last reading, and when that last changed abruptly. */
+  #offsetMs: number
+  #steadySinceMs: number
 
-  constructor(options: ClusterTimeOptions) {
+  constructor(options: Clocks) {
     this.#options = options
+    this.own = new SteadyClock(options)
+    this.#steadySinceMs = options.nowMs()
+    this.#offsetMs = this.ownMs - this.#steadySinceMs
   }
 
   /** Without the own one. A broker that is not heard counts as well: it may be one of the right ones. */
@@ -38,11 +39,15 @@ export class ClusterTime {
     if (!this.#peers.has(peer)) return
     this.#peers.set(peer, wallMs - this.#options.nowMs())
     this.#setBounds()
+    if (this.own.ignoredMs === 0 || this.correctionMs === 0) return
+    // A jump that brings this clock into line with the majority is a correction.
+    const rawMs = Math.round(this.#options.wallMs())
+    if (this.#within(rawMs) === rawMs) this.own.accept()
   }
 
-  /** What the own clock shows, epoch milliseconds. */
+  /** This broker's steady clock, epoch milliseconds. */
   get ownMs(): number {
-    return this.#options.wallMs()
+    return this.own.nowMs()
   }
 
   /** What the others add to the own clock, milliseconds; 0 unless most of them contradict it. */
@@ -53,7 +58,17 @@ export class ClusterTime {
 
   /** Epoch milliseconds. */
   nowMs(): number {
-    return this.#within(this.ownMs)
+    const timeMs = this.#within(this.ownMs)
+    const monotonicMs = this.#options.nowMs()
+    const offsetMs = timeMs - monotonicMs
+    if (Math.abs(offsetMs - this.#offsetMs) > STEP_MS_MIN) this.#steadySinceMs = monotonicMs
+    this.#offsetMs = offsetMs
+    return timeMs
+  }
+
+  /** How much longer `nowMs` must run without a step before anything may be deleted by it; as of its last reading. */
+  get settlesInMs(): number {
+    return Math.max(0, this.#steadySinceMs + CLOCK_SETTLE_MS - this.#options.nowMs())
   }
 
   #within(ownMs: number): number {

@@ -6,6 +6,7 @@ import { SynodError } from '../errors.ts'
 import { initialState, type RecoveredState, type StateRecord } from '../paxos/state.ts'
 import type { LogStore, RecoveredGroup, Row } from '../storage/log-store.ts'
 import { DamagedStoreError } from '../storage/storage-errors.ts'
+import type { RecordTime } from './checkpoint-ages.ts'
 import { withDeferred, type FoundPartition, type StartOfPartitions } from './deferred.ts'
 import { topicDeleted } from './log.ts'
 import { Partition } from './partition.ts'
@@ -21,7 +22,7 @@ export interface HostingOptions {
   readonly cache: TailCache
   readonly ahead: ReadAhead
   readonly store: LogStore
-  readonly wallMs: () => number
+  readonly time: RecordTime
   /** The store of a broker, as the metadata registered it: all brokers make a group with the same first voters. */
   registeredStore(broker: number): ReplicaId['store'] | undefined
   /** The one that it runs on, as far as it has told: it learns with that one. */
@@ -253,7 +254,7 @@ export class Hosting {
     rows: readonly Row[],
     applied: { readonly nextOffset: number; readonly lastAppendedAtMs: number; readonly logBytes: number },
   ): void {
-    const { self, host, cache, ahead, registry, wallMs } = this.#options
+    const { self, host, cache, ahead, registry, time } = this.#options
     const { group } = placement
     const partition = new Partition({
       group,
@@ -267,7 +268,7 @@ export class Hosting {
       host,
       cache,
       ahead,
-      wallMs,
+      time,
       onLeaderChange: () => registry.leaderChanges.wake(group),
     })
     registry.addPartition(partition)

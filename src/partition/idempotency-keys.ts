@@ -3,6 +3,7 @@ import { invariant } from '../types/invariant.ts'
 import type { Row } from '../storage/log-store.ts'
 import { APPEND, type Decision } from './producers.ts'
 import { tableRows } from './table-rows.ts'
+import { TimeSteps } from './time-steps.ts'
 import { asBuffer, readUint53, writeInt53 } from './wire.ts'
 
 /** How long and how many keys are remembered; both are functions of the log alone. */
@@ -53,16 +54,18 @@ export const AGED_KEYS_PER_APPLY_MAX = 64
 /** The idempotency keys of one group as of the slot applied last. */
 export class KeyTable {
   readonly #window: DedupWindow
-  /** Oldest first: keys are appended in log order, and append time never falls. */
+  readonly #timeSteps: TimeSteps
+  /** Oldest first: keys are appended in log order, and corrected append time never falls. */
   readonly #states = new Map<string, KeyState>()
   readonly #changed = new Set<string>()
 
-  constructor(window: DedupWindow) {
+  constructor(window: DedupWindow, timeSteps = new TimeSteps()) {
     invariant(
       window.dedupWindowMs >= 0 && window.dedupWindowCount >= 1,
       'A dedup window is not negative and holds one key.',
     )
     this.#window = window
+    this.#timeSteps = timeSteps
   }
 
   get size(): number {
@@ -76,7 +79,8 @@ export class KeyTable {
   }
 
   #remembers(state: KeyState, atMs: number): boolean {
-    return atMs - state.appendedAtMs <= this.#window.dedupWindowMs
+    const sinceMs = this.#timeSteps.correctedMs(state.baseOffset, state.appendedAtMs, atMs)
+    return atMs - sinceMs <= this.#window.dedupWindowMs
   }
 
   set(key: string, state: KeyState): void {

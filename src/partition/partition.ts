@@ -9,6 +9,7 @@ import { ENTRY_KIND, type Entry, type EntryKind, type RecoveredState } from '../
 import type { OffsetMark, Row } from '../storage/log-store.ts'
 import { TrimmedSlotError } from '../storage/storage-errors.ts'
 import { outcomeOf, type AppendOutcome } from './append-outcome.ts'
+import type { RecordTime } from './checkpoint-ages.ts'
 import { FullAcks } from './full-acks.ts'
 import { joined } from './joining.ts'
 import { offsetTrimmed, outOfRange } from './offset-errors.ts'
@@ -19,6 +20,7 @@ import type { Piece, ReadAhead } from './read-ahead.ts'
 import { Replica } from './replica.ts'
 import type { ReplicaHost } from './replica-host.ts'
 import type { TailCache, TailCacheView } from './tail-cache.ts'
+import { nextAppendTime } from './time-steps.ts'
 import { Trimming } from './trimming.ts'
 import { Waiters } from './waiters.ts'
 
@@ -51,7 +53,7 @@ export interface PartitionOptions {
   readonly host: ReplicaHost
   readonly cache: TailCache
   readonly ahead: ReadAhead
-  readonly wallMs: () => number
+  readonly time: RecordTime
   /** Told at every change of role or leader, for hints and for those who wait for a leader. */
   readonly onLeaderChange: () => void
 }
@@ -108,12 +110,16 @@ export class Partition {
       },
     })
     this.#ownLag = new OwnLag(this.replica.paxos, clock, tuningOf(options.config))
-    const { config, wallMs } = options
-    this.#trimming = new Trimming({ replica: this.replica, machine: this.#machine, config, clock, wallMs })
+    const { config, time } = options
+    this.#trimming = new Trimming({ replica: this.replica, machine: this.#machine, config, clock, time })
   }
 
   get highWatermark(): number {
     return this.#machine.nextOffset
+  }
+
+  get lastAppendedAtMs(): number {
+    return this.#machine.lastAppendedAtMs
   }
 
   /** The first offset that is still shown; the log may be held from further below. */
@@ -173,7 +179,11 @@ export class Partition {
 
   /** The first offset appended at or after the time, or the high watermark. */
   async offsetAt(timeMs: number): Promise<number> {
-    const mark = await this.#unlessTrimmed(() => this.#options.host.store.findTime(this.group, timeMs))
+    const { host, time } = this.#options
+    const nowMs = time.nowMs()
+    const timeOf = ({ baseOffset, appendedAtMs }: OffsetMark) =>
+      this.#machine.timeSteps.correctedMs(baseOffset, appendedAtMs, nowMs)
+    const mark = await this.#unlessTrimmed(() => host.store.findTime(this.group, timeMs, timeOf))
     if (mark === undefined) return this.highWatermark
     return Math.max(this.logStart, Math.min(mark.baseOffset, this.highWatermark))
   }
@@ -201,11 +211,15 @@ export class Partition {
   }
 
   /**
-   * The leader's time, never before the last one in its log (architecture, 'Time'). What it took over is applied by then:
+   * The leader's time, not before the last one in its log unless that is far ahead. What it took over is applied by then:
    * without a majority in sync, and so without having that chosen again, the core takes no proposal.
    */
   #stamp(body: Uint8Array): void {
-    this.#stampedMs = Math.max(this.#stampedMs, this.#machine.lastAppendedAtMs, this.#options.wallMs())
+    const nowMs = this.#options.time.nowMs()
+    this.#stampedMs = Math.max(
+      nextAppendTime(this.#stampedMs, nowMs),
+      nextAppendTime(this.#machine.lastAppendedAtMs, nowMs),
+    )
     setAppendedAt(body, this.#stampedMs)
   }
 

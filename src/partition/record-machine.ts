@@ -14,6 +14,7 @@ import {
 import { KEY_ROW, KeyTable, type DedupWindow, type KeyState } from './idempotency-keys.ts'
 import { PRODUCER_ROW, ProducerTable, type ProducerState } from './producers.ts'
 import type { AppliedPoint, StateMachine } from './state-machine.ts'
+import { nextAppendTime, TimeSteps } from './time-steps.ts'
 import { asBuffer, readUint53, writeInt53 } from './wire.ts'
 
 /** What became of an entry. 'control' covers every entry that holds no readable batch; only 'appended' added records. */
@@ -32,6 +33,7 @@ const SHOWN_ROW_KEY = Buffer.of(3)
  * function of the log alone. The records themselves stay in the log.
  */
 export class RecordMachine implements StateMachine<AppliedBatch>, DuplicateView {
+  readonly timeSteps = new TimeSteps()
   readonly #producers = new ProducerTable()
   readonly #keys: KeyTable
   readonly #changes: DuplicateChanges
@@ -45,7 +47,7 @@ export class RecordMachine implements StateMachine<AppliedBatch>, DuplicateView 
 
   /** The window must be the same on every replica and for the whole life of the group. */
   constructor(window: DedupWindow) {
-    this.#keys = new KeyTable(window)
+    this.#keys = new KeyTable(window, this.timeSteps)
     this.#changes = {
       setProducer: (id, state) => this.#producers.set(id, state),
       setKey: (key, state) => this.#keys.set(key, state),
@@ -61,7 +63,7 @@ export class RecordMachine implements StateMachine<AppliedBatch>, DuplicateView 
     return this.#nextOffset
   }
 
-  /** Epoch milliseconds of the newest batch applied, duplicates included; never falls. */
+  /** Epoch milliseconds of the newest batch applied, duplicates included; falls only at one of `timeSteps`. */
   get lastAppendedAtMs(): number {
     return this.#lastAppendedAtMs
   }
@@ -104,8 +106,11 @@ export class RecordMachine implements StateMachine<AppliedBatch>, DuplicateView 
   #applyBatch(entry: Entry): AppliedBatch {
     const batch = batchOf(entry)
     if (batch === undefined) return CONTROL
-    // A leader never sets an earlier time than the last one in its log; a log that says otherwise still gives marks in order.
-    const appendedAtMs = Math.max(this.#lastAppendedAtMs, batch.appendedAtMs)
+    const appendedAtMs = nextAppendTime(this.#lastAppendedAtMs, batch.appendedAtMs)
+    if (appendedAtMs < this.#lastAppendedAtMs) {
+      this.timeSteps.add({ offset: this.#nextOffset, fromMs: this.#lastAppendedAtMs, toMs: appendedAtMs })
+      this.#hasChanges = true
+    }
     this.#lastAppendedAtMs = appendedAtMs
     if (this.#keys.size > 0) {
       this.#keys.forgetAged(appendedAtMs)
@@ -136,7 +141,7 @@ export class RecordMachine implements StateMachine<AppliedBatch>, DuplicateView 
   takeRows(): readonly Row[] {
     if (!this.#hasChanges) return NO_ROWS
     this.#hasChanges = false
-    const rows = [...this.#producers.takeRows(), ...this.#keys.takeRows()]
+    const rows = [...this.#producers.takeRows(), ...this.#keys.takeRows(), ...this.timeSteps.takeRows()]
     if (this.#isShownFromChanged) rows.push(this.#shownRow())
     this.#isShownFromChanged = false
     return rows
@@ -144,7 +149,7 @@ export class RecordMachine implements StateMachine<AppliedBatch>, DuplicateView 
 
   allRows(): Iterable<Row> {
     const shown = this.#shownFrom > 0 ? [this.#shownRow()] : []
-    return each(this.#producers.allRows(), this.#keys.allRows(), shown)
+    return each(this.#producers.allRows(), this.#keys.allRows(), shown, this.timeSteps.allRows())
   }
 
   #shownRow(): Row {
@@ -156,6 +161,7 @@ export class RecordMachine implements StateMachine<AppliedBatch>, DuplicateView 
   restore(rows: readonly Row[], applied: AppliedPoint): void {
     this.#producers.restore(rows.filter((row) => row.key[0] === PRODUCER_ROW))
     this.#keys.restore(rows.filter((row) => row.key[0] === KEY_ROW))
+    this.timeSteps.restore(rows)
     const shown = rows.find((row) => row.key[0] === SHOWN_ROW_KEY[0])?.value
     this.#shownFrom = shown === undefined ? 0 : readUint53(asBuffer(shown), 0)
     this.#isShownFromChanged = false

@@ -2,6 +2,7 @@ import { SynodError } from '../errors.ts'
 import { ENTRY_KIND } from '../paxos/state.ts'
 import { encodeTrim, type Trim } from '../paxos/trim-body.ts'
 import type { TopicConfig } from '../types/topic.ts'
+import { CheckpointAges, type RecordTime } from './checkpoint-ages.ts'
 import type { LoopClock } from './loop.ts'
 import type { AppliedBatch, RecordMachine } from './record-machine.ts'
 import type { Replica } from './replica.ts'
@@ -22,7 +23,8 @@ export class Trimming {
   readonly #replica: Replica<AppliedBatch>
   readonly #machine: RecordMachine
   readonly #clock: LoopClock
-  readonly #wallMs: () => number
+  readonly #time: RecordTime
+  readonly #ages: CheckpointAges
   #config: TopicConfig
   #isUnderWay = false
   /** Monotonic; the next look that time alone asks for. */
@@ -33,13 +35,14 @@ export class Trimming {
     readonly machine: RecordMachine
     readonly config: TopicConfig
     readonly clock: LoopClock
-    readonly wallMs: () => number
+    readonly time: RecordTime
   }) {
     this.#replica = options.replica
     this.#machine = options.machine
     this.#config = options.config
     this.#clock = options.clock
-    this.#wallMs = options.wallMs
+    this.#time = options.time
+    this.#ages = new CheckpointAges(options.clock, options.machine.timeSteps)
   }
 
   configure(config: TopicConfig): void {
@@ -69,11 +72,19 @@ export class Trimming {
     const { shownFrom } = this.#machine
     const { logStart } = this.#replica.paxos
     const hasBound = retentionMs !== null || retentionBytes !== null || shownFrom > logStart.offset
+    this.#ages.observe(this.#replica.paxos)
     if (!hasBound || !this.#replica.isLeader || this.#isUnderWay || this.#replica.isMarking) return
-    const wallMs = this.#wallMs()
-    const step = nextStep(this.#config, this.#holdings(), wallMs, () => this.#reached())
-    if (step.kind === 'rest') this.#dueMs = this.#clock.nowMs() + Math.max(1, step.againAtMs - wallMs)
-    else void this.#mark(step.trim)
+    const wallMs = this.#time.nowMs()
+    const { settlesInMs } = this.#time
+    const holdings = {
+      ...this.#holdings(),
+      ...this.#ages.dated(this.#replica.paxos, wallMs, settlesInMs === 0),
+    }
+    const step = nextStep(this.#config, holdings, wallMs, () => this.#reached())
+    if (step.kind === 'trim') return void this.#mark(step.trim)
+    if (step.againAtMs === Infinity) return
+    const restMs = Math.min(step.againAtMs - wallMs, settlesInMs > 0 ? settlesInMs : Infinity)
+    this.#dueMs = this.#clock.nowMs() + Math.max(1, restMs)
   }
 
   #holdings(): Holdings {

@@ -299,8 +299,12 @@ export class JournaledStore implements LogStore {
     return await this.#reader.findOffset(group, offset)
   }
 
-  async findTime(group: GroupId, timeMs: number): Promise<OffsetMark | undefined> {
-    return await this.#reader.findTime(group, timeMs)
+  async findTime(
+    group: GroupId,
+    timeMs: number,
+    timeOf?: (mark: OffsetMark) => number,
+  ): Promise<OffsetMark | undefined> {
+    return await this.#reader.findTime(group, timeMs, timeOf)
   }
 
   async readMarks(group: GroupId, offset: number, countMax: number): Promise<readonly OffsetMark[]> {

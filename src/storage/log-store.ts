@@ -167,7 +167,11 @@ export interface LogStore {
   /** The mark whose batch holds `offset`, or the first one after it; undefined at the end. Applied state only. */
   findOffset(group: GroupId, offset: number): Promise<OffsetMark | undefined>
   /** The first mark appended at or after the time; undefined when there is none. */
-  findTime(group: GroupId, timeMs: number): Promise<OffsetMark | undefined>
+  findTime(
+    group: GroupId,
+    timeMs: number,
+    timeOf?: (mark: OffsetMark) => number,
+  ): Promise<OffsetMark | undefined>
   /** Marks from the one that holds `offset` on, at most `countMax`. */
   readMarks(group: GroupId, offset: number, countMax: number): Promise<readonly OffsetMark[]>
   /**

@@ -56,11 +56,12 @@ export async function readMarks(
   return await marksFrom(marksOf(index, log), offset, countMax)
 }
 
-/** Halves the offsets: the times of marks never fall, so no row by time is needed. */
+/** Halves the offsets: `timeOf` never falls from one mark to the next, so no row by time is needed. */
 export async function findTime(
   index: LogIndex,
   log: GroupLog,
   timeMs: number,
+  timeOf = (mark: OffsetMark) => mark.appendedAtMs,
 ): Promise<OffsetMark | undefined> {
   const marks = marksOf(index, log)
   let low = log.state?.logStart.offset ?? 0
@@ -70,12 +71,12 @@ export async function findTime(
     const middle = Math.floor((low + high) / 2)
     const [mark] = await baseMarks(marks, middle, 1)
     if (mark === undefined) high = middle
-    else if (mark.appendedAtMs >= timeMs) {
+    else if (timeOf(mark) >= timeMs) {
       found = mark
       high = Math.min(middle, mark.baseOffset)
     } else low = mark.baseOffset + mark.recordCount
   }
-  return found ?? marks.inMemory.find((mark) => mark.appendedAtMs >= timeMs)
+  return found ?? marks.inMemory.find((mark) => timeOf(mark) >= timeMs)
 }
 
 async function marksFrom(marks: Marks, from: number, countMax: number): Promise<readonly OffsetMark[]> {

@@ -126,8 +126,12 @@ export class StoreReader {
     return await this.#read(group, undefined, (log) => findOffset(this.#options.index, log, offset))
   }
 
-  async findTime(group: GroupId, timeMs: number): Promise<OffsetMark | undefined> {
-    return await this.#read(group, undefined, (log) => findTime(this.#options.index, log, timeMs))
+  async findTime(
+    group: GroupId,
+    timeMs: number,
+    timeOf?: (mark: OffsetMark) => number,
+  ): Promise<OffsetMark | undefined> {
+    return await this.#read(group, undefined, (log) => findTime(this.#options.index, log, timeMs, timeOf))
   }
 
   async readMarks(group: GroupId, offset: number, countMax: number): Promise<readonly OffsetMark[]> {

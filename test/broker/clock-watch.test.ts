@@ -1,23 +1,34 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { ClockWatch } from '../../src/broker/clock-watch.ts'
+import { ClusterTime } from '../../src/detector/cluster-time.ts'
+import { brokerId } from '../../src/types/ids.ts'
 import { VirtualClock } from '../support/virtual-clock.ts'
 
 test('a wrong clock is told once, until it is right again', () => {
   const clock = new VirtualClock()
-  const time = { correctionMs: 0 }
+  const wallMs = () => 1_700_000_000_000 + clock.nowMs()
+  const time = new ClusterTime({ nowMs: () => clock.nowMs(), wallMs })
+  const peers = [2, 3].map(brokerId)
+  time.setPeers(peers)
+  const setPeersAhead = (ms: number) => peers.forEach((peer) => time.heard(peer, wallMs() + ms))
   const warnings: string[] = []
-  const watch = new ClockWatch({ time, clock, warn: (sentence) => void warnings.push(sentence) })
+  const watch = new ClockWatch({
+    time,
+    clock,
+    partitions: () => [],
+    warn: (sentence) => void warnings.push(sentence),
+  })
   watch.start()
   clock.advance(30_000)
   assert.deepEqual(warnings, [])
-  time.correctionMs = -7_199_000
+  setPeersAhead(-7_200_000)
   clock.advance(30_000)
   assert.equal(warnings.length, 1)
   assert.match(warnings[0]!, /7199 s ahead of/)
-  time.correctionMs = 0
+  setPeersAhead(0)
   clock.advance(10_000)
-  time.correctionMs = 5_000
+  setPeersAhead(6_000)
   clock.advance(10_000)
   assert.match(warnings[1]!, /5 s behind/)
   watch.stop()

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { TestCluster } from '../support/cluster.ts'
+import type { Topic } from '../../src/types/topic.ts'
+import { readAll, TestCluster } from '../support/cluster.ts'
 
 const MINUTE_MS = 60_000
 const HOUR_MS = 60 * MINUTE_MS
@@ -29,4 +30,72 @@ test('a leader whose clock is ahead remembers what a retry must not store again'
   cluster.wallOffsetMs.set(cluster.leaderOf(topic), 11 * MINUTE_MS)
   const retry = await cluster.finish(cluster.append(2, topic, 'paid', { idempotency }))
   assert.deepEqual([retry.baseOffset, retry.duplicate], [first.baseOffset, true])
+})
+
+const YEAR_MS = 365 * 24 * HOUR_MS
+const KEYED = { idempotency: { kind: 'key', key: 'k', fingerprint: new Uint8Array(32) } } as const
+
+function setClocks(cluster: TestCluster, offsetMs: number): void {
+  for (const id of cluster.ids) cluster.wallOffsetMs.set(id, offsetMs)
+}
+
+async function restartAll(cluster: TestCluster, offsetMs: number): Promise<void> {
+  for (const id of cluster.ids) await cluster.stop(id)
+  setClocks(cluster, offsetMs)
+  for (const id of cluster.ids) await cluster.open(id)
+  await cluster.allReady()
+}
+
+function leading(cluster: TestCluster, topic: Topic) {
+  return cluster.broker(cluster.leaderOf(topic)).partition(topic.partitions[0]!.group)!
+}
+
+for (const offsetMs of [YEAR_MS, -YEAR_MS]) {
+  const side = offsetMs > 0 ? 'ahead' : 'behind'
+
+  test(`all clocks a year ${side} for seconds: records and idempotency keys are kept, and the jump is logged`, async (t) => {
+    const cluster = await TestCluster.start(t)
+    const topic = await cluster.topic('orders', { retentionMs: HOUR_MS })
+    await cluster.finish(cluster.append(1, topic, 'a', KEYED))
+    for (const each of [offsetMs, 0]) {
+      setClocks(cluster, each)
+      await cluster.pass(2_500)
+      assert.ok((await cluster.finish(cluster.append(1, topic, 'a', KEYED))).duplicate)
+    }
+    assert.deepEqual(await cluster.finish(cluster.read(1, topic)), ['a'])
+    assert.match(cluster.broker(1).warnings.join(), /jumped ahead by 365 days/)
+  })
+
+  test(`a restart with all clocks a year ${side} deletes nothing early, and dates, search and retention recover`, async (t) => {
+    const cluster = await TestCluster.start(t)
+    const topic = await cluster.topic('orders', { retentionMs: 30_000 })
+    await cluster.finish(cluster.append(1, topic, 'before'))
+    await restartAll(cluster, offsetMs)
+    await cluster.finish(cluster.append(1, topic, 'during'))
+    setClocks(cluster, 0)
+    for (const value of ['after', 'last']) {
+      await cluster.pass(1_000)
+      await cluster.finish(cluster.append(1, topic, value))
+    }
+    await restartAll(cluster, 0)
+    const partition = await cluster.until(() => leading(cluster, topic))
+    await cluster.until(() => assert.equal(partition.highWatermark, 4))
+    const { batches } = await cluster.finish(partition.read(readAll(topic)))
+    const lastMs = batches[3]!.appendedAtMs
+    assert.ok(Math.abs(lastMs - batches[0]!.appendedAtMs) < MINUTE_MS)
+    assert.equal(await cluster.finish(partition.offsetAt(batches[0]!.appendedAtMs)), 0)
+    assert.equal(await cluster.finish(partition.offsetAt(lastMs)), 3)
+    await cluster.until(() => assert.equal(partition.logStart, 4), { withinMs: 2 * MINUTE_MS })
+  })
+}
+
+test('records that expired while the broker was down are deleted once the clock has settled', async (t) => {
+  const cluster = await TestCluster.start(t, { size: 1 })
+  const topic = await cluster.topic('orders', { retentionMs: HOUR_MS })
+  await cluster.finish(cluster.append(1, topic, 'a'))
+  await restartAll(cluster, 2 * HOUR_MS)
+  await cluster.pass(2_000)
+  assert.equal(leading(cluster, topic).logStart, 0)
+  cluster.clock.advance(5 * MINUTE_MS)
+  await cluster.until(() => assert.equal(leading(cluster, topic).logStart, 1))
 })

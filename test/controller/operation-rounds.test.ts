@@ -370,6 +370,18 @@ test('a repair that is cancelled begins again only when the broker has been gone
   assert.equal(cluster.stateOf('op2'), 'running 0/20')
 })
 
+test('a repair that was cancelled under a clock far ahead is not blocked until that date', async () => {
+  const cluster = new FakeCluster(4, everywhere(20, 1, 2, 3))
+  cluster.replaceAfterMs = 5_000
+  cluster.hasCaughtUp = false
+  cluster.dead.add(3)
+  cluster.rounds('one')
+  await cluster.pass(10_000)
+  cluster.run({ kind: 'cancelOperation', operation: 'op1', atMs: 1e12 })
+  await cluster.pass(10_000)
+  assert.equal(cluster.stateOf('op2'), 'running 0/20')
+})
+
 test('without another broker nothing is repaired, and nothing is begun again and again', async () => {
   const cluster = new FakeCluster(3, everywhere(5, 1, 2, 3))
   cluster.replaceAfterMs = 10_000

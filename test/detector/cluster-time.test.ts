@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
-import { CLOCK_TOLERANCE_MS, ClusterTime } from '../../src/detector/cluster-time.ts'
+import { ClusterTime } from '../../src/detector/cluster-time.ts'
+import { CLOCK_TOLERANCE_MS } from '../../src/detector/steady-clock.ts'
 import { brokerId } from '../../src/types/ids.ts'
 
 const START_MS = 1_767_225_600_000
@@ -42,12 +43,12 @@ test('one of two clocks may be the wrong one, so neither corrects the other', ()
   assert.equal(open(0, [-2 * HOUR_MS, 0], [true, false]).errorNow(), 0)
 })
 
-test('a clock that is set while others are away is still held against what they said', () => {
+test('a clock that is set while others are away does not move the time', () => {
   const { scene, errorNow } = open(0, [0, 0])
   scene.nowMs += HOUR_MS
   assert.equal(errorNow(), 0)
   scene.errorMs = 3 * HOUR_MS
-  assert.equal(errorNow(), CLOCK_TOLERANCE_MS)
+  assert.equal(errorNow(), 0)
 })
 
 test('a broker that left the cluster is not asked any more', () => {

@@ -109,9 +109,9 @@ test('a leader that has been cut off does not say that an offset is out of range
   await cluster.refused(read, 'no-quorum')
 })
 
-test('the times of records never fall, though the next leader has a clock that is behind', async (t) => {
+test('the times of records never fall, though the next leader has a clock that is under a minute behind', async (t) => {
   const { cluster, topic, leader, followers } = await withTopic(t)
-  for (const id of followers) cluster.wallOffsetMs.set(id, -3_600_000)
+  for (const id of followers) cluster.wallOffsetMs.set(id, -50_000)
   void cluster.append(leader, topic, 'a').catch(() => undefined)
   await cluster.until(() => assert.equal(slotCount(cluster, followers[0]!, topic), 1))
   await cluster.kill(leader)

@@ -95,7 +95,7 @@ export class OnePartition {
       },
       cache: new TailCache(1024 * 1024),
       ahead: new ReadAhead(1024 * 1024, () => 0),
-      wallMs: () => 1_700_000_000_000,
+      time: { nowMs: () => 1_700_000_000_000, settlesInMs: 0 },
       onLeaderChange: () => {},
     })
     this.partition.replica.standing(ADMITTED.standing)

@@ -96,9 +96,9 @@ export class SimulatedBroker {
     return WALL_START_MS + Math.floor(this.#scene.queue.nowMs)
   }
 
-  /** Epoch milliseconds: its wall clock was never beyond. */
+  /** Epoch milliseconds: its time was never beyond. Ages are also measured on the monotonic clock, which drifts. */
   get latestWallMs(): number {
-    return this.#trueMs + this.#wallErrorMaxMs
+    return this.#trueMs + this.#wallErrorMaxMs + Math.max(0, this.#clockRate - 1) * this.#scene.queue.nowMs
   }
 
   setClockWrongBy(errorMs: number): void {
