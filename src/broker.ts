@@ -6,6 +6,7 @@ import { Composition } from './broker/composition.ts'
 import { describeMetrics } from './broker/metrics.ts'
 import { buildTransport, foundingCalls } from './broker/network.ts'
 import { connectionsWithin, openFilesMax } from './broker/open-files.ts'
+import { findWorkingCluster } from './broker/working-cluster.ts'
 import type { BrokerConfig } from './config.ts'
 import { createGateway, type Gateway } from './gateway/gateway.ts'
 import { DEFAULT_GATEWAY_OPTIONS } from './gateway/options.ts'
@@ -81,14 +82,17 @@ class Broker implements RunningBroker {
     const logger = createLogger({ level: config.logLevel, facts: { broker: config.brokerId } })
     const metrics = createMetrics({ withProcess: true })
     const stages = countStages(metrics)
+    const seeds = config.seeds.filter((seed) => seed.id !== config.brokerId)
+    const warn = (sentence: string) => logger.warn({}, sentence)
     const store = await openBrokerStore(config.dataFolder, {
-      hasPeers: config.seeds.some((seed) => seed.id !== config.brokerId),
-      warn: (sentence) => logger.warn({}, sentence),
+      hasPeers: seeds.length > 0,
+      canBeRebuilt: (clusterId) => findWorkingCluster({ ...foundingCalls(config), seeds, clusterId, warn }),
+      warn,
       brokerId: config.brokerId,
       onFailure: (error) => opened.broker?.fail(error),
       onIdle: () => opened.broker?.writerIdle(),
       onSync: ({ durationMs }) => stages.journal(durationMs),
-      onWarning: (sentence) => logger.warn({}, sentence),
+      onWarning: warn,
       onDamaged: (report) => opened.broker?.damaged(report),
     })
     opened.broker = new Broker(config, { store, logger, metrics, stages })

@@ -329,7 +329,10 @@ export class Composition {
         return this.#control.handle(from, request, options)
       },
       onTypedMessage: (from, group, message) => this.#typed(from, group, message),
-      onHello: () => this.membership.hello(),
+      onHello: () => ({
+        ...this.membership.hello(),
+        hasController: this.ports.cluster.controller() !== undefined,
+      }),
       onForm: (_from, formation) => this.membership.accept(formation),
     }
   }

@@ -9,29 +9,33 @@ import { DamagedStoreError } from '../storage/storage-errors.ts'
 export interface OpenStoreOptions extends LevelStoreOptions {
   /** Others hold the data too. A broker alone has nobody to get it from: its damaged store is never replaced. */
   readonly hasPeers: boolean
+  /** Whether the cluster works without this store. `clusterId` is undefined when the store does not say. */
+  canBeRebuilt(clusterId: string | undefined): Promise<boolean>
   warn(sentence: string): void
 }
 
 /**
  * Opens a broker's store. One that is damaged as a whole, or that an earlier start found to be, is set aside, and an empty one
- * takes its place: it has no vote, and asks for one (consensus 1.16). Errors: as `openLevelStore`.
+ * takes its place: it has no vote, and asks for one. That happens only while the cluster works without it, because the same
+ * damage may have hit every broker. Errors: as `openLevelStore`.
  */
 export async function openBrokerStore(folder: string, options: OpenStoreOptions): Promise<LevelLogStore> {
-  const { hasPeers, warn, ...storeOptions } = options
+  const { hasPeers, canBeRebuilt, warn, ...storeOptions } = options
   await makeFolder(folder)
-  const present = await storeIdIn(folder)
-  const reason = present === undefined ? undefined : await whyOutsider(folder, present)
-  if (reason !== undefined && present !== undefined && hasPeers) {
-    warn(`${reason} It is set aside as ${await replace(folder, present)}.`)
-    return LevelLogStore.open(folder, storeOptions)
-  }
+  const present = parseIdentity((await readText(join(folder, 'store.json'))) ?? '')
+  let damage = hasPeers ? await whyOutsider(folder, present?.storeId) : undefined
   try {
-    return await LevelLogStore.open(folder, storeOptions)
+    if (damage === undefined) return await LevelLogStore.open(folder, storeOptions)
   } catch (error) {
     if (!(error instanceof DamagedStoreError) || !hasPeers) throw error
-    warn(`${error.message} The store is set aside as ${await replace(folder, present ?? 'unknown')}.`)
-    return LevelLogStore.open(folder, storeOptions)
+    damage = error.message
   }
+  if (!(await canBeRebuilt(present?.clusterId)))
+    throw new DamagedStoreError(
+      `${damage} The store was left in place, because no seed has a working majority to rebuild it from. Start the other brokers first; if they report the same, restore the missing files or a backup.`,
+    )
+  warn(`${damage} The store is set aside as ${await replace(folder, present?.storeId ?? 'unknown')}.`)
+  return LevelLogStore.open(folder, storeOptions)
 }
 
 /**
@@ -43,15 +47,10 @@ async function replace(folder: string, storeId: string): Promise<string> {
   return join(folder, await setStoreAside(folder, storeId))
 }
 
-async function whyOutsider(folder: string, present: string): Promise<string | undefined> {
+async function whyOutsider(folder: string, present: string | undefined): Promise<string | undefined> {
   const { storeId, reason } = ((await new NotesOnDisk(folder).read('outsider')) ?? {}) as Record<
     string,
     unknown
   >
-  return storeId === present ? String(reason) : undefined
-}
-
-async function storeIdIn(folder: string): Promise<string | undefined> {
-  // Nothing there, or no identity: opening the store says what that means.
-  return parseIdentity((await readText(join(folder, 'store.json'))) ?? '')?.storeId
+  return storeId !== undefined && storeId === (present ?? storeId) ? String(reason) : undefined
 }

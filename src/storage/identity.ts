@@ -1,7 +1,9 @@
-import { brokerId, storeId, type BrokerId, type StoreId } from '../types/ids.ts'
+import { brokerId, storeId } from '../types/ids.ts'
 import type { KeyValue } from './key-value.ts'
-import { asBuffer, IDENTITY_KEY, JOURNAL_TAG, tagRange } from './keys.ts'
+import { asBuffer, IDENTITY_KEY, tagRange } from './keys.ts'
 import type { StoreIdentity } from './log-store.ts'
+import type { Notes } from './notes.ts'
+import type { StoreOptions } from './options.ts'
 import { isSealed, seal, SEAL_BYTES } from './seal.ts'
 import { DamagedStoreError, DataFolderError } from './storage-errors.ts'
 
@@ -9,6 +11,7 @@ const STORE_FORMAT = 1
 
 /** The second copy of the identity, beside the journal: tells a folder whose journal was lost from a new one. */
 export interface IdentityFile {
+  /** Undefined when it is missing. Throws DamagedStoreError when it holds no identity. */
   read(): Promise<StoreIdentity | undefined>
   /** Durable when it returns. */
   write(identity: StoreIdentity): Promise<void>
@@ -27,16 +30,18 @@ export class MemoryIdentityFile implements IdentityFile {
 }
 
 /**
- * Reads both copies and holds them against each other, or formats an empty store. The journal's copy is written first: with
- * only that one and no record yet, formatting was cut short and is finished; every other difference is damage.
+ * Reads both copies and compares them, or formats an empty store. The journal's copy is written first and has a checksum, so
+ * a file that is missing or damaged is restored from it.
  */
 export async function openIdentity(
-  journal: KeyValue,
-  file: IdentityFile,
-  options: { readonly brokerId: BrokerId; readonly randomStoreId: () => StoreId },
+  { journal, identity: file, notes }: { journal: KeyValue; identity: IdentityFile; notes?: Notes },
+  options: Pick<StoreOptions, 'brokerId' | 'randomStoreId' | 'onWarning'>,
 ): Promise<StoreIdentity> {
   const stored = await journal.get(IDENTITY_KEY)
-  const beside = await file.read()
+  const beside = await file.read().catch((error: unknown) => {
+    if (stored !== undefined && error instanceof DamagedStoreError) return undefined
+    throw error
+  })
   if (stored === undefined) {
     if (beside !== undefined) throw new DamagedStoreError(`Store ${beside.storeId} has lost its journal.`)
     const isEmpty = (await journal.scan({ ...tagRange(0, 0xff), countMax: 1 })).length === 0
@@ -63,23 +68,25 @@ export async function openIdentity(
       `The store belongs to broker ${identity.brokerId}, not to broker ${options.brokerId}.`,
     )
   }
-  if (beside === undefined) {
-    const { from, below } = tagRange(JOURNAL_TAG.RECORD, JOURNAL_TAG.RECORD + 1)
-    const hasRecords = (await journal.scan({ from, below, countMax: 1 })).length > 0
-    if (hasRecords) throw new DamagedStoreError(`Store ${identity.storeId} has lost store.json.`)
-    await file.write(identity)
-  } else if (beside.storeId !== identity.storeId || beside.brokerId !== identity.brokerId) {
-    throw new DamagedStoreError(
-      `store.json is of store ${beside.storeId}, the journal of store ${identity.storeId}.`,
-    )
-  } else if (beside.clusterId === '' && identity.clusterId !== '') {
-    await file.write(identity)
-  } else if (beside.clusterId !== identity.clusterId) {
-    throw new DamagedStoreError(
-      `store.json is of cluster '${beside.clusterId}', the journal of '${identity.clusterId}'.`,
-    )
-  }
+  if (beside !== undefined && formatIdentity(beside) === formatIdentity(identity)) return identity
+  // A crash while the store joined its cluster leaves the file one step behind.
+  const isBehind = beside?.storeId === identity.storeId && beside.clusterId === ''
+  if (beside !== undefined) await checkJournalBelongs(identity, beside, notes)
+  await file.write(identity)
+  if (!isBehind)
+    options.onWarning?.('store.json was missing or damaged, and has been restored from the journal.')
   return identity
+}
+
+/** When the two copies disagree, the journal may be the wrong one. The note of the last start breaks the tie. */
+async function checkJournalBelongs(journal: StoreIdentity, file: StoreIdentity, notes?: Notes): Promise<void> {
+  const { storeId: lastStarted } = ((await notes?.read('starts')) ?? {}) as Record<string, unknown>
+  if (file.storeId !== journal.storeId && lastStarted !== journal.storeId)
+    throw new DamagedStoreError(
+      `store.json is of store ${file.storeId}, the journal of store ${journal.storeId}.`,
+    )
+  if (file.clusterId !== '' && journal.clusterId === '')
+    throw new DamagedStoreError(`store.json is of cluster '${file.clusterId}', the journal of none.`)
 }
 
 /** The journal's copy as an operation. */

@@ -117,7 +117,7 @@ export class JournaledStore implements LogStore {
 
   /** Opens or formats a store. Errors: DamagedStoreError, DataFolderError; the databases are left to the caller then. */
   static async open(files: StoreFiles, options: StoreOptions): Promise<JournaledStore> {
-    const identity = await openIdentity(files.journal, files.identity, options)
+    const identity = await openIdentity(files, options)
     return new JournaledStore(files, identity, options)
   }
 

@@ -67,12 +67,15 @@ async function openFiles(
   trial: JournalTrial,
 ): Promise<StoreFiles> {
   const identity = new IdentityFileOnDisk(join(folder, 'store.json'))
-  const isFormatted = (await identity.read()) !== undefined
+  const hasFile = (await readText(join(folder, 'store.json'))) !== undefined
   const journalFolder = join(folder, 'journal')
-  if (isFormatted && !(await exists(journalFolder))) {
+  const hasJournal = await exists(journalFolder)
+  if (hasFile && !hasJournal) {
     throw new DamagedStoreError(`${folder}: the journal is gone, though store.json says there was one.`)
   }
   const indexFolder = join(folder, 'index')
+  // The index is created after the journal, so it too shows that LevelDB must not create a new one.
+  const isFormatted = hasFile || (hasJournal && (await exists(indexFolder)))
   // Both before anything is changed: the index, too, can prove that the journal has lost its end.
   for (const database of [journalFolder, indexFolder]) await readLogs(database)
   await makeFolder(folder)

@@ -1,4 +1,4 @@
-import { mkdir, rename } from 'node:fs/promises'
+import { appendFile, mkdir, rename } from 'node:fs/promises'
 import { join } from 'node:path'
 import { exists, syncFolder } from './folder.ts'
 
@@ -14,22 +14,16 @@ export async function setStoreAside(folder: string, storeId: string): Promise<st
   const name = `damaged-${storeId}`
   const place = join(folder, name)
   await mkdir(place, { recursive: true })
-  for (const part of await partsInOrder(folder)) {
+  // After each step the next start must see that a store was here, and must not open it. So the journal goes first, and
+  // store.json, which demands a journal even if it is empty, goes last.
+  if (!(await exists(join(folder, 'store.json')))) await appendFile(join(folder, 'store.json'), '')
+  await syncFolder(folder)
+  for (const part of ['journal', ...BESIDE, 'store.json']) {
     if (await exists(join(folder, part))) await rename(join(folder, part), await freePath(join(place, part)))
     await syncFolder(place)
     await syncFolder(folder)
   }
   return name
-}
-
-/**
- * After each step the next start must see that a store was here, and must not open it. So the journal goes before what speaks
- * against it, and `store.json`, which asks for a journal, goes last. Without `store.json` the journal is not opened anyway, and is
- * the only sign of a store.
- */
-async function partsInOrder(folder: string): Promise<readonly string[]> {
-  const isNamed = await exists(join(folder, 'store.json'))
-  return isNamed ? ['journal', ...BESIDE, 'store.json'] : [...BESIDE, 'journal']
 }
 
 async function freePath(path: string): Promise<string> {

@@ -235,7 +235,7 @@ function notAuthenticated(): RequestProblem {
 
 function helloFromJson(json: unknown): Hello {
   if (isObject(json)) {
-    const { brokerId, storeId, clusterId, empty } = json
+    const { brokerId, storeId, clusterId, empty, hasController, founder } = json
     const controllers = votersFromJson(json['controllers'])
     if (
       isBrokerId(brokerId) &&
@@ -243,8 +243,15 @@ function helloFromJson(json: unknown): Hello {
       typeof clusterId === 'string' &&
       typeof empty === 'boolean'
     ) {
-      const hello = { brokerId, storeId, clusterId, empty }
-      return controllers === undefined ? hello : { ...hello, controllers }
+      return {
+        brokerId,
+        storeId,
+        clusterId,
+        empty,
+        ...(controllers === undefined ? {} : { controllers }),
+        ...(typeof hasController === 'boolean' ? { hasController } : {}),
+        ...(isBrokerId(founder) ? { founder } : {}),
+      }
     }
   }
   throw new Error('The broker answered hello with something else.')

@@ -59,6 +59,8 @@ export interface TransportHandlers {
   onRefused(peer: BrokerId): void
   /** A peer takes no lane of this broker, for another process has its id. Told at each attempt. */
   onTwin(detail: string): void
+  /** A peer opened an authenticated lane and named the address at which it is reached. */
+  onAddress?(peer: BrokerId, address: PeerAddress): void
   /** Anything at all came in from the peer. */
   onHeard(peer: BrokerId): void
   /**
@@ -85,6 +87,10 @@ export interface Hello {
   readonly empty: boolean
   /** Who votes on the metadata, as this broker knows; only from a member of a cluster. A new broker learns from them. */
   readonly controllers?: Formation['voters'] | undefined
+  /** Whether this broker reaches a controller, so that its cluster has a working majority. */
+  readonly hasController?: boolean
+  /** The broker that this one expects to form the cluster. */
+  readonly founder?: BrokerId
 }
 
 /** The first configuration, told by the seed with the lowest id after all seeds answered 'empty'. */

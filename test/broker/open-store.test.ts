@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import { mkdir, readdir, rename, rm, rmdir, symlink, writeFile } from 'node:fs/promises'
+import { mkdir, readdir, readFile, rename, rm, rmdir, symlink, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { test, type TestContext } from 'node:test'
 import { openBrokerStore } from '../../src/broker/open-store.ts'
@@ -8,13 +8,14 @@ import { brokerId } from '../../src/types/ids.ts'
 import { bodiesOf, GROUP, persist, SampleLog } from '../storage/samples.ts'
 import { tempDir } from '../support/temp-dir.ts'
 
-function opener(t: TestContext, { hasPeers = true } = {}) {
+function opener(t: TestContext, { hasPeers = true, isClusterUp = true } = {}) {
   const folder = tempDir(t)
   const warnings: string[] = []
   const open = async () => {
     const store = await openBrokerStore(folder, {
       brokerId: brokerId(1),
       hasPeers,
+      canBeRebuilt: async () => isClusterUp,
       onFailure: assert.ifError,
       warn: (sentence) => void warnings.push(sentence),
     })
@@ -34,7 +35,9 @@ test('a store that an earlier start found to have forgotten is set aside as it i
   await old.close()
   const next = await open()
   assert.notEqual(next.identity.storeId, storeId)
-  assert.deepEqual(warnings, [`It has forgotten. It is set aside as ${join(folder, `damaged-${storeId}`)}.`])
+  assert.deepEqual(warnings, [
+    `It has forgotten. The store is set aside as ${join(folder, `damaged-${storeId}`)}.`,
+  ])
   const kept = await readdir(join(folder, `damaged-${storeId}`))
   for (const part of ['journal', 'index', 'store.json', 'outsider.json']) assert.ok(kept.includes(part), part)
   assert.deepEqual(await next.notes.read('replaces'), { storeId })
@@ -93,12 +96,38 @@ for (const [what, parts] of [
   }
 }
 
-test('a store that does not say whose it is is set aside too', async (t) => {
-  const { folder, warnings, open } = opener(t)
-  await (await open()).close()
-  await writeFile(join(folder, 'store.json'), 'no identity')
-  await open()
-  assert.match(warnings.join(), /damaged-unknown\.$/)
+for (const [what, damage] of Object.entries<(text: string) => string | undefined>({
+  missing: () => undefined,
+  empty: () => '',
+  'cut short': (text) => text.slice(0, 20),
+  'wrong about the store': (text) => text.replace(/[0-9a-f]{32}/, '0'.repeat(32)),
+  'wrong about the cluster': (text) => text.replace('ours', 'other'),
+})) {
+  test(`a store.json that is ${what} is restored from the journal`, async (t) => {
+    const { folder, open } = opener(t)
+    const old = await open()
+    const log = new SampleLog()
+    await persist(old, GROUP, [log.promise(1), ...log.write(1, ['a'])])
+    await old.adoptCluster('ours')
+    await old.notes.write('starts', { storeId: old.identity.storeId, starts: [] })
+    await old.close()
+    const path = join(folder, 'store.json')
+    const text = await readFile(path, 'utf8')
+    const damaged = damage(text)
+    await (damaged === undefined ? rm(path) : writeFile(path, damaged))
+    assert.deepEqual(await bodiesOf(await open(), 1, 9), ['a'])
+    assert.equal(await readFile(path, 'utf8'), text)
+  })
+}
+
+test('a damaged store stays in place while no majority could rebuild it, and works again once repaired', async (t) => {
+  const { folder, open } = opener(t, { isClusterUp: false })
+  const old = await open()
+  await old.close()
+  await rename(join(folder, 'journal'), join(folder, 'unmounted'))
+  await assert.rejects(open(), /left in place/)
+  await rename(join(folder, 'unmounted'), join(folder, 'journal'))
+  assert.deepEqual((await open()).identity, old.identity)
 })
 
 for (const [what, file] of [

@@ -88,12 +88,13 @@ function checkStore(folder: string, broker: number | undefined): Finding {
   const restore =
     'Start the broker with this folder set aside: it becomes a member again with an empty one (docs/operations.md, "a disk died").'
   if (!hasJournal) return problem('folder', `${folder} has lost its journal.`, restore)
-  if (!hasIdentity) return problem('folder', `${folder} has lost its store.json.`, restore)
+  const restart = 'Keep the folder: the next start restores the file from the journal.'
+  if (!hasIdentity) return warning('folder', `${folder} has lost its store.json.`, restart)
   let owner: unknown
   try {
     owner = (JSON.parse(readFileSync(join(folder, 'store.json'), 'utf8')) as { brokerId?: unknown }).brokerId
   } catch {
-    return problem('folder', `${join(folder, 'store.json')} is damaged.`, restore)
+    return warning('folder', `${join(folder, 'store.json')} is damaged.`, restart)
   }
   if (broker !== undefined && typeof owner === 'number' && owner !== broker)
     return problem(

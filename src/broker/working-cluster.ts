@@ -1,0 +1,35 @@
+import { setTimeout as sleep } from 'node:timers/promises'
+import type { Hello, PeerAddress } from '../transport/transport.ts'
+
+/** Long enough for brokers that were started together to elect a controller. */
+const WAIT_MS = 20_000
+const RETRY_MS = 200
+
+export interface WorkingClusterOptions {
+  readonly seeds: readonly PeerAddress[]
+  /** Undefined or empty: any cluster. */
+  readonly clusterId: string | undefined
+  askHello(address: PeerAddress): Promise<Hello>
+  warn(sentence: string): void
+}
+
+/** For a broker with a damaged store: whether some seed of its cluster reaches a controller without it. Waits a while for one. */
+export async function findWorkingCluster(options: WorkingClusterOptions, waitMs = WAIT_MS): Promise<boolean> {
+  if (await isWorking(options)) return true
+  options.warn(
+    'The store of this broker is damaged. Waiting for a majority of the other brokers before replacing it.',
+  )
+  const deadlineMs = performance.now() + waitMs
+  while (performance.now() < deadlineMs) {
+    await sleep(RETRY_MS)
+    if (await isWorking(options)) return true
+  }
+  return false
+}
+
+async function isWorking({ seeds, clusterId = '', askHello }: WorkingClusterOptions): Promise<boolean> {
+  const answers = await Promise.all(seeds.map((seed) => askHello(seed).catch(() => undefined)))
+  return answers.some(
+    (hello) => hello?.hasController === true && (clusterId === '' || hello.clusterId === clusterId),
+  )
+}
