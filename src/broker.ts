@@ -194,7 +194,8 @@ class Broker implements RunningBroker {
     await this.#composition.join()
     if (!this.#composition.isReady) return
     const { clusterId } = this.#composition.ports.cluster
-    this.#logger.info({ clusterId, url: this.publicUrl }, 'The broker is ready.')
+    if (this.#composition.ports.cluster.health().ready)
+      this.#logger.info({ clusterId, url: this.publicUrl }, 'The broker is ready.')
     this.#markReady()
   }
 

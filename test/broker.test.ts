@@ -144,3 +144,88 @@ test('a broker that cannot start says why in one sentence and leaves nothing beh
   const again = await start(home)
   await eventually(async () => assert.equal((await fetch(`${again.publicUrl}/readyz`)).status, 200))
 })
+
+const PATIENT = { timeoutMs: 60_000 }
+
+/** Brokers 1 to 3 with folders and internal ports that outlast a restart. Both are indexed by id. */
+async function trio(t: TestContext) {
+  const { folder, start } = scene(t)
+  const ports = [...(await freePorts(4, '127.0.0.1', new Set()))]
+  const folders = ports.map(folder)
+  const run = (id: number, seeds = [1, 2, 3]) =>
+    start(folders[id]!, {
+      brokerId: String(id),
+      'internal.port': String(ports[id]),
+      seeds: seeds.map((seed) => `${seed}=127.0.0.1:${ports[seed]}`).join(','),
+    })
+  return { ports, folders, run }
+}
+
+function produce({ publicUrl }: RunningBroker): Promise<Response> {
+  return fetch(`${publicUrl}/v1/topics/orders/records`, { method: 'POST', body: 'x' })
+}
+
+async function acceptsRecords(...brokers: readonly RunningBroker[]): Promise<void> {
+  for (const broker of brokers)
+    await eventually(async () => assert.equal((await produce(broker)).status, 201), PATIENT)
+}
+
+function reports({ publicUrl }: RunningBroker, readiness: RegExp): Promise<void> {
+  return eventually(
+    async () => assert.match(await (await fetch(`${publicUrl}/readyz`)).text(), readiness),
+    PATIENT,
+  )
+}
+
+test('brokers that were first started alone refuse writes under common seeds, until one gives way', async (t) => {
+  const { folders, run } = await trio(t)
+  for (const id of [1, 2]) {
+    const alone = await run(id, [id])
+    await acceptsRecords(alone)
+    await alone.stop()
+  }
+  const [one, two] = await Promise.all([run(1), run(2)])
+  for (const broker of [one, two]) {
+    await reports(broker, /another cluster/)
+    assert.equal((await produce(broker)).status, 503)
+    await eventually(
+      async () =>
+        assert.ok((await fetch(`${broker.publicUrl}/v1/topics/orders/partitions/0/records?from=0`)).ok),
+      PATIENT,
+    )
+  }
+  const three = await run(3)
+  await reports(three, /different clusters/)
+  await two.stop()
+  await acceptsRecords(one, three)
+  // One stray seed does not stop the larger cluster.
+  const stray = await run(2)
+  await reports(stray, /another cluster/)
+  await acceptsRecords(one)
+  await stray.stop()
+  rmSync(folders[2]!, { recursive: true })
+  await acceptsRecords(await run(2))
+})
+
+test('a founder missing from one seed list is waited for, and all brokers form one cluster', async (t) => {
+  const { run } = await trio(t)
+  const [two, three] = await Promise.all([run(2, [2, 3]), run(3)])
+  await reports(two, /Waiting for broker 1 to form/)
+  await reports(three, /Waiting for broker 1:/)
+  for (const broker of [await run(1), two, three]) await reports(broker, /"ok"/)
+  await eventually(
+    async () => assert.equal((await json(await fetch(`${two.publicUrl}/v1/cluster`)))['aliveCount'], 3),
+    PATIENT,
+  )
+})
+
+test('a broker that returns at another address restores the majority while a second one is down', async (t) => {
+  const { ports, run } = await trio(t)
+  const [one, two, three] = await Promise.all([run(1), run(2), run(3)])
+  await Promise.all([one.ready, two.ready, three.ready])
+  await acceptsRecords(one, two)
+  await three.stop()
+  await one.stop()
+  ports[1] = (await freePorts(1, '127.0.0.1', new Set(ports)))[0]!
+  await acceptsRecords(await run(1), two)
+})

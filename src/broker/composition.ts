@@ -11,18 +11,18 @@ import type { Message } from '../paxos/messages.ts'
 import type { LogStore } from '../storage/log-store.ts'
 import { DamagedStoreError } from '../storage/storage-errors.ts'
 import type { Transport, TransportHandlers } from '../transport/transport.ts'
-import { ClockWatch } from './clock-watch.ts'
 import { ControlPlane } from './control-plane.ts'
-import { DamageWatch } from './damage-watch.ts'
-import { DiskWatch } from './disk-watch.ts'
+import type { DamageWatch } from './damage-watch.ts'
+import type { DiskWatch } from './disk-watch.ts'
 import { buildEngine, type Engine } from './engine.ts'
-import { FullDisk } from './full-disk.ts'
 import { handOverAll } from './hand-over.ts'
 import { heldMetadata } from './held-metadata.ts'
 import { Membership, type MembershipOptions } from './membership.ts'
+import { ownAddress } from './peer-addresses.ts'
 import { gatewayPorts, whatStarts } from './ports.ts'
 import { Registration } from './registration.ts'
 import { TwinWatch } from './twin-watch.ts'
+import { buildWatches, type Watches } from './watches.ts'
 
 /** All that reaches outside a broker: its disk, its peers, time and chance. Only what clients use to reach it is left out. */
 export interface CompositionOptions {
@@ -70,8 +70,7 @@ export class Composition {
   readonly membership: Membership
   readonly disk: DiskWatch
   readonly damage: DamageWatch
-  readonly #fullDisk: FullDisk
-  readonly #clockWatch: ClockWatch
+  readonly #watches: Watches
   readonly #twin = new TwinWatch()
   /** What the gateway needs; it answers that the broker is starting until it belongs to a cluster. */
   readonly ports: Ports
@@ -85,7 +84,7 @@ export class Composition {
 
   constructor(options: CompositionOptions) {
     this.#options = options
-    const { config, store, clock, logger } = options
+    const { config, store, logger } = options
     const warn = (sentence: string) => logger.warn({}, sentence)
     this.engine = buildEngine({
       ...options,
@@ -103,22 +102,22 @@ export class Composition {
       isStopped: () => this.#isStopped,
       pause: (delayMs) => this.#pause(delayMs),
     })
-    this.#fullDisk = new FullDisk({ ...this.engine, warn, fatal: (error) => this.fail(error) })
-    this.disk = new DiskWatch({ store, clock, onLook: (isFull) => this.#fullDisk.seen(isFull), warn })
-    const { time, registry } = this.engine
-    this.#clockWatch = new ClockWatch({ time, clock, partitions: () => registry.partitions(), warn })
-    this.damage = new DamageWatch({
-      store,
-      registry,
-      clock,
-      scrubIntervalMs: config.scrubIntervalHours * 3_600_000,
+    this.#watches = buildWatches(this.engine, {
+      config,
+      seeds: this.membership.seedAddresses,
+      askHello: options.founding.askHello,
+      metadata: () => this.#control?.group.metadata,
       warn,
+      fatal: (error) => this.fail(error),
     })
+    this.disk = this.#watches.disk
+    this.damage = this.#watches.damage
     this.ports = gatewayPorts({
       self: config.brokerId,
       clusterId: () => store.identity.clusterId,
       services: () => this.#control?.services,
       health: () => this.#health(),
+      conflict: () => this.#watches.seeds.conflict,
     })
   }
 
@@ -176,35 +175,30 @@ export class Composition {
     })
     if (this.#isStopped) return
     await vouching.begin()
+    const { disk, fullDisk, seeds } = this.#watches
+    // A sole voter needs no other broker to accept writes, so it checks its seeds first.
+    if (start.recovered.state.configuration.voters.length === 1) await seeds.check()
     if (this.#isStopped) return
-    const { engine, disk } = this
-    const fullDisk = this.#fullDisk
-    const control = new ControlPlane({
-      config,
-      engine,
-      start,
-      disk,
-      fullDisk,
-      seedAddresses: this.membership.seedAddresses,
-      logger,
-      onRemoved,
-    })
+    const { engine } = this
+    const { addresses } = this.membership
+    const control = new ControlPlane({ config, engine, start, disk, fullDisk, addresses, logger, onRemoved })
     this.#control = control
     control.open()
     heartbeats.start()
     digests.start()
+    seeds.start()
     this.membership.spread()
     await this.#registrationOf(control).register()
     if (this.#isStopped || this.#isRemoved) return
     this.#isReady = true
     this.damage.start()
-    this.#clockWatch.start()
+    this.#watches.clock.start()
     hosting.settleLeftovers(control.group.metadata)
   }
 
   #registrationOf(control: ControlPlane): Registration {
     const { publicUrl, logger, clock } = this.#options
-    const internal = this.membership.ownAddress(this.engine.transport.port)
+    const internal = ownAddress(this.#options.config, this.engine.transport.port)
     this.#registration = new Registration({
       control,
       vouching: this.engine.vouching,
@@ -238,10 +232,7 @@ export class Composition {
     this.engine.heartbeats.stop()
     this.engine.vouching.halt()
     this.engine.digests.stop()
-    this.disk.stop()
-    this.#fullDisk.stop()
-    this.damage.stop()
-    this.#clockWatch.stop()
+    for (const watch of Object.values(this.#watches)) watch.stop()
   }
 
   /** Hands every leadership over and goes on answering until all of them have others. New work is taken no more then. */
@@ -255,9 +246,7 @@ export class Composition {
       await this.#pause(DRAIN_MS)
     }
     this.#isStopped = true
-    this.disk.stop()
-    this.#fullDisk.stop()
-    this.damage.stop()
+    for (const watch of Object.values(this.#watches)) watch.stop()
   }
 
   /** Answers all who still wait, and closes the store. After `leave`, when no client asks any more. */
@@ -294,24 +283,26 @@ export class Composition {
   }
 
   #health(): Health {
-    const { vouching } = this.engine
+    const reason = this.#whyNotReady()
     const isStarted = this.#control !== undefined
     return {
       live: !this.#isStopped,
-      ready: this.#isReady && !this.#isDraining && !this.#isStopped && vouching.reason === undefined,
+      ready: reason === undefined,
       started: isStarted,
-      reason: this.#whyNotReady(),
-      clockWarning: this.#clockWatch.warning,
+      reason,
+      clockWarning: this.#watches.clock.warning,
     }
   }
 
   #whyNotReady(): string | undefined {
     if (this.#isStopped || this.#isDraining) return 'The broker stops.'
-    const { reason } = this.engine.vouching
+    const reason = this.engine.vouching.reason ?? this.#watches.seeds.conflict
     if (reason !== undefined) return reason
     if (this.#isReady) return undefined
     if (this.#registration !== undefined) return this.#registration.whyWaiting
-    return `The broker ${whatStarts(this.#options.store.identity.clusterId)}.`
+    const phase = `The broker ${whatStarts(this.#options.store.identity.clusterId)}.`
+    const { obstacle } = this.membership
+    return obstacle === undefined ? phase : `${phase} ${obstacle}`
   }
 
   #handlers(): TransportHandlers {
@@ -322,6 +313,9 @@ export class Composition {
       onDigest: (from, digest) => digests.received(from, digest),
       onRefused: (peer) => heartbeats.refused(peer),
       onTwin: (detail) => this.#refusedAsTwin(detail),
+      onAddress: (peer, address) => {
+        if (this.membership.addresses.announce(peer, address)) this.#control?.followAddresses()
+      },
       onHeard: (peer) => heartbeats.heard(peer),
       onRequest: async (from, request, options) => {
         if (this.#control === undefined)

@@ -20,12 +20,13 @@ import { LeaderMoves } from '../partition/move-leader.ts'
 import { Reassignments } from '../partition/reassignments.ts'
 import { PartitionRequests } from '../partition/requests.ts'
 import type { LinkView } from '../paxos/link-view.ts'
-import type { PeerAddress, PeerPlace, PeerRequest } from '../transport/transport.ts'
+import type { PeerAddress, PeerRequest } from '../transport/transport.ts'
 import { VERSION } from '../version.ts'
 import { ControllerDuties } from './controller-duties.ts'
 import type { DiskWatch } from './disk-watch.ts'
 import type { FullDisk } from './full-disk.ts'
 import type { Engine } from './engine.ts'
+import type { PeerAddresses } from './peer-addresses.ts'
 import type { Services } from './ports.ts'
 
 export interface ControlPlaneOptions {
@@ -37,8 +38,7 @@ export interface ControlPlaneOptions {
   readonly logger: Logger
   /** The cluster removed this broker: it is to stop. */
   onRemoved(): void
-  /** Where the founding brokers are; the metadata knows later addresses. */
-  readonly seedAddresses: ReadonlyMap<BrokerId, PeerAddress>
+  readonly addresses: PeerAddresses
 }
 
 /** How long a broker that was removed hears of the cluster: it has to learn of it. */
@@ -116,7 +116,7 @@ export class ControlPlane {
     const { registry, hosting } = this.#options.engine
     registry.addReplica(this.group.replica)
     hosting.openAll(this.group.metadata.topics())
-    this.#followAddresses()
+    this.followAddresses()
     this.#duties.start()
   }
 
@@ -231,7 +231,7 @@ export class ControlPlane {
         this.#formerPeers.delete(event.broker.id)
         this.#leaving.delete(event.broker.id)
         hosting.storeChanged(event.broker.id, this.group.metadata.topics())
-        return this.#followAddresses()
+        return this.followAddresses()
       case 'broker-removed':
         return this.#removed(event.broker)
       case 'placement-changed':
@@ -252,27 +252,21 @@ export class ControlPlane {
     }
     this.#formerPeers.set(broker.id, { host: broker.internalHost, port: broker.internalPort })
     this.#leaving.add(broker.id)
-    this.#followAddresses()
+    this.followAddresses()
     engine.loop.clock.later(() => {
       this.#leaving.delete(broker.id)
-      this.#followAddresses()
+      this.followAddresses()
     }, LEAVING_MS)
   }
 
   /**
-   * Seeds are where brokers were; the metadata knows where they are. It does not when a majority moved while none ran, for they have
-   * to find each other before anybody can write it down: who is not reached is looked for at its seed, too. One that it knows as
-   * removed is no peer from the start on: who was a peer and is none any more is not let in, and could neither hear of its removal
-   * nor join as a new broker.
+   * Gives the transport and the failure detector their peers. A broker that was removed while this process ran stays a peer of the
+   * transport: otherwise it would be locked out, and could neither learn of its removal nor join as a new broker.
    */
-  #followAddresses(): void {
-    const { engine, seedAddresses } = this.#options
-    const { metadata } = this.group
-    const addresses = new Map<BrokerId, PeerPlace>(seedAddresses)
-    for (const { id, internalHost: host, internalPort: port } of metadata.brokers()) {
-      if (id !== engine.self.broker) addresses.set(id, { host, port, otherwise: seedAddresses.get(id) })
-    }
-    for (const { id } of metadata.removedBrokers()) addresses.delete(id)
+  followAddresses(): void {
+    const { engine } = this.#options
+    const { metadata, replica } = this.group
+    const addresses = this.#options.addresses.peers(metadata, replica.paxos.configuration.voters)
     engine.transport.setPeers(new Map([...this.#formerPeers, ...addresses]))
     engine.heartbeats.setPeers([...addresses.keys(), ...this.#leaving])
     this.#tellLearners()

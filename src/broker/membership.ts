@@ -6,6 +6,7 @@ import { initialState, type StateRecord } from '../paxos/state.ts'
 import type { Replica as ReplicaId } from '../types/ids.ts'
 import type { LogStore, RecoveredGroup } from '../storage/log-store.ts'
 import type { Formation as ToldFormation, Hello, PeerAddress } from '../transport/transport.ts'
+import { PeerAddresses } from './peer-addresses.ts'
 
 export interface MembershipOptions {
   readonly config: BrokerConfig
@@ -33,6 +34,7 @@ const LEARNER_NUMBER = 0
 export class Membership {
   /** Where the other founding brokers are. */
   readonly seedAddresses: ReadonlyMap<BrokerId, PeerAddress>
+  readonly addresses: PeerAddresses
   readonly #options: MembershipOptions
   readonly #formation: Formation
   #first: StateRecord | undefined
@@ -46,6 +48,7 @@ export class Membership {
     const { config } = options
     const others = config.seeds.filter((seed) => seed.id !== config.brokerId)
     this.seedAddresses = new Map(others.map((seed) => [seed.id, { host: seed.host, port: seed.port }]))
+    this.addresses = new PeerAddresses(config.brokerId, this.seedAddresses)
     this.#formation = new Formation({
       ...this.#calls(),
       seeds: [config.brokerId, ...this.seedAddresses.keys()],
@@ -60,20 +63,18 @@ export class Membership {
   /** `empty` only when a cluster may be founded with it. */
   hello(): Hello {
     const status = this.#status()
-    return { ...status, empty: status.empty && this.#mayFound }
+    return { ...status, empty: status.empty && this.#mayFound, founder: this.#formation.founder }
+  }
+
+  /** What keeps this broker from forming or joining a cluster. */
+  get obstacle(): string | undefined {
+    return this.#formation.obstacle
   }
 
   #status() {
     const { brokerId, storeId: ownStore, clusterId } = this.#options.store.identity
     const controllers = this.#options.controllers()
     return { brokerId, storeId: ownStore, clusterId, empty: clusterId === '', controllers }
-  }
-
-  /** Where other brokers reach this one: as the seeds say, else where it listens. */
-  ownAddress(internalPort: number): PeerAddress {
-    const { config } = this.#options
-    const seed = config.seeds.find((each) => each.id === config.brokerId)
-    return { host: seed?.host ?? config.internal.host, port: seed?.port ?? internalPort }
   }
 
   /** The controller's group as this store has it, once the store is part of a cluster; undefined when stopped before. */

@@ -4,6 +4,7 @@ import { askHello, tellFormation } from '../transport/formation.ts'
 import { HttpTransport } from '../transport/http-transport.ts'
 import type { MembershipOptions } from './membership.ts'
 import { brokerConnectionsWithin, openFilesMax } from './open-files.ts'
+import { ownAddress } from './peer-addresses.ts'
 
 const HELLO_TIMEOUT_MS = 1_000
 
@@ -19,6 +20,7 @@ export function buildTransport(
     clusterId,
     secret: config.clusterSecret,
     bind: config.internal,
+    ownAddress: (port) => ownAddress(config, port),
     isInsecureAllowed: config.insecureInternal,
     connectionsMax: brokerConnectionsWithin(openFilesMax()),
     log: {

@@ -29,6 +29,8 @@ export function gatewayPorts(options: {
   readonly clusterId: () => string
   readonly services: () => Services | undefined
   readonly health: () => Health
+  /** Why writes would go to another cluster than the configured one. Reads stay possible, for an export. */
+  readonly conflict?: () => string | undefined
 }): Ports {
   const services = () => {
     const found = options.services()
@@ -38,10 +40,21 @@ export function gatewayPorts(options: {
       retryAfterMs: 1_000,
     })
   }
+  const checkWritable = () => {
+    const conflict = options.conflict?.()
+    if (conflict === undefined) return
+    throw new SynodError('no-quorum', conflict, {
+      hint: 'An operator has to resolve this; reads still work.',
+      retryAfterMs: 1_000,
+    })
+  }
   const log = new OwnWritesLog(() => services().log)
   return {
     log: {
-      append: (request) => log.append(request),
+      append: async (request) => {
+        checkWritable()
+        return log.append(request)
+      },
       read: (request) => log.read(request),
       resolve: (topic, partition, position, freshness) => log.resolve(topic, partition, position, freshness),
       leaderOf: (topic, partition) => options.services()?.log.leaderOf(topic, partition),
@@ -50,7 +63,10 @@ export function gatewayPorts(options: {
       find: async (name, options) => services().directory.find(name, options),
       list: (query) => services().directory.list(query),
       suggest: (name) => options.services()?.directory.suggest(name),
-      create: async (name, spec) => services().directory.create(name, spec),
+      create: async (name, spec) => {
+        checkWritable()
+        return services().directory.create(name, spec)
+      },
       alter: async (name, change, ifRevision) => services().directory.alter(name, change, ifRevision),
       delete: async (name, ifRevision) => services().directory.delete(name, ifRevision),
       describe: async (topic) => describe(topic, await services().inspector.topic(topic)),

@@ -8,6 +8,8 @@ export interface SeedStatus {
   readonly empty: boolean
   /** Who votes on the metadata, from a member of a cluster. */
   readonly controllers?: FirstConfiguration['voters'] | undefined
+  /** The broker that this seed expects to form the cluster. */
+  readonly founder?: BrokerId
 }
 
 /** The first configuration of the controller's group, and the cluster's name. */
@@ -36,6 +38,8 @@ export interface FormationOptions {
 }
 
 const RETRY_MS = 200
+/** Brokers that start together wait for each other briefly; that is not worth a warning. */
+const QUIET_ROUNDS = 15
 
 /**
  * Forms a cluster once, out of empty stores only (consensus 1.16, 'Bootstrap'), or joins one that exists. The seed with the lowest id decides, and only
@@ -46,18 +50,30 @@ export class Formation {
   readonly #said = new Set<string>()
   #adopted: FirstConfiguration | undefined
   #isAdopting = false
+  #founder: BrokerId
+  #obstacle: string | undefined
 
   constructor(options: FormationOptions) {
     this.#options = options
+    this.#founder = lowest(options.seeds)
+  }
+
+  /** The broker that this one expects to form the cluster. */
+  get founder(): BrokerId {
+    return this.#founder
+  }
+
+  /** What this broker waits for, and what to do about it. */
+  get obstacle(): string | undefined {
+    return this.#adopted === undefined ? this.#obstacle : undefined
   }
 
   /** Returns when this store belongs to a cluster, or when the broker stops. */
   async join(): Promise<void> {
-    const { self, seeds, pause, isStopped } = this.#options
-    const isLowest = seeds.every((seed) => seed >= self.brokerId)
-    while (this.#adopted === undefined && !isStopped()) {
-      if (isLowest) await this.#tryToForm()
-      else if (!this.#isAdopting) await this.#lookAtSeeds()
+    const { pause, isStopped } = this.#options
+    for (let round = 1; this.#adopted === undefined && !isStopped(); round++) {
+      if (!this.#isAdopting) this.#obstacle = await this.#tryToJoin()
+      if (round > QUIET_ROUNDS && this.obstacle !== undefined) this.#warn(this.obstacle)
       if (this.#adopted === undefined) await pause(RETRY_MS)
     }
   }
@@ -80,27 +96,38 @@ export class Formation {
     this.#adopted = configuration
   }
 
-  async #tryToForm(): Promise<void> {
+  /** One round of asking the seeds. Returns what stands in the way. */
+  async #tryToJoin(): Promise<string | undefined> {
     const { self, seeds, adopt, drawClusterId, mayFound } = this.#options
     const others = seeds.filter((seed) => seed !== self.brokerId)
     const answers = await Promise.all(others.map((seed) => this.#ask(seed)))
+    if (this.#isAdopting) return undefined
     const statuses = answers.filter((answer) => answer !== undefined)
-    if (await this.#meetMembers(statuses)) return
-    // A store that took the place of another one is part of a cluster already: it never founds one.
-    if (statuses.length < others.length || !mayFound() || statuses.some(({ empty }) => !empty)) return
+    const members = statuses.filter(({ clusterId }) => clusterId !== '')
+    if (members.length > 0) return this.#meetMembers(members)
+    if (!mayFound())
+      return 'This broker replaced a damaged store and waits for a member of its cluster. Start one; if every store was set aside, restore the damaged-… folders or a backup.'
+    const silent = others.filter((_, index) => answers[index] === undefined)
+    if (silent.length > 0)
+      return `Waiting for broker ${silent.join(', ')}: a new cluster forms only when all seeds answer. Start them all, and check their addresses and cluster secret.`
+    const unfit = statuses.find(({ empty }) => !empty)
+    if (unfit !== undefined)
+      return `Waiting for broker ${unfit.brokerId}, which is still starting or has replaced a damaged store. See its log.`
+    // With seed lists that differ, two brokers can each be the lowest of their own list. Only one may form a cluster.
+    if (lowest(seeds) === self.brokerId)
+      this.#founder = lowest([self.brokerId, ...statuses.flatMap(({ founder }) => founder ?? [])])
+    const rival = statuses.find(
+      ({ brokerId, founder }) => founder !== undefined && (founder === brokerId || !seeds.includes(founder)),
+    )
+    const founder = rival?.founder ?? this.#founder
+    if (founder !== self.brokerId)
+      return `Waiting for broker ${founder} to form the cluster. Check that it runs and that all brokers have the same seeds.`
     const voters = [self, ...statuses].map((status) => ({ broker: status.brokerId, store: status.storeId }))
     const configuration = { clusterId: drawClusterId(), voters: voters.sort((a, b) => a.broker - b.broker) }
     this.#isAdopting = true
     await adopt(configuration)
     this.#adopted = configuration
-  }
-
-  async #lookAtSeeds(): Promise<void> {
-    const { self, seeds } = this.#options
-    const answers = await Promise.all(
-      seeds.filter((seed) => seed !== self.brokerId).map((seed) => this.#ask(seed)),
-    )
-    await this.#meetMembers(answers.filter((answer) => answer !== undefined))
+    return undefined
   }
 
   /**
@@ -108,21 +135,25 @@ export class Formation {
    * learns what was decided: as a broker of which nobody knew before, or to be given the votes of the store that its id had
    * (consensus 1.16, 'Identity').
    */
-  async #meetMembers(statuses: readonly SeedStatus[]): Promise<boolean> {
+  async #meetMembers(members: readonly SeedStatus[]): Promise<string | undefined> {
     const { self, adoptAsLearner } = this.#options
-    const member = statuses.find((status) => status.clusterId !== '')
-    if (member === undefined) return false
+    const member = members.find(
+      (one) => 2 * members.filter(({ clusterId }) => clusterId === one.clusterId).length > members.length,
+    )
+    if (member === undefined)
+      return `The seeds (brokers ${members.map(({ brokerId }) => brokerId).join(', ')}) belong to different clusters. List only members of the cluster that this broker should join.`
     const { clusterId, controllers } = member
     const isVoter = controllers?.some(
       ({ broker, store }) => broker === self.brokerId && store === self.storeId,
     )
     // A voter of a cluster that was formed just now is about to be told so.
-    if (controllers === undefined || isVoter !== false || this.#isAdopting) return true
+    if (controllers === undefined || isVoter !== false)
+      return `Waiting for broker ${member.brokerId} to pass on the configuration of cluster ${clusterId}.`
     const cluster = { clusterId, voters: controllers }
     this.#isAdopting = true
     await adoptAsLearner(cluster)
     this.#adopted = cluster
-    return true
+    return undefined
   }
 
   async #ask(seed: BrokerId): Promise<SeedStatus | undefined> {
@@ -143,6 +174,10 @@ export class Formation {
     this.#said.add(sentence)
     this.#options.warn(sentence)
   }
+}
+
+function lowest(ids: readonly BrokerId[]): BrokerId {
+  return Math.min(...ids) as BrokerId
 }
 
 /**

@@ -18,6 +18,7 @@ export const HEADER = {
   TO: 'synod-to',
   CLUSTER: 'synod-cluster',
   BOOT: 'synod-boot',
+  ADDRESS: 'synod-address',
   NONCE: 'synod-nonce',
   CHALLENGE: 'synod-challenge',
   PROOF: 'synod-proof',

@@ -16,6 +16,7 @@ import type { LaneContext } from './outgoing-lane.ts'
 import { PeerLink } from './peer-link.ts'
 import {
   PeerUnreachable,
+  type PeerAddress,
   type PeerPlace,
   type PeerRequest,
   type Transport,
@@ -33,6 +34,8 @@ export interface HttpTransportOptions {
   readonly secret: Buffer | undefined
   /** Port 0 takes any that is free. */
   readonly bind: { readonly host: string; readonly port: number }
+  /** Where peers reach this broker, given the port that it listens on. Announced on each lane that it opens. */
+  readonly ownAddress?: (port: number) => PeerAddress
   /** Where this process may open few files: connections that it takes from others, below the transport's own bound. */
   readonly connectionsMax?: number
   readonly log: TransportLog
@@ -77,6 +80,7 @@ export class HttpTransport implements Transport {
       key: clusterKey(secret),
       counters: this.#counters,
       clusterId: options.clusterId,
+      ownAddress: () => options.ownAddress?.(this.port),
     }
   }
 

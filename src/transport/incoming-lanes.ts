@@ -1,6 +1,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { BrokerId } from '../types/ids.ts'
 import type { Checksum } from '../paxos/state.ts'
+import { announcedAddress } from './announced-address.ts'
 import {
   HEADER,
   PROTOCOL_VERSION,
@@ -77,7 +78,11 @@ export class IncomingLanes {
       checksum,
       log,
       currentClusterId: () => context.clusterId(),
-      onProven: (proven) => this.#onProven(proven),
+      onProven: (proven) => {
+        const address = announcedAddress(context.key, opening, request.headers)
+        if (address !== undefined) handlers.onAddress?.(opening.from, address)
+        this.#onProven(proven)
+      },
       onHeard: () => this.#options.onHeard(opening.from),
       onEnd: (ended) => this.#onEnd(ended),
     })

@@ -1,5 +1,6 @@
 import { request as httpRequest, type ClientRequest, type IncomingMessage } from 'node:http'
 import type { BrokerId } from '../types/ids.ts'
+import { addressHeader } from './announced-address.ts'
 import { MalformedFrameError } from './byte-reader.ts'
 import { FlushReader, ForgedFlushError } from './flush-reader.ts'
 import {
@@ -39,6 +40,7 @@ export interface SessionOptions {
   readonly self: BrokerId
   readonly peer: BrokerId
   readonly address: PeerAddress
+  readonly ownAddress?: PeerAddress | undefined
   readonly bootId: string
   readonly clusterId: string
   readonly key: Buffer
@@ -89,6 +91,7 @@ export class LaneSession {
         [HEADER.BOOT]: bootId,
         [HEADER.NONCE]: this.#opening.nonce,
         [HEADER.PROOF]: openingProof(options.key, this.#opening),
+        ...addressHeader(options.key, this.#opening, options.ownAddress),
       },
     })
     this.sink.setNoDelay(true)

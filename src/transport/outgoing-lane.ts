@@ -22,6 +22,7 @@ export interface LaneContext {
   readonly key: Buffer
   readonly counters: TransportCounters
   clusterId(): string
+  ownAddress(): PeerAddress | undefined
 }
 
 export interface OutgoingLaneOptions {
@@ -106,6 +107,7 @@ export class OutgoingLane {
       self: context.self,
       peer,
       address: this.#options.address(),
+      ownAddress: context.ownAddress(),
       bootId: context.bootId,
       clusterId: context.clusterId(),
       key: context.key,

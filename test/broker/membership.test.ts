@@ -1,5 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { ownAddress } from '../../src/broker/peer-addresses.ts'
+import { loadConfig } from '../../src/config.ts'
 import { CONTROLLER_GROUP } from '../../src/types/ids.ts'
 import { MemoryIdentityFile } from '../../src/storage/identity.ts'
 import { TestCluster } from '../support/cluster.ts'
@@ -111,11 +113,11 @@ test('a broker of one cluster takes no other', async (t) => {
   await assert.rejects(membership.accept({ clusterId: 'another', voters }), /takes no other/)
 })
 
-test('a broker is reached where the seeds say, else where it listens', async (t) => {
-  const cluster = await TestCluster.start(t, { size: 1 })
-  assert.deepEqual(cluster.broker(1).membership.ownAddress(7), { host: 'memory', port: 1_001 })
-  const alone = await TestCluster.start(t, { size: 1, config: { seeds: [] } })
-  assert.deepEqual(alone.broker(1).membership.ownAddress(7), { host: '127.0.0.1', port: 7 })
+test('a broker is reached where the seeds say, else where it listens', () => {
+  const addressWith = (flags: Record<string, string>) =>
+    ownAddress(loadConfig({ file: undefined, env: {}, flags: { brokerId: '1', ...flags } }).config, 7)
+  assert.deepEqual(addressWith({ seeds: '1=localhost:9' }), { host: 'localhost', port: 9 })
+  assert.deepEqual(addressWith({}), { host: '127.0.0.1', port: 7 })
 })
 
 test('a broker that nobody knew joins a cluster that exists, learns its metadata, and votes on it as the third one', async (t) => {

@@ -145,7 +145,10 @@ test('nothing is formed while one seed does not answer, and it is said which', a
   seeds.at(3).isUp = false
   await seeds.run(10_000)
   assert.deepEqual(seeds.at(1).adopted, [])
-  assert.deepEqual(seeds.at(1).warnings, ['Broker 3 does not answer yet (refused).'])
+  assert.deepEqual(seeds.at(1).warnings, [
+    'Broker 3 does not answer yet (refused).',
+    'Waiting for broker 3: a new cluster forms only when all seeds answer. Start them all, and check their addresses and cluster secret.',
+  ])
   seeds.restart(3)
   await seeds.run(1_000)
   assert.equal(seeds.at(1).adopted.length, 1)

@@ -1,0 +1,46 @@
+import type { BrokerConfig } from '../config.ts'
+import type { Metadata } from '../controller/metadata.ts'
+import { isSameAddress, type PeerAddress, type PeerPlace } from '../transport/transport.ts'
+import type { BrokerId, Replica } from '../types/ids.ts'
+
+/** Where other brokers reach this one: as the seeds say, else where it listens. */
+export function ownAddress(config: BrokerConfig, internalPort: number): PeerAddress {
+  const seed = config.seeds.find((each) => each.id === config.brokerId)
+  return { host: seed?.host ?? config.internal.host, port: seed?.port ?? internalPort }
+}
+
+/**
+ * Where the other brokers are. What a broker announced itself comes first, because recording a move in the metadata takes a
+ * majority that may need that very broker. The metadata comes second, and the seeds are the fallback.
+ */
+export class PeerAddresses {
+  readonly #self: BrokerId
+  readonly #seeds: ReadonlyMap<BrokerId, PeerAddress>
+  readonly #announced = new Map<BrokerId, PeerAddress>()
+
+  constructor(self: BrokerId, seeds: ReadonlyMap<BrokerId, PeerAddress>) {
+    this.#self = self
+    this.#seeds = seeds
+  }
+
+  /** Returns whether the address is new. */
+  announce(peer: BrokerId, address: PeerAddress): boolean {
+    const known = this.#announced.get(peer)
+    this.#announced.set(peer, address)
+    return known === undefined || !isSameAddress(known, address)
+  }
+
+  /** `voters`: of the metadata group; founders vote before they are registered. */
+  peers(metadata: Metadata, voters: readonly Replica[]): ReadonlyMap<BrokerId, PeerPlace> {
+    const peers = new Map<BrokerId, PeerPlace>(this.#seeds)
+    for (const { id, internalHost: host, internalPort: port } of metadata.brokers())
+      peers.set(id, { host, port, otherwise: this.#seeds.get(id) })
+    for (const [id, address] of this.#announced) {
+      if (peers.has(id) || voters.some(({ broker }) => broker === id))
+        peers.set(id, { ...address, otherwise: this.#seeds.get(id) ?? peers.get(id) })
+    }
+    for (const { id } of metadata.removedBrokers()) peers.delete(id)
+    peers.delete(this.#self)
+    return peers
+  }
+}

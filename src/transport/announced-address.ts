@@ -1,0 +1,29 @@
+import type { IncomingHttpHeaders } from 'node:http'
+import { HEADER, prove, sameProof, type Opening } from './handshake.ts'
+import type { PeerAddress } from './transport.ts'
+
+/** The header with which a lane's opener names its own address: host, port, and a proof that ties both to this opening. */
+export function addressHeader(
+  key: Buffer,
+  opening: Opening,
+  address: PeerAddress | undefined,
+): Record<string, string> {
+  if (address === undefined) return {}
+  const parts = [encodeURIComponent(address.host), String(address.port)]
+  return { [HEADER.ADDRESS]: [...parts, proofOf(key, opening, parts)].join(' ') }
+}
+
+/** Undefined when the header is missing or its proof is wrong. */
+export function announcedAddress(
+  key: Buffer,
+  opening: Opening,
+  headers: IncomingHttpHeaders,
+): PeerAddress | undefined {
+  const [host = '', port = '', proof] = String(headers[HEADER.ADDRESS]).split(' ')
+  if (!sameProof(proof, proofOf(key, opening, [host, port]))) return undefined
+  return { host: decodeURIComponent(host), port: Number(port) }
+}
+
+function proofOf(key: Buffer, { from, nonce }: Opening, parts: readonly string[]): string {
+  return prove(key, 'address', [from, nonce, ...parts])
+}
