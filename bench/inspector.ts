@@ -16,6 +16,13 @@ export class Inspector {
     })
   }
 
+  /** Brokers ignore SIGUSR1. Those started after this call open their inspector on it. */
+  static allow(): void {
+    const hook = "import { open } from 'node:inspector'; process.on('SIGUSR1', () => open())"
+    process.env['NODE_OPTIONS'] =
+      `${process.env['NODE_OPTIONS'] ?? ''} --import=data:text/javascript,${encodeURIComponent(hook)}`
+  }
+
   /** Opens the inspector of a process that this bench has started: on its default port, which must be free. */
   static async open(pid: number): Promise<Inspector> {
     process.kill(pid, 'SIGUSR1')

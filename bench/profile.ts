@@ -38,6 +38,7 @@ async function main(): Promise<void> {
     partitions,
   } = benchOptions({ seconds: 5, records: 1, 'in-flight': 64, partitions: 1 }).counts
   const folder = await mkdtemp(join(tmpdir(), 'synod-profile-'))
+  Inspector.allow()
   const synod = await startSynod(folder, new Bodies(folder), MAIN_IN_MODULES)
   try {
     const topic = await synod.on(partitions)

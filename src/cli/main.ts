@@ -5,6 +5,7 @@ import { errorColors } from './colors.ts'
 import { CommandError, EXIT, EXIT_CODES_TEXT } from './exit-codes.ts'
 import { processOutput } from './output.ts'
 import type { Output } from './output.ts'
+import { ignoreReloadSignals, keepDebuggerClosed } from './signals.ts'
 
 interface CommandModule {
   addCommand(program: Command, output: Output): void
@@ -91,15 +92,18 @@ function explain(error: unknown): number {
   return EXIT.internal
 }
 
-/** A reader that has gone (`synod tail … | head`) is no error, and no reason for brokers to stop. */
+/** A reader that has gone (`synod tail … | head`) is no error. Brokers also outlive a closed terminal or a full log disk. */
 function expectLostReader(asked: string | undefined): void {
   process.stdout.on('error', (error: NodeJS.ErrnoException) => {
+    if (SERVERS.includes(asked)) return
     if (error.code !== 'EPIPE') throw error
-    if (!SERVERS.includes(asked)) process.exit(EXIT.ok)
+    process.exit(EXIT.ok)
   })
 }
 
 async function main(args: readonly string[]): Promise<number> {
+  keepDebuggerClosed()
+  if (SERVERS.includes(args[0])) ignoreReloadSignals()
   expectLostReader(args[0])
   try {
     const isHelp = args[0] === 'help'

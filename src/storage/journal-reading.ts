@@ -43,4 +43,6 @@ async function isInOrder(database: ClassicLevel<Uint8Array, Uint8Array>): Promis
 
 // The journal's lock must not outlive the broker. Nothing less ends a process with a native call under way.
 process.on('disconnect', () => process.kill(process.pid, 'SIGKILL'))
+// A service manager signals all processes of a broker, and without a listener this one would open Node's debugger.
+process.on('SIGUSR1', () => {})
 process.exit(await read(process.argv[2] as string))

@@ -66,3 +66,33 @@ function post(port: number, agent: Agent): Promise<number | undefined> {
       .end(Buffer.alloc(700_000, 'x'))
   })
 }
+
+for (const command of [
+  'serve --broker-id 1 --internal-port 0 --auto-create-topics --data-folder . --public-port',
+  'dev --brokers 1 --port',
+]) {
+  const args = command.split(' ')
+  test(
+    `${args[0]} ignores the signals of log rotation and opens no debugger`,
+    { skip: process.platform === 'win32' },
+    async (t) => {
+      const [port = 0] = await freePorts(1, '127.0.0.1', new Set())
+      const child = spawn(process.execPath, ['--inspect-port=0', MAIN, ...args, String(port)], {
+        cwd: tempDir(t),
+      })
+      t.after(() => child.kill('SIGKILL'))
+      const closed = once(child, 'close')
+      let stderr = ''
+      child.stderr.on('data', (data: Buffer) => (stderr += data.toString()))
+      await isReady(port)
+      for (const signal of ['SIGHUP', 'SIGUSR1', 'SIGUSR2'] as const) {
+        child.kill(signal)
+        assert.equal(await post(port, new Agent()), 201)
+      }
+      assert.equal((await fetch(`http://127.0.0.1:${port}/readyz`)).status, 200)
+      child.kill('SIGTERM')
+      assert.deepEqual(await closed, [0, null])
+      assert.doesNotMatch(stderr, /debugger/i)
+    },
+  )
+}

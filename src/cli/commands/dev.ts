@@ -12,6 +12,7 @@ import { watchCluster } from '../dev/watch.ts'
 import { welcomeText } from '../dev/welcome.ts'
 import { localUrl } from '../http.ts'
 import type { Output } from '../output.ts'
+import { foregroundStopSignals } from '../signals.ts'
 import { asCommandError } from '../start-failure.ts'
 import { wholeNumber } from '../whole-number.ts'
 
@@ -120,7 +121,7 @@ async function bringUp(supervisor: Supervisor): Promise<boolean> {
 function stopRequest(onSecond: () => void): Promise<void> {
   let firstAtMs: number | undefined
   return new Promise((asked) => {
-    for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) {
+    for (const signal of foregroundStopSignals()) {
       process.on(signal, () => {
         // Ctrl-C may come twice at once: from the terminal, and passed on by npm.
         if (firstAtMs !== undefined && performance.now() - firstAtMs > SECOND_SIGNAL_AFTER_MS) onSecond()

@@ -7,6 +7,7 @@ import { configFields } from '../../config/schema.ts'
 import type { ConfigField } from '../../config/schema.ts'
 import { EXIT } from '../exit-codes.ts'
 import type { Output } from '../output.ts'
+import { STOP_SIGNALS } from '../signals.ts'
 import { asCommandError } from '../start-failure.ts'
 
 interface ServeOptions {
@@ -138,7 +139,7 @@ function tellRemoved(id: string, isReadyTold: boolean, output: Output): void {
 /** Resolves when this process should stop: by a signal, or by the end of standard input when a parent holds it. */
 function stopRequest(endsWithParent: boolean): Promise<void> {
   return new Promise((resolve) => {
-    for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.on(signal, () => resolve())
+    for (const signal of STOP_SIGNALS) process.on(signal, () => resolve())
     if (!endsWithParent) return
     // However the parent ends, even by kill -9, the system closes its side of the pipe.
     process.stdin.on('end', () => resolve())
