@@ -1803,6 +1803,13 @@ components:
           maximum: 9007199254740991
           description: Only known of the broker that answers.
           format: int64
+        disk:
+          type: string
+          enum:
+            - ok
+            - full
+            - stalled
+          description: Whether its disk accepts writes. Left out for a dead broker.
         lag:
           type: object
           properties:
@@ -1852,6 +1859,9 @@ components:
         reason:
           type: string
           description: Why not.
+        clockWarning:
+          type: string
+          description: "From `/readyz`: what is, or recently was, wrong with the broker’s clock."
       required:
         - status
   parameters: {}

@@ -16,6 +16,8 @@ export interface BrokerStatus extends Member {
   readonly leaderCount: number
   readonly replicaCount: number
   readonly diskFreeBytes: number | undefined
+  /** From its heartbeats; undefined for a dead broker. */
+  readonly disk: 'ok' | 'full' | 'stalled' | undefined
   /** Of its replica that is furthest behind, as far as this broker leads those partitions; undefined when it leads none of them. */
   readonly lag: BrokerLag | undefined
 }
@@ -96,6 +98,7 @@ export class ClusterStatus {
         leaderCount: leaderCounts.get(broker.id) ?? 0,
         replicaCount: metadata.load(broker.id).replicaCount,
         diskFreeBytes: broker.id === this.#self ? this.#diskFreeBytes() : undefined,
+        disk: this.#diskOf(broker.id),
         lag: lags.get(broker.id),
       }
     })
@@ -145,6 +148,14 @@ export class ClusterStatus {
     const peer = this.#heartbeats.view?.peers.get(broker)
     if (peer === undefined || !peer.alive) return 'dead'
     return peer.draining ? 'draining' : 'alive'
+  }
+
+  #diskOf(broker: BrokerId): BrokerStatus['disk'] {
+    if (this.#stateOf(broker) === 'dead') return undefined
+    const { view } = this.#heartbeats
+    const isStalled = broker === this.#self ? view?.selfStalled : view?.peers.get(broker)?.stalled
+    if (isStalled === true) return 'stalled'
+    return this.#heartbeats.isFull(broker) ? 'full' : 'ok'
   }
 
   #count(): Counted {

@@ -190,6 +190,7 @@ export interface ClusterView {
     readonly live: boolean
     readonly ready: boolean
     readonly started: boolean
+    readonly clockWarning?: string | undefined
     readonly reason: string | undefined
   }
 }
@@ -203,6 +204,7 @@ export interface BrokerState extends Member {
   readonly replicaCount: number
   /** Free bytes of the disk; only known of this broker. */
   readonly diskFreeBytes: number | undefined
+  readonly disk?: 'ok' | 'full' | 'stalled' | undefined
   /** Of its replica that is furthest behind, among those of partitions that this broker leads. */
   readonly lag?: { readonly slots: number; readonly ms: number } | undefined
 }

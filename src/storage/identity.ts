@@ -79,7 +79,11 @@ export async function openIdentity(
 }
 
 /** When the two copies disagree, the journal may be the wrong one. The note of the last start breaks the tie. */
-async function checkJournalBelongs(journal: StoreIdentity, file: StoreIdentity, notes?: Notes): Promise<void> {
+async function checkJournalBelongs(
+  journal: StoreIdentity,
+  file: StoreIdentity,
+  notes?: Notes,
+): Promise<void> {
   const { storeId: lastStarted } = ((await notes?.read('starts')) ?? {}) as Record<string, unknown>
   if (file.storeId !== journal.storeId && lastStarted !== journal.storeId)
     throw new DamagedStoreError(

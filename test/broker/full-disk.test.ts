@@ -87,3 +87,15 @@ test('full brokers elect one of them when the leader dies: reading needs one, an
     0,
   )
 })
+
+test('every broker reports which disks are full', async (t) => {
+  const cluster = await TestCluster.start(t)
+  cluster.broker(2).space = { freeBytes: 1, full: true }
+  await cluster.until(() => {
+    for (const { services } of cluster.brokers)
+      assert.deepEqual(
+        services.status.brokers().map(({ disk }) => disk),
+        ['ok', 'full', 'ok'],
+      )
+  })
+})

@@ -2,11 +2,12 @@ import type { Command } from 'commander'
 import { loadConfig } from '../../config.ts'
 import type { BrokerConfig } from '../../config.ts'
 import { outColors } from '../colors.ts'
-import { judgeCluster, judgePartitions } from '../doctor/cluster.ts'
+import { judgeCluster } from '../doctor/cluster.ts'
 import { ok, problem, warning } from '../doctor/finding.ts'
 import type { Finding } from '../doctor/finding.ts'
-import { brokerAt, lookAtCluster, lookAtPartitions } from '../doctor/look.ts'
+import { askItself, brokerAt, lookAtCluster, lookAtPartitions } from '../doctor/look.ts'
 import { checkDisk, checkFolder, checkNode, checkPort } from '../doctor/machine.ts'
+import { judgePartitions } from '../doctor/partitions.ts'
 import { CommandError, EXIT } from '../exit-codes.ts'
 import { localUrl, NoAnswerError } from '../http.ts'
 import { countText } from '../output.ts'
@@ -129,7 +130,8 @@ async function examineCluster(url: string, isUrlNamed: boolean): Promise<readonl
     return [...judgeCluster(cluster), ...judgePartitions(partitions, cluster.brokers.length)]
   } catch (error) {
     if (!(error instanceof CommandError)) throw error
-    const todo = error.hint ?? 'Look at the log of the broker there.'
+    const reason = error instanceof NoAnswerError ? undefined : (await askItself(url)).reason
+    const todo = reason ?? error.hint ?? 'Look at the log of the broker there.'
     const isExpected = error instanceof NoAnswerError && !isUrlNamed
     return [(isExpected ? warning : problem)('cluster', error.message, todo)]
   }

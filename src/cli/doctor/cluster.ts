@@ -10,7 +10,7 @@ export interface BrokerView {
   /** Its new store, while that is given the votes of the lost one. */
   readonly pendingStore?: string
   readonly version?: string
-  readonly diskFreeBytes?: number
+  readonly disk?: string
   readonly own: OwnAnswer
 }
 
@@ -19,6 +19,7 @@ export interface OwnAnswer {
   readonly hasAnswered: boolean
   readonly isReady: boolean
   readonly reason: string | undefined
+  readonly clockWarning?: string | undefined
   /** Its clock minus the one of this machine, to a second or so; undefined when it did not tell. */
   readonly clockAheadMs: number | undefined
 }
@@ -29,19 +30,10 @@ export interface ClusterView {
   readonly brokers: readonly BrokerView[]
 }
 
-export interface PartitionView {
-  readonly topic: string
-  readonly partition: number
-  readonly leader?: string | null
-  readonly replicas: readonly string[]
-  readonly inSync?: readonly string[] | null
-}
-
 /** The `Date` of an answer has whole seconds, and the way takes its time. */
 const CLOCK_APART_MS_MAX = 2_000
-const EXAMPLES_MAX = 3
 /** With fewer, of a cluster or of a partition, nobody may fail. */
-const BROKERS_WANTED = 3
+export const BROKERS_WANTED = 3
 
 export function judgeCluster(cluster: ClusterView): readonly Finding[] {
   const { controller, brokers, id } = cluster
@@ -77,7 +69,7 @@ export function judgeCluster(cluster: ClusterView): readonly Finding[] {
 }
 
 function judgeBroker(
-  { id, url, state, reason, pendingStore, own }: BrokerView,
+  { id, url, state, reason, pendingStore, disk, own }: BrokerView,
   isControlled: boolean,
 ): readonly Finding[] {
   if (state === 'dead' && own.hasAnswered)
@@ -115,11 +107,37 @@ function judgeBroker(
     )
   else if (!own.isReady)
     findings.push(
-      warning(
+      (state === 'alive' ? problem : warning)(
         'cluster',
         `Broker ${id} is not ready: ${inSentence(own.reason ?? 'it does not say why')}.`,
-        'Wait, and look at its log if it stays so.',
+        'If it is starting or stopping, wait; otherwise see its log.',
       ),
+    )
+  findings.push(...judgeDisk(id, disk), ...judgeClock(id, own))
+  return findings.length > 0 ? findings : [ok('cluster', `Broker ${id} at ${url} is ${state} and ready.`)]
+}
+
+function judgeDisk(id: string, disk: string | undefined): readonly Finding[] {
+  if (disk === 'full')
+    return [
+      problem(
+        'disk',
+        `The disk of broker ${id} is nearly full: partitions that no other broker can lead refuse writes.`,
+        'Add space, or delete or trim topics.',
+      ),
+    ]
+  if (disk === 'stalled')
+    return [
+      problem('disk', `The disk of broker ${id} does not complete writes.`, 'Check the disk and its mount.'),
+    ]
+  return []
+}
+
+function judgeClock(id: string, own: OwnAnswer): readonly Finding[] {
+  const findings: Finding[] = []
+  if (own.clockWarning !== undefined)
+    findings.push(
+      warning('clock', `Broker ${id} reports: ${own.clockWarning}`, 'Check its time service (NTP).'),
     )
   const apartMs = Math.abs(own.clockAheadMs ?? 0)
   if (apartMs > CLOCK_APART_MS_MAX)
@@ -130,7 +148,7 @@ function judgeBroker(
         'Let both keep time with NTP: timestamps and retention go by them.',
       ),
     )
-  return findings.length > 0 ? findings : [ok('cluster', `Broker ${id} at ${url} is ${state} and ready.`)]
+  return findings
 }
 
 /** Whose store forgot something stays as it is until the next start, which sets it aside and begins with an empty one. */
@@ -146,52 +164,4 @@ function voteAgain(isUnderWay: boolean, isControlled: boolean): string {
 /** Reasons are sentences of their own, or parts of one. */
 function inSentence(reason: string): string {
   return reason.replace(/\.$/, '')
-}
-
-/** Which partitions cannot be written, and which could lose less than they should. */
-export function judgePartitions(
-  partitions: readonly PartitionView[],
-  brokerCount: number,
-): readonly Finding[] {
-  if (partitions.length === 0) return [ok('topics', 'There are no topics yet.')]
-  const findings: Finding[] = []
-  const isLed = ({ leader }: PartitionView): boolean => leader !== undefined && leader !== null
-  const leaderless = partitions.filter((each) => !isLed(each))
-  const behind = partitions.filter(
-    (each) => isLed(each) && (each.inSync?.length ?? each.replicas.length) < each.replicas.length,
-  )
-  if (leaderless.length > 0)
-    findings.push(
-      problem(
-        'topics',
-        `${leaderless.length} of ${partitions.length} partitions have no leader: ${examples(leaderless)}.`,
-        'Start the brokers that hold their replicas: synod topic show says which.',
-      ),
-    )
-  if (behind.length > 0)
-    findings.push(
-      warning(
-        'topics',
-        `${behind.length} of ${partitions.length} partitions have replicas that are not in sync: ${examples(behind)}.`,
-        'Wait until they caught up, and start brokers that are missing.',
-      ),
-    )
-  // What a removal by force or a recovery leaves behind: nothing adds replicas by itself when there are brokers again.
-  const few = partitions.filter(({ replicas }) => replicas.length < BROKERS_WANTED)
-  if (brokerCount >= BROKERS_WANTED && few.length > 0)
-    findings.push(
-      warning(
-        'topics',
-        `${few.length} of ${partitions.length} partitions have fewer than three replicas, and none of those may fail: ${examples(few)}.`,
-        'Unless it is meant so, give them more: synod partition move TOPIC PARTITION --replicas 1,2,3',
-      ),
-    )
-  return findings.length > 0
-    ? findings
-    : [ok('topics', `All ${partitions.length} partitions are led and in sync.`)]
-}
-
-function examples(partitions: readonly PartitionView[]): string {
-  const named = partitions.slice(0, EXAMPLES_MAX).map(({ topic, partition }) => `${topic}/${partition}`)
-  return partitions.length > EXAMPLES_MAX ? `${named.join(', ')}, …` : named.join(', ')
 }

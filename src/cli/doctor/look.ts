@@ -1,26 +1,18 @@
 import { addressOf, call, callJson, ProblemError } from '../http.ts'
-import type { ClusterView, OwnAnswer, PartitionView } from './cluster.ts'
+import type { BrokerView, ClusterView, OwnAnswer } from './cluster.ts'
+import type { PartitionView, TopicRules } from './partitions.ts'
 
 const CALL_TIMEOUT_MS = 5_000
 const TOPICS_AT_ONCE = 8
 /** A cluster holds at most 20,000 partitions, so no list is longer than this many pages. */
 const PAGES_MAX = 1_000
 
-interface BrokerAnswer {
-  readonly id: string
-  readonly url: string
-  readonly state: string
-  readonly reason?: string
-  readonly pendingStore?: string
-  readonly version?: string
-}
-
 /** Asks one broker about the cluster and each broker about itself. Errors: as `callJson`. */
 export async function lookAtCluster(url: string): Promise<ClusterView> {
   const options = { timeoutMs: CALL_TIMEOUT_MS }
   const [cluster, brokers] = await Promise.all([
     callJson<{ id: string; controller?: string | null }>(url, 'v1/cluster', options),
-    callJson<{ items: readonly BrokerAnswer[] }>(url, 'v1/brokers', options),
+    callJson<{ items: readonly Omit<BrokerView, 'own'>[] }>(url, 'v1/brokers', options),
   ])
   const asked = brokers.items.map(async (broker) => ({ ...broker, own: await askItself(broker.url) }))
   return { id: cluster.id, controller: cluster.controller ?? undefined, brokers: await Promise.all(asked) }
@@ -32,13 +24,14 @@ export async function askItself(url: string): Promise<OwnAnswer> {
     const response = await fetch(addressOf(url, 'readyz'), {
       signal: AbortSignal.timeout(CALL_TIMEOUT_MS),
     })
-    const body = (await response.json()) as { readonly reason?: string }
+    const body = (await response.json()) as { readonly reason?: string; readonly clockWarning?: string }
     const broker = response.headers.get('synod-broker')
     const dateMs = Date.parse(response.headers.get('date') ?? '')
     return {
       hasAnswered: broker !== null,
       isReady: response.ok,
       reason: body.reason,
+      clockWarning: body.clockWarning,
       clockAheadMs: Number.isNaN(dateMs) ? undefined : dateMs - Date.now(),
     }
   } catch {
@@ -85,12 +78,11 @@ export async function lookAtPartitions(url: string): Promise<readonly PartitionV
 
 async function partitionsOf(url: string, topic: string): Promise<readonly PartitionView[]> {
   try {
-    const answer = await callJson<{ partitions: readonly Omit<PartitionView, 'topic'>[] }>(
-      url,
-      `v1/topics/${encodeURIComponent(topic)}`,
-      { timeoutMs: CALL_TIMEOUT_MS },
-    )
-    return answer.partitions.map((partition) => ({ ...partition, topic }))
+    const answer = await callJson<{
+      config: TopicRules
+      partitions: readonly Omit<PartitionView, 'topic'>[]
+    }>(url, `v1/topics/${encodeURIComponent(topic)}`, { timeoutMs: CALL_TIMEOUT_MS })
+    return answer.partitions.map((partition) => ({ ...partition, topic, config: answer.config }))
   } catch (error) {
     // Deleted since it was listed.
     if (error instanceof ProblemError && error.status === 404) return []

@@ -183,9 +183,10 @@ function addProbes(app: Admin): void {
     return live ? c.json(health(true, reason), 200) : c.json(health(false, reason), 503)
   })
   app.openapi(cluster.getReady, (c) => {
-    const { ready, reason } = c.env.context.ports.cluster.health()
+    const { ready, reason, clockWarning } = c.env.context.ports.cluster.health()
     if (c.env.context.closing.aborted) return c.json(health(false, 'the broker is about to stop'), 503)
-    return ready ? c.json(health(true, reason), 200) : c.json(health(false, reason), 503)
+    const body = { ...health(ready, reason), ...(clockWarning === undefined ? {} : { clockWarning }) }
+    return ready ? c.json(body, 200) : c.json(body, 503)
   })
   app.openapi(cluster.getStarted, (c) => {
     const { started, reason } = c.env.context.ports.cluster.health()

@@ -51,6 +51,10 @@ export const brokerSchema = z
     leaderCount: count('Partitions that it leads.'),
     replicaCount: count('Partitions that it holds.'),
     diskFreeBytes: count('Only known of the broker that answers.').optional(),
+    disk: z
+      .enum(['ok', 'full', 'stalled'])
+      .optional()
+      .openapi({ description: 'Whether its disk accepts writes. Left out for a dead broker.' }),
     lag: z
       .object({ slots: count('In entries of a log.'), ms: count('In time.') })
       .optional()
@@ -81,5 +85,9 @@ export const healthSchema = z
   .object({
     status: z.enum(['ok', 'unavailable']),
     reason: z.string().optional().openapi({ description: 'Why not.' }),
+    clockWarning: z
+      .string()
+      .optional()
+      .openapi({ description: 'From `/readyz`: what is, or recently was, wrong with the broker’s clock.' }),
   })
   .openapi('Health')

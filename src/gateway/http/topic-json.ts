@@ -96,6 +96,7 @@ export function brokerJson(broker: BrokerState): z.infer<typeof brokerSchema> {
     leaderCount: broker.leaderCount,
     replicaCount: broker.replicaCount,
     ...known('diskFreeBytes', broker.diskFreeBytes),
+    ...known('disk', broker.disk),
     ...known('lag', broker.lag),
     ...known('reason', broker.reason),
     ...known('pendingStore', broker.pendingStore),

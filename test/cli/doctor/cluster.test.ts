@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { judgeCluster, judgePartitions } from '../../../src/cli/doctor/cluster.ts'
-import type { BrokerView, OwnAnswer, PartitionView } from '../../../src/cli/doctor/cluster.ts'
+import { judgeCluster } from '../../../src/cli/doctor/cluster.ts'
+import type { BrokerView, OwnAnswer } from '../../../src/cli/doctor/cluster.ts'
 import type { Finding } from '../../../src/cli/doctor/finding.ts'
+import { judgePartitions, type PartitionView } from '../../../src/cli/doctor/partitions.ts'
 
 const WELL: OwnAnswer = { hasAnswered: true, isReady: true, reason: undefined, clockAheadMs: 400 }
 
@@ -76,7 +77,7 @@ describe('doctor on a cluster', () => {
       ),
       [
         'problem: Broker 1 does not answer at http://b1, though the others hear it.',
-        'warning: Broker 2 is not ready: it recovers.',
+        'problem: Broker 2 is not ready: it recovers.',
         'warning: The clock of broker 3 is 7 s apart from the one of this machine.',
         'warning: Brokers run different versions: 1.0, 2.0.',
       ],
@@ -110,7 +111,38 @@ describe('doctor on a cluster', () => {
     const leaderless = [0, 1, 2, 3].map((number) => partition(number, { leader: null }))
     assert.deepEqual(told(judgePartitions([...leaderless, partition(4, { inSync: ['1'] })], 3)), [
       'problem: 4 of 5 partitions have no leader: orders/0, orders/1, orders/2, ….',
-      'warning: 1 of 5 partitions have replicas that are not in sync: orders/4.',
+      'problem: 1 of 5 partitions refuse writes because too few replicas are in sync: orders/4.',
     ])
   })
+})
+
+test('doctor reports the disks and clocks of all brokers', () => {
+  assert.deepEqual(
+    judged(
+      '1',
+      broker('1', { disk: 'full' }),
+      broker('2', { disk: 'stalled' }),
+      broker('3', {}, { clockWarning: 'It jumped.' }),
+    ),
+    [
+      'problem: The disk of broker 1 is nearly full: partitions that no other broker can lead refuse writes.',
+      'problem: The disk of broker 2 does not complete writes.',
+      'warning: Broker 3 reports: It jumped.',
+    ],
+  )
+})
+
+test('doctor reports partitions that have a leader and still refuse writes', () => {
+  const led = { partition: 0, leader: '1', replicas: ['1', '2', '3'] }
+  const partitions = [
+    { ...led, topic: 'a', inSync: ['1', '2'], config: { minInSync: 3 } },
+    { ...led, topic: 'b', sizeBytes: 9, config: { onFull: 'reject', retentionBytes: 9 } },
+    { ...led, topic: 'c', config: { closed: true }, inSync: ['1', '2'] },
+  ]
+  assert.deepEqual(told(judgePartitions(partitions, 3)), [
+    'problem: 1 of 3 partitions refuse writes because too few replicas are in sync: a/0.',
+    'problem: 1 of 3 partitions are full and refuse writes: b/0.',
+    'warning: 1 of 3 partitions refuse writes because their topic is closed: c/0.',
+    'warning: 1 of 3 partitions have replicas that are not in sync: c/0.',
+  ])
 })
