@@ -33,7 +33,7 @@ export interface OffsetMark {
   readonly slot: Slot
   readonly baseOffset: number
   readonly recordCount: number
-  /** Epoch milliseconds; never falls within a group. */
+  /** Epoch milliseconds; falls only after a clock was far off. */
   readonly appendedAtMs: number
 }
 

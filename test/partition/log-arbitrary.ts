@@ -27,7 +27,8 @@ const produced: fc.Arbitrary<MakeEntry> = fc
     step: fc.constantFrom('next', 'next', 'next', 'again', 'again', 'epoch', 'any'),
     back: fc.integer({ min: 1, max: 7 }),
     any: fc.record({ epoch: fc.nat(2), seq: fc.nat(6), valueCount: fc.integer({ min: 1, max: 3 }) }),
-    atMs: fc.integer({ min: 1_000, max: 1_060 }),
+    // Now and then a clock is far ahead, so that append time has to step back.
+    atMs: fc.integer({ min: 1_000, max: 1_065 }).map((ms) => (ms > 1_060 ? ms * 1_000 : ms)),
   })
   .map(({ id, step, back, any, atMs }) => (slot, history) => {
     const sent = history.get(id) ?? []

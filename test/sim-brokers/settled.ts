@@ -10,9 +10,9 @@ import { changesMembers } from './swarm.ts'
 const TOPICS_MAX = 1_000_000
 /**
  * Heartbeat, look at the free space, comparison with other brokers, note of what is known of stores, two kinds of the
- * controller's rounds, look whether others are heard, look at the clock.
+ * controller's rounds, look whether others are heard, look at the clock, check of the seeds.
  */
-const TIMERS_MAX = 8
+const TIMERS_MAX = 9
 /** What the metadata's learner asks for, and brokers that were removed lately: they hear of it for a while. */
 const CHANGE_TIMERS_MAX = 5
 
