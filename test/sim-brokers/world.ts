@@ -27,8 +27,6 @@ const FOUNDED_MAX_MS = 120_000
 const IDLE_MAX_MS = 30_000
 /** So long after its delay what was applied is in the index. */
 const INDEXED_AFTER_MS = 300
-/** Clocks differ by that much, and what a hasty one stamped grows old so much later. */
-const CLOCK_WRONG_MAX_MS = 12_000
 /** By then a broker has noticed that its disk is full, and refuses writes in what it still leads. */
 const FULL_NOTICED_MS = 5_000
 /** By then the others have missed the store of a broker that lost its disk; the time after which they suspect one is the unit. */
@@ -199,10 +197,9 @@ class World implements BrokersScene {
     )
   }
 
-  /** Where brokers come and go a timer more is no sign that records have to grow old yet. */
+  /** Timers do not show reliably whether a trim is pending. The last mark may have to wait for a trim, and then ages itself. */
   #trimmedWithinMs(): number {
-    const { retentionMs } = this.swarm
-    return retentionMs === null || !changesMembers(this.swarm) ? 0 : retentionMs + CLOCK_WRONG_MAX_MS
+    return 3 * (this.swarm.retentionMs ?? 0)
   }
 
   /** A write of the index that a stalled disk holds on to comes to its end when the stall would have ended. */
