@@ -9,7 +9,7 @@ import { place } from './placement.ts'
 import { checkAdmission } from './operation-admission.ts'
 import { presentOf, type Sight } from './operation-obstacles.ts'
 import type { ControllerAnswer, ControllerRequest } from './requests.ts'
-import { configError, configProblem, isTopicName, mergeConfig } from './topic-config.ts'
+import { configError, configProblem, describeDifferences, isTopicName, mergeConfig } from './topic-config.ts'
 
 const REPLICATION_FACTOR_DEFAULT = 3
 const COMMAND_TIMEOUT_MS = 5_000
@@ -243,7 +243,7 @@ function throwIfRefused(outcome: MetadataOutcome): void {
     case 'exists-different':
       throw new SynodError(
         'topic-config-differs',
-        `Topic '${outcome.topic.name}' exists and is not as asked for.`,
+        `Topic '${outcome.topic.name}' exists with different settings (${describeDifferences(outcome.differences)}).`,
         {
           hint: `Change it with PATCH /v1/topics/${outcome.topic.name}, or leave out what may differ.`,
           facts: { differences: outcome.differences },

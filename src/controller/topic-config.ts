@@ -140,6 +140,13 @@ export interface Difference {
   readonly actual: unknown
 }
 
+/** For example 'partitions: 1, not 3': the actual value, then the requested one. */
+export function describeDifferences(differences: readonly Difference[]): string {
+  return differences
+    .map(({ field, actual, asked }) => `${field}: ${String(actual)}, not ${String(asked)}`)
+    .join('; ')
+}
+
 /** Where `config` is not what `asked` names. */
 export function configDifferences(asked: ConfigChange, config: TopicConfig): Difference[] {
   return CONFIG_NAMES.filter((field) => asked[field] !== undefined && asked[field] !== config[field]).map(

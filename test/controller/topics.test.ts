@@ -132,7 +132,9 @@ test('creating what is there already says so, or what differs', async (t) => {
   const again = await cluster.finish(directory(2).create('orders', { ...PLAIN, partitions: 2 }))
   assert.equal(again.created, false)
   const differs = directory(3).create('orders', { ...PLAIN, partitions: 3 })
-  assert.ok('differences' in (await cluster.refused(differs, 'topic-config-differs')).facts)
+  const { facts, message } = await cluster.refused(differs, 'topic-config-differs')
+  assert.ok('differences' in facts)
+  assert.match(message, /\(partitions: 2, not 3\)/)
 })
 
 test('first produces at once to the same new name create it once', async (t) => {
