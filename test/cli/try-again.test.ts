@@ -5,28 +5,32 @@ import { tryAgain } from '../../src/cli/try-again.ts'
 
 describe('tryAgain', () => {
   test('goes on while nobody answers or the answer says that it may help', async () => {
+    const notes: string[] = []
     const failures = [
+      new NoAnswerError('http://x', new Error('gone')),
       new NoAnswerError('http://x', new Error('gone')),
       new ProblemError(503, { retryable: true }),
       new ProblemError(504, { sideEffects: 'possible' }),
     ]
     assert.equal(
-      await tryAgain(30, () => {
+      await tryAgain(30, { note: (text) => void notes.push(text) }, () => {
         const failure = failures.shift()
         return failure === undefined ? Promise.resolve('done') : Promise.reject(failure)
       }),
       'done',
     )
+    assert.deepEqual(notes, ['No broker answers at http://x: gone. Trying again for up to 30 s.'])
   })
 
   test('gives up at what does not pass, and when the time is over', async () => {
+    const silent = { note: (text: string) => assert.fail(text) }
     let count = 0
     const refuse = (retryable: boolean) => () => {
       count++
       return Promise.reject(new ProblemError(404, { retryable, sideEffects: 'none' }))
     }
-    await assert.rejects(tryAgain(30, refuse(false)), ProblemError)
-    await assert.rejects(tryAgain(0, refuse(true)), ProblemError)
+    await assert.rejects(tryAgain(30, silent, refuse(false)), ProblemError)
+    await assert.rejects(tryAgain(0, silent, refuse(true)), ProblemError)
     assert.equal(count, 2)
   })
 })

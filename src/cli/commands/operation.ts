@@ -131,6 +131,7 @@ async function untilEnded(
   let heardAtMs = performance.now()
   let told: string | undefined
   let turn = 0
+  let failures = 0
   try {
     while (seen.state === 'running') {
       await delay(LOOK_EVERY_MS)
@@ -139,9 +140,11 @@ async function untilEnded(
           timeoutMs: ANSWER_MS_MAX,
         })
         heardAtMs = performance.now()
+        failures = 0
       } catch (error) {
         if (!isPassing(error) || performance.now() - heardAtMs > SILENCE_MS_MAX) throw error
         turn++
+        if (++failures === urls.length) output.note(`${error.message} Trying again.`)
       }
       bar?.update(seen.stepsDone)
       if (seen.state === 'running' && seen.problem !== undefined && seen.problem !== told) {
@@ -170,7 +173,7 @@ async function brokerUrls({ url }: ClientOptions): Promise<readonly string[]> {
   }
 }
 
-function isPassing(error: unknown): boolean {
+function isPassing(error: unknown): error is Error {
   return error instanceof NoAnswerError || (error instanceof ProblemError && error.problem.retryable === true)
 }
 

@@ -88,7 +88,7 @@ export async function produce(
       if (lines.length === 0) break
       const first = stored.recordCount + 1
       const records = lines.map((line, index) => recordOf(line, first + index, options))
-      note(stored, await send(topic, records, options))
+      note(stored, await send(topic, records, options, output))
       bar?.update(source.bytesRead, { recordCount: stored.recordCount })
     }
   } finally {
@@ -135,6 +135,7 @@ async function send(
   topic: string,
   records: readonly string[],
   options: ProduceOptions,
+  output: Output,
 ): Promise<readonly Receipt[]> {
   const request = {
     method: 'POST',
@@ -144,7 +145,7 @@ async function send(
   const path = `${topicPath(topic)}/batches`
   let isUnclear = false
   try {
-    const { results } = await tryAgain(options.retrySeconds, async () => {
+    const { results } = await tryAgain(options.retrySeconds, output, async () => {
       try {
         return await callJson<{ results: readonly Receipt[] }>(options.url, path, request)
       } catch (error) {

@@ -63,13 +63,13 @@ export async function exportTopic(name: string, options: ExportOptions, output: 
   if (file !== undefined && options.resume === true && progress === undefined && existsSync(file))
     return output.note(`Nothing to do: ${file} is whole.`)
   const findTopic = () =>
-    tryAgain(options.retrySeconds, () => callJson<TopicAnswer>(options.url, topicPath(name)))
+    tryAgain(options.retrySeconds, output, () => callJson<TopicAnswer>(options.url, topicPath(name)))
   const topic = await findTopic()
   if (progress !== undefined && (progress.topicId !== topic.id || progress.topic !== topic.name))
     throw new CommandError(EXIT.refused, `${file} is an export of another topic than the ${name} of now.`, {
       hint: 'Export into a new file.',
     })
-  const ranges = progress?.ranges ?? (await rangesOf(topic, options))
+  const ranges = progress?.ranges ?? (await rangesOf(topic, options, output))
   const target = await openTarget(file, { topic, ranges, progress }, output)
   try {
     const count = await copy(name, ranges, target, options)
@@ -85,7 +85,11 @@ export async function exportTopic(name: string, options: ExportOptions, output: 
   }
 }
 
-function rangesOf(topic: TopicAnswer, options: ExportOptions): Promise<readonly ExportRange[]> {
+function rangesOf(
+  topic: TopicAnswer,
+  options: ExportOptions,
+  output: Output,
+): Promise<readonly ExportRange[]> {
   const all = topic.partitions.map(({ partition }) => partition)
   const { url, from, until, retrySeconds } = options
   return exportRanges({
@@ -96,6 +100,7 @@ function rangesOf(topic: TopicAnswer, options: ExportOptions): Promise<readonly 
     until,
     isLocal: options.local === true,
     retrySeconds,
+    output,
   })
 }
 

@@ -58,7 +58,7 @@ async function importTopic(
   if (options.id !== undefined && !ID_PATTERN.test(options.id))
     throw new CommandError(EXIT.usage, `'${options.id}' is no id: it has 1 to 64 visible ASCII characters.`)
   const sizeBytes = file === undefined ? undefined : repeatableSize(file)
-  const placement = await placementOf(name, options)
+  const placement = await placementOf(name, options, output)
   const contentId =
     file === undefined || sizeBytes === undefined ? undefined : await checkFile(file, placement)
   const id = options.id ?? contentId ?? `import-${randomUUID()}`
@@ -68,8 +68,8 @@ async function importTopic(
   await importRecords(name, { input, id, placement, again, sizeBytes }, options, output)
 }
 
-export async function placementOf(name: string, options: ImportOptions): Promise<Placement> {
-  const { partitions } = await tryAgain(options.retrySeconds, () =>
+export async function placementOf(name: string, options: ImportOptions, output: Output): Promise<Placement> {
+  const { partitions } = await tryAgain(options.retrySeconds, output, () =>
     callJson<TopicAnswer>(options.url, topicPath(name)),
   )
   return { partitionCount: partitions.length, isAnew: options.repartition === true }
@@ -106,6 +106,7 @@ export async function importRecords(
     topicPath: topicPath(name),
     producerIds: { named: id, chosen: idOfChosen(id, placement) },
     retrySeconds: options.retrySeconds,
+    output,
   }
   const source = new LineSource(input)
   const chunks = new Chunks(BOUNDS)

@@ -1,5 +1,6 @@
 import { CommandError, EXIT } from '../exit-codes.ts'
 import { callJson } from '../http.ts'
+import type { Output } from '../output.ts'
 import { tryAgain } from '../try-again.ts'
 
 /** What is still to be read of one partition. */
@@ -19,6 +20,7 @@ export interface RangeWish {
   /** Whether the ends may be older than what others were told, which needs no majority. */
   readonly isLocal: boolean
   readonly retrySeconds: number
+  readonly output: Output
 }
 
 /** Both ends as offsets, fixed now: what is appended from here on is not part of the export. */
@@ -58,6 +60,8 @@ function placesOf(word: string): ReadonlyMap<number, number> | undefined {
 async function resolve(at: string, partition: number, wish: RangeWish): Promise<number> {
   const query = new URLSearchParams({ at, linearizable: String(!wish.isLocal) })
   const path = `${wish.topicPath}/partitions/${partition}/offsets?${query.toString()}`
-  const { offset } = await tryAgain(wish.retrySeconds, () => callJson<{ offset: number }>(wish.url, path))
+  const { offset } = await tryAgain(wish.retrySeconds, wish.output, () =>
+    callJson<{ offset: number }>(wish.url, path),
+  )
   return offset
 }

@@ -1,4 +1,5 @@
 import { callJson, ProblemError } from '../http.ts'
+import type { Output } from '../output.ts'
 import { tryAgain } from '../try-again.ts'
 import type { Chunk } from './chunks.ts'
 import type { SingleRecord } from './record-line.ts'
@@ -10,6 +11,7 @@ export interface SendTo {
   /** Of records whose lines name the partition, and of those for which the import chose it. */
   readonly producerIds: { readonly named: string; readonly chosen: string }
   readonly retrySeconds: number
+  readonly output: Output
 }
 
 interface Receipt {
@@ -63,7 +65,7 @@ async function send(chunk: Chunk, to: SendTo): Promise<readonly Receipt[]> {
     headers: { 'content-type': 'application/json', ...producer },
     body: `{"records":[${texts.join(',')}]}`,
   }
-  const { results } = await tryAgain(to.retrySeconds, () =>
+  const { results } = await tryAgain(to.retrySeconds, to.output, () =>
     callJson<{ results: readonly Receipt[] }>(to.url, `${to.topicPath}/batches`, request),
   )
   return results
@@ -78,7 +80,7 @@ function sendSingle(
   const query = new URLSearchParams({ partition: String(partition) })
   if (key !== undefined) query.set('key', key)
   const request = { method: 'POST', headers: { ...headers, ...producer }, body: value }
-  return tryAgain(to.retrySeconds, () =>
+  return tryAgain(to.retrySeconds, to.output, () =>
     callJson<Receipt>(to.url, `${to.topicPath}/records?${query.toString()}`, request),
   )
 }

@@ -58,7 +58,7 @@ async function run(
     yield await Promise.resolve(Buffer.from(text))
   }
   const all = { url: cluster.url, retrySeconds: 5, ...options }
-  const placement = await placementOf('orders', all)
+  const placement = await placementOf('orders', all, output)
   const input = { input: chunks(), id: 'id-1', placement, again: 'Again.', sizeBytes: undefined }
   await importRecords('orders', input, all, output)
   return lines
