@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"log/slog"
 	"math/rand/v2"
 	"net/http"
 	"net/http/httptrace"
@@ -42,17 +43,19 @@ func WithTriesMax(ctx context.Context, triesMax int) context.Context {
 // brokers sends requests to the brokers of a cluster. Any broker takes any request, so it asks one of them and goes on to the
 // next when that does not help. It is the transport of the generated client.
 type brokers struct {
-	urls []*url.URL
-	http *http.Client
-	at   atomic.Int64
-	room chan struct{}
+	urls         []*url.URL
+	http         *http.Client
+	at           atomic.Int64
+	room         chan struct{}
+	reachability *reachability
 }
 
-func newBrokers(addresses []string, httpClient *http.Client) (*brokers, error) {
+func newBrokers(addresses []string, httpClient *http.Client, logger *slog.Logger) (*brokers, error) {
 	if len(addresses) == 0 {
 		return nil, errors.New("a client needs the URL of at least one broker")
 	}
 	made := &brokers{http: httpClient, room: make(chan struct{}, callsMax)}
+	made.reachability = newReachability(len(addresses), logger)
 	for _, address := range addresses {
 		parsed, err := url.Parse(strings.TrimRight(address, "/"))
 		if err != nil {
@@ -91,6 +94,9 @@ func (b *brokers) Do(request *http.Request) (*http.Response, error) {
 	for failures := 1; ; failures++ {
 		at, target := b.current()
 		response, err := b.try(request, target, min(tryTimeout+asked, time.Until(giveUpAt)))
+		if !isUnreachable(err) {
+			b.reachability.reached()
+		}
 		if err == nil {
 			return response, nil
 		}
@@ -102,7 +108,11 @@ func (b *brokers) Do(request *http.Request) (*http.Response, error) {
 		}
 		wait := max(backoff(failures), min(retryAfter(err), backoffMax))
 		isOver := failures == triesMax || time.Now().Add(wait).After(giveUpAt)
-		if isOver || !isWorthAnother || !sleep(ctx, wait) {
+		willRetry := !isOver && isWorthAnother && ctx.Err() == nil
+		if willRetry {
+			b.reachability.failed(target, err)
+		}
+		if !willRetry || !sleep(ctx, wait) {
 			if mayHaveHappened {
 				return nil, asUnclear(err)
 			}
@@ -169,7 +179,7 @@ func (b *brokers) try(request *http.Request, target *url.URL, timeout time.Durat
 		if err != nil {
 			return nil, noAnswer(request, target, true, err)
 		}
-		return nil, problemOf(response.StatusCode, body, attempt.URL.String())
+		return nil, problemOf(response.StatusCode, body, attempt.URL.Redacted())
 	}
 	body, err := io.ReadAll(response.Body)
 	if err != nil {
@@ -209,11 +219,13 @@ func noAnswer(request *http.Request, target *url.URL, wasSent bool, cause error)
 	// That the caller gave up says more than what the connection says of it.
 	if err := request.Context().Err(); err != nil {
 		cause = err
+	} else if errors.Is(cause, context.Canceled) {
+		cause = errors.New("timed out")
 	}
 	if wasSent {
-		return &NoAnswer{Detail: fmt.Sprintf("%s did not answer.", target), WasSent: true, Cause: cause}
+		return &NoAnswer{Detail: fmt.Sprintf("%s did not answer.", target.Redacted()), WasSent: true, Cause: cause}
 	}
-	return &NoAnswer{Detail: fmt.Sprintf("%s cannot be reached.", target), Cause: cause}
+	return &NoAnswer{Detail: fmt.Sprintf("%s cannot be reached.", target.Redacted()), Cause: cause}
 }
 
 func isUnclear(err error) bool {

@@ -8,7 +8,9 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"log/slog"
 	"net/http"
+	"time"
 
 	"synod.dev/client/generated"
 )
@@ -18,9 +20,10 @@ import (
 // Every call fails with a *Problem for what a broker answered and with a *NoAnswer when none did, after it has tried again, at
 // other brokers too, as long as that may help and does no harm. A context without a deadline gives up after 30 seconds.
 type Client struct {
-	addresses []string
-	http      *http.Client
-	api       *generated.ClientWithResponses
+	http    *http.Client
+	logger  *slog.Logger
+	brokers *brokers
+	api     *generated.ClientWithResponses
 }
 
 // Option changes how a client works.
@@ -31,19 +34,26 @@ func WithHTTPClient(httpClient *http.Client) Option {
 	return func(client *Client) { client.http = httpClient }
 }
 
+// WithLogger replaces slog.Default. While no broker can be reached, the client logs a warning with the reason, at most every
+// 30 seconds.
+func WithLogger(logger *slog.Logger) Option {
+	return func(client *Client) { client.logger = logger }
+}
+
 // New makes a client of the brokers with these URLs.
 func New(addresses []string, options ...Option) (*Client, error) {
 	transport := http.DefaultTransport.(*http.Transport).Clone()
 	transport.MaxIdleConnsPerHost = callsMax
-	client := &Client{addresses: addresses, http: &http.Client{Transport: transport}}
+	client := &Client{http: &http.Client{Transport: transport}}
 	for _, option := range options {
 		option(client)
 	}
-	transports, err := newBrokers(addresses, client.http)
+	var err error
+	client.brokers, err = newBrokers(addresses, client.http, client.logger)
 	if err != nil {
 		return nil, err
 	}
-	client.api, err = generated.NewClientWithResponses(placeholderOfURL, generated.WithHTTPClient(transports))
+	client.api, err = generated.NewClientWithResponses(placeholderOfURL, generated.WithHTTPClient(client.brokers))
 	return client, err
 }
 
@@ -63,7 +73,9 @@ func (c *Client) CreateTopic(ctx context.Context, topic string, spec generated.T
 
 // ProduceOptions are all optional.
 type ProduceOptions struct {
-	// IdempotencyKey makes sending the same again safe; drawn if empty.
+	// IdempotencyKey makes a repeated call store its records once, but only for 10 minutes and while the key is among the
+	// partition's last 100,000 (topic settings dedupWindowMs, dedupWindowCount). For a load that may be repeated later, use
+	// Ingest. Random if empty.
 	IdempotencyKey string
 	// AcksAll waits for every replica that is in sync too.
 	AcksAll bool
@@ -71,9 +83,9 @@ type ProduceOptions struct {
 	ExpectedOffset *int64
 }
 
-// Produce stores the records, at most 1,000, and returns when a majority has them on disk: a receipt each, in their order. They
-// are stored once, however often they are sent. After a *Problem with SideEffectsPossible, or a *NoAnswer that WasSent, they may
-// be stored: call again with the same IdempotencyKey.
+// Produce stores up to 1,000 records and returns one receipt each, in order, once a majority has them on disk. Its retries
+// store nothing twice. After a *Problem with SideEffectsPossible, or a *NoAnswer that WasSent, the records may have been
+// stored: call again with the same IdempotencyKey before it expires (10 minutes by default).
 func (c *Client) Produce(
 	ctx context.Context, topic string, records []NewRecord, options ProduceOptions,
 ) ([]Receipt, error) {
@@ -86,6 +98,10 @@ func (c *Client) Produce(
 		all := generated.ProduceBatchParamsAcks("all")
 		params.Acks = &all
 	}
+	return c.postBatch(ctx, topic, params, body)
+}
+
+func (c *Client) postBatch(ctx context.Context, topic string, params *generated.ProduceBatchParams, body []byte) ([]Receipt, error) {
 	response, err := c.api.ProduceBatchWithBody(ctx, topic, params, "application/json", bytes.NewReader(body))
 	var answer generated.BatchReceipt
 	if err := decode(response, err, &answer); err != nil {
@@ -156,6 +172,8 @@ type PageOptions struct {
 	Cursor string
 	// Limit is 100 if it is 0, and at most 1,000.
 	Limit int
+	// Wait is how long to wait for a record if there is none yet, at most a minute. It extends the default timeout.
+	Wait time.Duration
 	// ReadAfter are receipts of records that the answer must know of, on whatever broker.
 	ReadAfter []Receipt
 }
@@ -167,6 +185,9 @@ func (c *Client) ReadPage(ctx context.Context, topic string, options PageOptions
 	}
 	if limit := int64(options.Limit); limit != 0 {
 		params.Limit = &limit
+	}
+	if options.Wait > 0 {
+		params.Wait = given(fmt.Sprintf("%dms", options.Wait.Milliseconds()))
 	}
 	response, err := c.api.ReadTopic(ctx, topic, params)
 	var page Page

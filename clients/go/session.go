@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"net/url"
 	"time"
 
 	"github.com/coder/websocket"
@@ -63,21 +64,21 @@ type session struct {
 }
 
 // openSession begins to open it; next tells how that went.
-func openSession(httpClient *http.Client, address string, subscribe subscribeFrame) *session {
+func openSession(httpClient *http.Client, broker *url.URL, subscribe subscribeFrame) *session {
 	// The frame of subscribed, and one for each record: a frame has at least one.
 	made := &session{credit: subscribe.Credit, frames: make(chan *serverFrame, subscribe.Credit.Records+1)}
 	made.life, made.close = context.WithCancel(context.Background())
 	go func() {
 		defer close(made.frames)
 		defer made.close()
-		made.end = made.run(httpClient, address, subscribe)
+		made.end = made.run(httpClient, broker, subscribe)
 	}()
 	return made
 }
 
 // run gives how the session ended.
-func (s *session) run(httpClient *http.Client, address string, subscribe subscribeFrame) error {
-	socket, err := dial(s.life, httpClient, address)
+func (s *session) run(httpClient *http.Client, broker *url.URL, subscribe subscribeFrame) error {
+	socket, err := dial(s.life, httpClient, broker)
 	if err != nil {
 		return err
 	}
@@ -90,10 +91,10 @@ func (s *session) run(httpClient *http.Client, address string, subscribe subscri
 }
 
 // dial fails with a *Problem for a handshake that was refused, and with a *NoAnswer if there was none.
-func dial(ctx context.Context, httpClient *http.Client, address string) (*websocket.Conn, error) {
+func dial(ctx context.Context, httpClient *http.Client, broker *url.URL) (*websocket.Conn, error) {
 	opening, stopOpening := context.WithTimeout(ctx, openTimeout)
 	defer stopOpening()
-	socket, response, err := websocket.Dial(opening, address+"/v1/ws", &websocket.DialOptions{
+	socket, response, err := websocket.Dial(opening, broker.String()+"/v1/ws", &websocket.DialOptions{
 		HTTPClient:      httpClient,
 		Subprotocols:    []string{subprotocol},
 		CompressionMode: websocket.CompressionDisabled,
@@ -101,9 +102,9 @@ func dial(ctx context.Context, httpClient *http.Client, address string) (*websoc
 	if err != nil {
 		if response != nil && response.StatusCode >= http.StatusBadRequest {
 			body, _ := io.ReadAll(response.Body)
-			return nil, problemOf(response.StatusCode, body, address)
+			return nil, problemOf(response.StatusCode, body, broker.Redacted())
 		}
-		return nil, &NoAnswer{Detail: fmt.Sprintf("%s cannot be reached.", address), Cause: err}
+		return nil, &NoAnswer{Detail: fmt.Sprintf("%s cannot be reached.", broker.Redacted()), Cause: err}
 	}
 	socket.SetReadLimit(messageBytesMax)
 	return socket, nil
@@ -129,10 +130,14 @@ func (s *session) done(size int) {
 	if s.taken.Records*2 < s.credit.Records && s.taken.Bytes*2 < s.credit.Bytes {
 		return
 	}
-	grant := creditFrame{"credit", subscriptionID, s.taken}
+	s.grant(s.taken)
 	s.taken = Credit{}
-	// That it is closed is said by next, after all that came before.
-	_ = s.send(grant)
+}
+
+// grant allows the broker to send this much more.
+func (s *session) grant(credit Credit) {
+	// A broken connection is reported by next, after the frames that came before.
+	_ = s.send(creditFrame{"credit", subscriptionID, credit})
 }
 
 func (s *session) send(frame any) error {

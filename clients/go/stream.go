@@ -5,7 +5,6 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
-	"errors"
 	"io"
 	"iter"
 	"regexp"
@@ -51,7 +50,10 @@ func (c *Client) Stream(ctx context.Context, topic string, options StreamOptions
 		lines := bufio.NewReader(response.Body)
 		for {
 			record, err := nextLine(lines)
-			if errors.Is(err, io.EOF) {
+			if err == io.EOF {
+				if options.Follow {
+					yield(Record{}, &NoAnswer{Detail: "The stream was closed while following the topic.", WasSent: true})
+				}
 				return
 			}
 			if !yield(record, err) || err != nil {
@@ -65,15 +67,17 @@ func (c *Client) Stream(ctx context.Context, topic string, options StreamOptions
 func nextLine(lines *bufio.Reader) (Record, error) {
 	for {
 		line, err := lines.ReadBytes('\n')
-		line = bytes.TrimSpace(line)
-		if len(line) > 0 {
-			return recordOfLine(line, err == nil)
+		if err == io.EOF && len(line) == 0 {
+			return Record{}, io.EOF
 		}
 		if err == io.EOF {
-			return Record{}, err
+			err = io.ErrUnexpectedEOF
 		}
 		if err != nil {
 			return Record{}, &NoAnswer{Detail: "The stream broke.", WasSent: true, Cause: err}
+		}
+		if line = bytes.TrimSpace(line); len(line) > 0 {
+			return recordOfLine(line)
 		}
 	}
 }
@@ -81,7 +85,7 @@ func nextLine(lines *bufio.Reader) (Record, error) {
 // placeOfRecord is how the line of a record begins.
 var placeOfRecord = regexp.MustCompile(`^{"topic":"[^"]*","partition":(\d+),"offset":(\d+),`)
 
-func recordOfLine(line []byte, isWhole bool) (Record, error) {
+func recordOfLine(line []byte) (Record, error) {
 	var said struct {
 		Problem *generated.Problem `json:"problem"`
 	}
@@ -93,9 +97,9 @@ func recordOfLine(line []byte, isWhole bool) (Record, error) {
 	if json.Unmarshal(line, &said) == nil && said.Problem != nil {
 		return Record{}, &Problem{*said.Problem}
 	}
-	if place := placeOfRecord.FindSubmatch(line); isWhole && place != nil {
+	if place := placeOfRecord.FindSubmatch(line); place != nil {
 		// JSON that is nested more deeply than encoding/json takes, for one.
 		return Record{}, undecodable(string(place[1]), string(place[2]), err)
 	}
-	return Record{}, &NoAnswer{Detail: "The stream broke within a line.", WasSent: true, Cause: err}
+	return Record{}, &NoAnswer{Detail: "A line of the stream is not a record.", WasSent: true, Cause: err}
 }

@@ -194,7 +194,11 @@ export class BatchProducer extends Producer {
 
   constructor(options: ProducerOptions) {
     super(options, 'key')
-    this.#client = createSynodClient(options.urls, { WebSocket, tryMs: REPEATED_TRY_MS })
+    this.#client = createSynodClient(options.urls, {
+      WebSocket,
+      tryMs: REPEATED_TRY_MS,
+      onWarning: () => undefined,
+    })
   }
 
   protected async send(count: number): Promise<Sent> {

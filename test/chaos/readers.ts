@@ -95,7 +95,7 @@ const SILENCE_MS = 3_000
 export class ClientReader extends Reader {
   protected async run(): Promise<void> {
     const { url, otherUrls, topic } = this.options
-    const client = createSynodClient([url, ...otherUrls], { WebSocket })
+    const client = createSynodClient([url, ...otherUrls], { WebSocket, onWarning: () => undefined })
     while (!this.isStopped) {
       this.seek()
       const records = client.subscribe(topic, {

@@ -1,14 +1,18 @@
+import { spawnSync } from 'node:child_process'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
 import { parseArgs } from 'node:util'
 import type { CaseResult } from './runner/cases.ts'
 import { ConformanceCluster } from './runner/conformance-cluster.ts'
 import { isLanguage, LANGUAGES, prepare, type Language } from './runner/languages.ts'
 import { runScript, type ScriptRun } from './runner/run-script.ts'
+import { startStubBroker } from './runner/stub-broker.ts'
 
 const USAGE = `npm run test:clients -- [${LANGUAGES.join('] [')}] [--repeat 1] [--all-required]
-Runs the conformance script of each client, or of those that are named, against three brokers of its own.
+Runs the conformance script of each client, or of those that are named, against three brokers of its own;
+then the programs in their READMEs and in docs/recipes.md.
 --repeat N: so often, each time with new brokers.
 --all-required: a language whose toolchain is not here fails, instead of being named.`
 
@@ -19,6 +23,7 @@ interface Row {
   readonly language: Language
   readonly text: string
   readonly isFailed: boolean
+  readonly hasRun: boolean
 }
 
 async function main(): Promise<number> {
@@ -38,16 +43,26 @@ async function main(): Promise<number> {
   const rows: Row[] = []
   for (const language of languages.length === 0 ? LANGUAGES : languages)
     rows.push(await rowOf(language, repeats, values['all-required']))
+  const documentsPass = runDocuments(rows.filter(({ hasRun }) => hasRun).map(({ language }) => language))
   console.log('')
   for (const { language, text } of rows) console.log(`${language.padEnd(12)}${text}`)
-  return rows.some(({ isFailed }) => isFailed) ? 1 : 0
+  console.log(`documents   ${documentsPass ? 'passed' : 'FAILED'}`)
+  return rows.some(({ isFailed }) => isFailed) || !documentsPass ? 1 : 0
+}
+
+function runDocuments(languages: readonly Language[]): boolean {
+  if (languages.length === 0) return true
+  const files = ['../docs/tour.test.js', ...(languages.includes('python') ? ['recipes.js'] : [])]
+  const paths = files.map((file) => fileURLToPath(new URL(file, import.meta.url)))
+  const env = { ...process.env, CLIENT_LANGUAGES: languages.join(',') }
+  return spawnSync(process.execPath, ['--test', '--test-reporter=spec', ...paths], { env, stdio: 'inherit' }).status === 0
 }
 
 async function rowOf(language: Language, repeats: number, isRequired: boolean): Promise<Row> {
   const prepared = prepare(language)
   if (prepared.kind !== 'ready') {
     const isFailed = prepared.kind === 'failed' || isRequired
-    return { language, text: `${isFailed ? 'FAILED' : 'not run'}: ${prepared.sentence}`, isFailed }
+    return { language, text: `${isFailed ? 'FAILED' : 'not run'}: ${prepared.sentence}`, isFailed, hasRun: false }
   }
   let passedCount = 0
   let caseCount = 0
@@ -60,22 +75,24 @@ async function rowOf(language: Language, repeats: number, isRequired: boolean): 
   }
   const isFailed = passedCount < caseCount || faultCount > 0
   const faultText = faultCount === 0 ? '' : `, ${faultCount} faults of the script`
-  return { language, text: `${passedCount} of ${caseCount} cases passed${faultText}`, isFailed }
+  return { language, text: `${passedCount} of ${caseCount} cases passed${faultText}`, isFailed, hasRun: true }
 }
 
 /** Every round has brokers of its own. Their logs are kept when something failed. */
 async function runRound(language: Language, program: string): Promise<ScriptRun> {
   const folder = mkdtempSync(join(tmpdir(), 'synod-clients-'))
   const cluster = await ConformanceCluster.start(folder)
+  const stub = await startStubBroker()
   let run: ScriptRun
   try {
     run = await runScript({
-      command: ['sh', program, cluster.urls.join(',')],
+      command: ['sh', program, cluster.urls.join(','), stub.url],
       deeds: cluster,
       silenceMs: SILENCE_MS,
       onCase: (result) => say(language, result),
     })
   } finally {
+    stub.stop()
     await cluster.stop()
   }
   for (const fault of run.faults) console.log(`${language.padEnd(12)}${fault}`)
@@ -87,7 +104,7 @@ async function runRound(language: Language, program: string): Promise<ScriptRun>
 
 function say(language: Language, { name, isPassed, detail, tookMs }: CaseResult): void {
   const outcome = isPassed ? `passed (${Math.round(tookMs)} ms)` : `FAILED: ${detail}`
-  console.log(`${language.padEnd(12)}${name.padEnd(13)}${outcome}`)
+  console.log(`${language.padEnd(12)}${name.padEnd(15)}${outcome}`)
 }
 
 // Brokers and scripts would outlive a process that is stopped by a signal; at an orderly exit none is left.

@@ -59,6 +59,18 @@ test('a stream that ends with a problem or breaks gives what came before and say
   assert.deepEqual(seen, ['a', 'a'])
 })
 
+test('a stream that ends inside a line, or while following, does not look complete', async () => {
+  await assert.rejects(textsOf(answering([new TextEncoder().encode('{"topic":')]).stream('t')), NoAnswer)
+  await assert.rejects(textsOf(answering([]).stream('t', { follow: true })), NoAnswer)
+})
+
+test('a wrong port is reported once on the console', async (t) => {
+  const warn = t.mock.method(console, 'warn', () => undefined)
+  await assert.rejects(createSynodClient('http://127.0.0.1:2').readPage('t', { triesMax: 3 }), /connection refused/)
+  assert.equal(warn.mock.callCount(), 1)
+  assert.match(String(warn.mock.calls[0]?.arguments[0]), /connection refused/)
+})
+
 test('a call with one try is sent once, and its problem says when to try again', async () => {
   let sentCount = 0
   const client = createSynodClient(URL_OF_NOBODY, {

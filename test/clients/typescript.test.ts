@@ -233,6 +233,17 @@ test('takes a record that is larger than its credit, and goes on after it', asyn
   assertGapless(seen)
 })
 
+test('a batch ends at its byte limit without waiting to fill up', async (t) => {
+  const ports = fakePorts()
+  const { url } = await startBroker(t, ports)
+  const topic = ports.topics.add('t')
+  for (let index = 0; index < 7; index++) ports.log.put(topic, 0, [{ value: Buffer.alloc(900_000) }])
+  const offsets: number[][] = []
+  for await (const { records } of createSynodClient(url, { WebSocket }).subscribeBatches('t', { waitMs: 3_600_000 }))
+    if (offsets.push(records.map(({ offset }) => offset)) === 2) break
+  assert.deepEqual(offsets, [[0, 1, 2], [3, 4, 5]])
+})
+
 test('says so when the records that come next are trimmed before it has them', async (t) => {
   const ports = fakePorts()
   const { url } = await startBroker(t, ports)

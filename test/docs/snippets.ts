@@ -1,6 +1,6 @@
 /** A piece of a document that a reader would copy, and what the document says that it answers. */
 export interface Snippet {
-  readonly language: 'sh' | 'js'
+  readonly language: string
   readonly code: string
   /** Of the first line of the code, from 1. */
   readonly line: number
@@ -8,8 +8,11 @@ export interface Snippet {
   readonly shown: string | undefined
 }
 
-/** All blocks marked `sh` and `js`, in order. Blocks without a language are no commands, or somebody's answer. */
-export function snippetsOf(markdown: string): readonly Snippet[] {
+/** All blocks in the given languages, in order. Blocks without a language are no commands, or somebody's answer. */
+export function snippetsOf(
+  markdown: string,
+  languages: readonly string[] = ['sh', 'js'],
+): readonly Snippet[] {
   const snippets: Snippet[] = []
   const fence = /^```(\w*)\n([^]*?)^```$/gm
   let endOfLast = -1
@@ -17,7 +20,7 @@ export function snippetsOf(markdown: string): readonly Snippet[] {
     const [whole, language = '', code = ''] = match
     const before = markdown.slice(0, match.index)
     const last = snippets.at(-1)
-    if (language === 'sh' || language === 'js') {
+    if (languages.includes(language)) {
       snippets.push({ language, code, line: before.split('\n').length + 1, shown: undefined })
       endOfLast = match.index + whole.length
     } else if (language === '' && last !== undefined && before.slice(endOfLast).trim() === '') {

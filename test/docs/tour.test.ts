@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { test } from 'node:test'
+import { followClientReadmes } from './client-readmes.ts'
 import { Reader } from './reader.ts'
 import { snippetsOf } from './snippets.ts'
 
@@ -15,6 +16,7 @@ test('docs/tour.md does what it shows, from the first line to the last', { skip:
     assert.ok(snippet.shown !== undefined, `Line ${snippet.line} shows no answer.`)
     await reader.follow(snippet)
   }
+  await followClientReadmes(reader)
   await reader.stop()
 })
 
@@ -24,5 +26,6 @@ test('the snippets of README.md work as they stand there', { skip: without }, as
   const reader = new Reader(t)
   reader.have('app.ndjson', '{"text":"started"}\n')
   for (const snippet of snippets) await reader.follow(snippet)
+  await followClientReadmes(reader)
   await reader.stop()
 })

@@ -35,6 +35,7 @@ func conflict(ctx context.Context, client *synod.Client) {
 	problem := problemOf(client.CreateTopic(ctx, errorsTopic, partitions(2)))
 	same(problem.Status, 409)
 	same(problem.Code, generated.ErrorCodeTopicConfigDiffers)
+	contains(problem.Error(), "partitions: 1, not 2")
 	expected := int64(5)
 	records := []synod.NewRecord{synod.Text("x").OnPartition(0)}
 	_, err := client.Produce(ctx, errorsTopic, records, synod.ProduceOptions{ExpectedOffset: &expected})

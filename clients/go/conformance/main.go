@@ -1,4 +1,4 @@
-// The cases of clients/CONFORMANCE.md, for the Go client. The argument: the brokers' URLs, with commas.
+// The cases of clients/CONFORMANCE.md, for the Go client. Arguments: the brokers' URLs, with commas, and the stub's.
 package main
 
 import (
@@ -11,14 +11,15 @@ import (
 )
 
 func main() {
-	if len(os.Args) != 2 {
-		log.Fatal("The argument is the brokers' URLs, with commas between them.")
+	if len(os.Args) != 3 {
+		log.Fatal("Arguments: the brokers' URLs, with commas, and the stub's.")
 	}
 	urls := strings.Split(os.Args[1], ",")
 	client, err := synod.New(urls)
 	if err != nil {
 		log.Fatal(err)
 	}
+	stub := must(synod.New(os.Args[2:]))
 	ctx := context.Background()
 	records := &recordCases{client: client, urls: urls}
 	report("create", func() { records.create(ctx) })
@@ -34,4 +35,11 @@ func main() {
 	report("conflict", func() { conflict(ctx, client) })
 	report("too-large", func() { tooLarge(ctx, client) })
 	report("unavailable", func() { unavailable(ctx, urls) })
+	report("odd-text", func() { oddText(ctx, client) })
+	report("page-wait", func() { pageWait(ctx, client) })
+	report("batches", func() { batches(ctx, client) })
+	report("ingest", func() { ingest(ctx, must(synod.New(urls))) })
+	report("wrong-port", func() { wrongPort(ctx, urls) })
+	report("broken-stream", func() { brokenStream(ctx, stub) })
+	report("large-frame", func() { largeFrame(ctx, stub) })
 }

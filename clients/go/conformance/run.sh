@@ -1,2 +1,2 @@
 #!/bin/sh
-exec "$(dirname "$0")/../.cache/conformance" "$1"
+exec "$(dirname "$0")/../.cache/conformance" "$@"

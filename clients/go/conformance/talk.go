@@ -77,3 +77,7 @@ func assert(isTrue bool, sentence string) {
 		panic(sentence)
 	}
 }
+
+func contains(text, part string) {
+	assert(strings.Contains(text, part), fmt.Sprintf("%q does not contain %q", text, part))
+}

@@ -20,6 +20,7 @@ async def conflict(client: SynodClient) -> None:
     await client.create_topic(TOPIC, partitions=1)
     problem = await _problem_of(client.create_topic(TOPIC, partitions=2))
     same((problem.status, problem.code), (409, "topic-config-differs"))
+    assert "partitions: 1, not 2" in str(problem), problem
     problem = await _problem_of(client.produce(TOPIC, [NewRecord.text("x", partition=0)], expected_offset=5))
     same((problem.status, problem.code), (412, "offset-mismatch"))
 

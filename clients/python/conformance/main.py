@@ -1,18 +1,20 @@
-"""The cases of clients/CONFORMANCE.md, for the Python client. The argument: the brokers' URLs, with commas."""
+"""The cases of clients/CONFORMANCE.md, for the Python client. Arguments: the brokers' URLs, with commas, and the stub's."""
 
 import asyncio
 import sys
 
 from breaks import resume
+from connections import broken_stream, large_frame, wrong_port
 from errors import conflict, not_found, too_large, unavailable
 from hard_json import hard_json
+from pipeline import batches, ingest, odd_text, page_wait
 from record_cases import RecordCases
 from talk import ask, report
 
 from synod_client import SynodClient
 
 
-async def main(urls: list[str]) -> None:
+async def main(urls: list[str], stub_url: str) -> None:
     async with SynodClient(urls) as client:
         cases = RecordCases(client)
         await report("create", cases.create)
@@ -28,6 +30,13 @@ async def main(urls: list[str]) -> None:
         await report("conflict", lambda: conflict(client))
         await report("too-large", lambda: too_large(client))
         await report("unavailable", lambda: unavailable(urls))
+        await report("odd-text", lambda: odd_text(client))
+        await report("page-wait", lambda: page_wait(client))
+        await report("batches", lambda: batches(client))
+        await report("ingest", lambda: ingest(urls))
+        await report("wrong-port", lambda: wrong_port(urls))
+        await report("broken-stream", lambda: broken_stream(stub_url))
+        await report("large-frame", lambda: large_frame(stub_url))
 
 
-asyncio.run(main(sys.argv[1].split(",")))
+asyncio.run(main(sys.argv[1].split(","), sys.argv[2]))

@@ -57,6 +57,27 @@ class SubscriptionTest(IsolatedAsyncioTestCase):
                         async with asyncio.timeout(0.05):
                             await anext(records)
 
+    async def test_cancelling_the_wait_for_a_batch_loses_no_records(self) -> None:
+        was_cancelled = asyncio.Event()
+
+        async def session(socket: ServerConnection) -> None:
+            await socket.send(text_record(0, "first"))
+            await was_cancelled.wait()
+            await socket.send(text_record(1, "second"))
+            await socket.wait_closed()
+
+        async with (
+            broker(session) as url,
+            SynodClient(url) as client,
+            client.subscribe_batches("t", limit=2, wait=60) as batches,
+        ):
+            with self.assertRaises(TimeoutError):
+                await asyncio.wait_for(anext(batches), 0.3)
+            was_cancelled.set()
+            batch = await anext(batches)
+            self.assertEqual([record.value for record in batch.records], ["first", "second"])
+            self.assertEqual(batch.cursor, "after 1")
+
     async def test_one_that_never_began_has_the_positions_that_it_was_given(self) -> None:
         async with SynodClient("http://127.0.0.1:1") as client:
             self.assertEqual(client.subscribe("t", start={0: 17, 1: 12}).positions, {0: 17, 1: 12})

@@ -23,6 +23,8 @@ export function errorCases({ urls }: Shared): readonly Case[] {
         await client.createTopic(TOPIC, { partitions: 1 })
         const differs = await problemOf(client.createTopic(TOPIC, { partitions: 2 }))
         assert.deepEqual([differs.status, differs.code], [409, 'topic-config-differs'])
+        const message = await client.createTopic(TOPIC, { partitions: 3 }).catch(String)
+        assert.ok(String(message).includes('partitions: 1, not 3'), String(message))
         const mismatch = await problemOf(
           client.produce(TOPIC, [{ text: 'x', partition: 0 }], { expectedOffset: 5 }),
         )

@@ -1,7 +1,9 @@
-/** The cases of clients/CONFORMANCE.md, for the TypeScript client. The argument: the brokers' URLs, with commas. */
+/** The cases of clients/CONFORMANCE.md, for the TypeScript client. Arguments: the brokers' URLs, with commas, and the stub's. */
 import { breakCases } from './breaks.ts'
+import { connectionCases } from './connections.ts'
 import { errorCases } from './errors.ts'
 import { hardJson } from './hard-json.ts'
+import { pipelineCases } from './pipeline.ts'
 import { recordCases } from './records.ts'
 import { ask, hangUp, report } from './talk.ts'
 
@@ -12,4 +14,6 @@ await report('hard-json', () => hardJson(urls))
 for (const [name, run] of breakCases(shared)) await report(name, run)
 await ask({ event: 'start-all' })
 for (const [name, run] of errorCases(shared)) await report(name, run)
+for (const [name, run] of pipelineCases(shared)) await report(name, run)
+for (const [name, run] of connectionCases(urls, process.argv[3] ?? '')) await report(name, run)
 hangUp()

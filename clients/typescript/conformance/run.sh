@@ -1,2 +1,2 @@
 #!/bin/sh
-exec node "$(dirname "$0")/../../../dist/clients/typescript/conformance/main.js" "$1"
+exec node "$(dirname "$0")/../../../dist/clients/typescript/conformance/main.js" "$@"

@@ -4,6 +4,7 @@ const answers = createInterface({ input: process.stdin })[Symbol.asyncIterator](
 
 export type Deed =
   | { readonly event: 'kill-leader'; readonly topic: string; readonly partition: number }
+  | { readonly event: 'kill-first' }
   | { readonly event: 'stop-majority' }
   | { readonly event: 'start-all' }
 

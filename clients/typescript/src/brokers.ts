@@ -1,4 +1,5 @@
-import { NoAnswer, problemOf, SynodProblem } from './problem.ts'
+import { isUnreachable, NoAnswer, problemOf, SynodProblem } from './problem.ts'
+import { reasonOf, type Reachability } from './reachability.ts'
 
 const BACKOFF_FIRST_MS = 100
 const BACKOFF_MS_MAX = 5_000
@@ -31,11 +32,13 @@ export class Brokers {
   readonly #fetch: typeof fetch
   /** One try, besides what it asks the broker to wait; longer than a broker takes to say that it does not know. */
   readonly #tryMs: number
+  readonly #reachability: Reachability | undefined
   #at = 0
 
   constructor(
     urls: string | readonly string[],
     options: { readonly fetch?: typeof fetch | undefined; readonly tryMs?: number | undefined } = {},
+    reachability?: Reachability,
   ) {
     this.#urls = (typeof urls === 'string' ? [urls] : urls).map((url) => url.replace(/\/+$/, ''))
     if (this.#urls.length === 0) throw new TypeError('A client needs the URL of at least one broker.')
@@ -45,6 +48,7 @@ export class Brokers {
     }
     this.#fetch = options.fetch ?? ((input, init) => fetch(input, init))
     this.#tryMs = options.tryMs ?? 10_000
+    this.#reachability = reachability
   }
 
   /** The one that is asked next. */
@@ -64,8 +68,11 @@ export class Brokers {
     for (let failures = 1; ; failures++) {
       const url = this.current
       try {
-        return await this.#once(url, request, giveUpAtMs - Date.now())
+        const response = await this.#once(url, request, giveUpAtMs - Date.now())
+        this.#reachability?.reached()
+        return response
       } catch (error) {
+        if (!isUnreachable(error)) this.#reachability?.reached()
         mayHaveHappened ||= isUnclear(error)
         // Also before giving up, and when the caller does: the next call is not to begin at a broker that did not help this one.
         if (isUnclear(error) || (error instanceof SynodProblem && error.problem.retryable)) this.moveOn(url)
@@ -74,6 +81,7 @@ export class Brokers {
         const isOver = failures === request.triesMax || Date.now() + pauseMs > giveUpAtMs
         if (isOver || !mayRepeat(error, request.isRepeatable))
           throw mayHaveHappened ? asUnclear(error) : error
+        if (isUnreachable(error)) this.#reachability?.failed(url, error.message)
         await pause(pauseMs, request.signal)
       }
     }
@@ -86,7 +94,7 @@ export class Brokers {
     const onAbort = (): void => abort.abort(signal?.reason)
     signal?.addEventListener('abort', onAbort)
     const timer = setTimeout(
-      () => abort.abort(new Error('No answer in time.')),
+      () => abort.abort(new Error('timed out')),
       Math.max(1, Math.min(this.#tryMs + waitMsOf(request.path), leftMs)),
     )
     try {
@@ -122,7 +130,7 @@ export function waitMsOf(path: string): number {
 
 function noAnswer(url: string): (cause: unknown) => never {
   return (cause) => {
-    throw new NoAnswer(`${url} did not answer.`, { cause })
+    throw new NoAnswer(`${url} did not answer: ${reasonOf(cause)}.`, { cause })
   }
 }
 

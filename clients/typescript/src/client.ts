@@ -1,14 +1,19 @@
 import { Brokers, waitMsOf, type BrokerRequest } from './brokers.ts'
-import { placesOf, type Receipt, type RecordInput, type RecordPage, type SynodRecord } from './records.ts'
+import { ingest, type IngestResult } from './ingest.ts'
+import { Reachability } from './reachability.ts'
+import { placesOf } from './records.ts'
+import type { Receipt, RecordBatch, RecordInput, RecordPage, SynodRecord } from './records.ts'
 import type { WebSocketConstructor } from './session.ts'
 import { stream } from './stream.ts'
-import { subscribe, type SubscribeOptions } from './subscribe.ts'
+import { eachBatch, eachRecord, type BatchOptions, type SubscribeOptions } from './subscribe.ts'
 
 export type { Credit } from './frames.ts'
+export type { IngestResult } from './ingest.ts'
 export { NoAnswer, SynodProblem, type Problem } from './problem.ts'
-export { bytesOf, type Receipt, type RecordInput, type RecordPage, type SynodRecord } from './records.ts'
+export { bytesOf } from './records.ts'
+export type { Receipt, RecordBatch, RecordInput, RecordPage, SynodRecord } from './records.ts'
 export type { WebSocketConstructor, WebSocketLike } from './session.ts'
-export { subscribe, type SubscribeOptions } from './subscribe.ts'
+export type { BatchOptions, SubscribeOptions } from './subscribe.ts'
 
 export interface ClientOptions {
   readonly fetch?: typeof fetch | undefined
@@ -16,10 +21,12 @@ export interface ClientOptions {
   readonly WebSocket?: WebSocketConstructor | undefined
   /** One try of one broker, besides what the call asks it to wait; 10 s. */
   readonly tryMs?: number | undefined
+  /** Receives the reason while no broker can be reached, at most every 30 s. Default: `console.warn`. */
+  readonly onWarning?: ((message: string) => void) | undefined
 }
 
 export interface CallOptions {
-  /** All tries together; 30 s. Well within the time that idempotency keys are remembered. */
+  /** For all attempts together. Default: 30 s. Keep it below the lifetime of an idempotency key (10 minutes by default). */
   readonly timeoutMs?: number | undefined
   /** How often the call is sent at most; 1 sends it once, whatever comes of it. */
   readonly triesMax?: number | undefined
@@ -27,12 +34,25 @@ export interface CallOptions {
 }
 
 export interface ProduceOptions extends CallOptions {
-  /** Drawn if left out. The same key for the same records, also after a restart, stores them once. */
+  /**
+   * Repeating a call with the same key stores its records once, but only **for 10 minutes** and while the key is among the
+   * partition's last 100,000 (topic settings `dedupWindowMs`, `dedupWindowCount`). For a load that may be repeated later, use
+   * `ingest`. Default: a random key.
+   */
   readonly idempotencyKey?: string | undefined
   /** 'all': wait for every replica that is in sync, too. */
   readonly acks?: 'majority' | 'all' | undefined
   /** Stored only if the next offset is this one, else `offset-mismatch`; the records must name one partition. */
   readonly expectedOffset?: number | undefined
+}
+
+/** The timeout and the number of attempts apply to each request of the load. */
+export interface IngestOptions extends CallOptions {
+  /**
+   * Names this input, in 1 to 60 visible ASCII characters. It has no time limit: a partition remembers its 10,000 most recent
+   * producers, and a load uses up to two.
+   */
+  readonly key: string
 }
 
 export interface ProduceBytesOptions extends ProduceOptions {
@@ -55,6 +75,8 @@ export interface PageOptions extends ReadOptions {
   readonly cursor?: string | undefined
   /** At most 1,000; 100 if left out. */
   readonly limit?: number | undefined
+  /** If there is no record yet, wait this long for one; at most 60,000. Extends the default timeout. Default: 0. */
+  readonly waitMs?: number | undefined
 }
 
 export interface StreamOptions extends ReadOptions {
@@ -76,8 +98,8 @@ export interface SynodClient {
   /** Creates the topic, or makes sure that it is as asked for. */
   createTopic(topic: string, spec?: TopicSpec, options?: CallOptions): Promise<void>
   /**
-   * Stores the records, at most 1,000, and resolves when a majority has them on disk: a receipt each, in their order. Tried
-   * again, at other brokers too, under one idempotency key as long as that may help, so that they are stored once.
+   * Stores up to 1,000 records and resolves with one receipt each, in order, once a majority has them on disk. Retries share
+   * one idempotency key (remembered for 10 minutes by default), so they store nothing twice.
    * After a SynodProblem whose `sideEffects` are 'possible', or NoAnswer, they may be stored.
    */
   produce(
@@ -87,6 +109,17 @@ export interface SynodClient {
   ): Promise<readonly Receipt[]>
   /** The same for one record that is these bytes. */
   produceBytes(topic: string, value: Uint8Array, options?: ProduceBytesOptions): Promise<Receipt>
+  /**
+   * Loads a finite input of any size into an existing topic, reading it once and surviving broker failures. Running it again
+   * with the same key and the same records in the same order stores only what is missing; do that after any error. Records
+   * with neither key nor partition all go to one partition. Rejects with `idempotency-key-reused` if it finds that the input
+   * has changed; the first batch and the last five of each partition are compared.
+   */
+  ingest(
+    topic: string,
+    records: Iterable<RecordInput> | AsyncIterable<RecordInput>,
+    options: IngestOptions,
+  ): Promise<IngestResult>
   /** The value of one record as the bytes that it is. A tombstone has none. */
   readBytes(topic: string, partition: number, offset: number, options?: ReadOptions): Promise<Uint8Array>
   /** One page of all partitions. */
@@ -96,11 +129,19 @@ export interface SynodClient {
    * breaks (NoAnswer): `subscribe` does.
    */
   stream(topic: string, options?: StreamOptions): AsyncGenerator<SynodRecord, void, void>
-  /** See `subscribe`. */
+  /**
+   * Yields each record once, in order within its partition, and reconnects for as long as the loop runs. Throws SynodProblem
+   * if it cannot continue: the topic is missing or was recreated, the next record was trimmed, or the request is invalid.
+   */
   subscribe(
     topic: string,
     options?: Omit<SubscribeOptions, 'urls' | 'topic'>,
   ): AsyncGenerator<SynodRecord, void, void>
+  /** Like `subscribe`, but yields batches, each with the cursor to store together with its result. */
+  subscribeBatches(
+    topic: string,
+    options?: Omit<BatchOptions, 'urls' | 'topic'>,
+  ): AsyncGenerator<RecordBatch, void, void>
   /** Any other call that only reads, answered by any broker. The 30 s for all tries are longer by the `wait` of its path. */
   get(path: string, options?: CallOptions): Promise<unknown>
 }
@@ -113,23 +154,38 @@ export function createSynodClient(
   urls: string | readonly string[],
   options: ClientOptions = {},
 ): SynodClient {
-  const brokers = new Brokers(urls, options)
+  const reachability = new Reachability(urls, options.onWarning)
+  const brokers = new Brokers(urls, options, reachability)
   const { fetch, WebSocket } = options
-  /** All that the client sends does no harm when it is sent twice: it only reads, sets, or has an idempotency key. */
+  /** Every request of this client is safe to repeat. */
   const send = (
     request: Pick<BrokerRequest, 'method' | 'path' | 'headers' | 'body'>,
-    { timeoutMs = CALL_MS, triesMax, signal }: CallOptions,
+    { timeoutMs = CALL_MS + waitMsOf(request.path), triesMax, signal }: CallOptions,
   ): Promise<Response> => brokers.request({ ...request, isRepeatable: true, timeoutMs, triesMax, signal })
+  const get = async (path: string, more: CallOptions = {}): Promise<unknown> =>
+    (await send({ method: 'GET', path }, more)).json()
+  const postBatch = async (path: string, body: string, headers: BrokerRequest['headers'], more: CallOptions) => {
+    const answer = await send({ method: 'POST', path, headers: { ...JSON_HEADERS, ...headers }, body }, more)
+    return ((await answer.json()) as { results: readonly Receipt[] }).results
+  }
   return {
     async createTopic(topic, spec = {}, more = {}) {
       await send({ method: 'PUT', path: pathOf(topic), headers: JSON_HEADERS, body: JSON.stringify(spec) }, more)
     },
     async produce(topic, records, more = {}) {
       const path = `${pathOf(topic)}/batches${queryOf({ acks: more.acks })}`
-      const headers = { ...JSON_HEADERS, ...produceHeaders(more) }
-      const answer = await send({ method: 'POST', path, headers, body: JSON.stringify({ records }) }, more)
-      return ((await answer.json()) as { results: readonly Receipt[] }).results
+      return postBatch(path, JSON.stringify({ records }), produceHeaders(more), more)
     },
+    ingest: (topic, records, more) =>
+      ingest(
+        {
+          partitionCount: async () =>
+            ((await get(`${pathOf(topic)}?linearizable=true`, more)) as { partitions: unknown[] }).partitions.length,
+          postBatch: (body, headers) => postBatch(`${pathOf(topic)}/batches`, body, headers, more),
+        },
+        records,
+        more.key,
+      ),
     async produceBytes(topic, value, more = {}) {
       const { key, partition, acks, contentType = 'application/octet-stream' } = more
       const path = `${pathOf(topic)}/records${queryOf({ key, partition, acks })}`
@@ -145,22 +201,28 @@ export function createSynodClient(
       return new Uint8Array(await answer.arrayBuffer())
     },
     async readPage(topic, more = {}) {
-      const { from, cursor, limit } = more
-      const path = `${pathOf(topic)}/records${queryOf({ from, cursor, limit })}`
+      const { from, cursor, limit, waitMs } = more
+      const wait = waitMs === undefined ? undefined : `${Math.ceil(waitMs)}ms`
+      const path = `${pathOf(topic)}/records${queryOf({ from, cursor, limit, wait })}`
       const answer = await send({ method: 'GET', path, headers: readHeaders(more) }, more)
       return (await answer.json()) as RecordPage
     },
     stream(topic, more = {}) {
       const { from = 'earliest', partition, follow = false, timeoutMs = CALL_MS, signal } = more
       const path = `${pathOf(topic)}/stream${queryOf({ from, partition, follow })}`
-      return stream(brokers, { path, headers: readHeaders(more), timeoutMs, signal })
+      return stream(brokers, { path, headers: readHeaders(more), follow, timeoutMs, signal })
     },
-    subscribe: (topic, more = {}) => subscribe({ fetch, WebSocket, ...more, urls, topic }),
-    async get(path, more = {}) {
-      const timeoutMs = more.timeoutMs ?? CALL_MS + waitMsOf(path)
-      return (await (await send({ method: 'GET', path }, { ...more, timeoutMs })).json()) as unknown
-    },
+    subscribe: (topic, more = {}) => eachRecord({ fetch, WebSocket, ...more, urls, topic }, reachability),
+    subscribeBatches: (topic, more = {}) => eachBatch({ fetch, WebSocket, ...more, urls, topic }, reachability),
+    get,
   }
+}
+
+/** `SynodClient.subscribe` without a client. */
+export function subscribe(
+  options: SubscribeOptions & Pick<ClientOptions, 'onWarning'>,
+): AsyncGenerator<SynodRecord, void, void> {
+  return eachRecord(options, new Reachability(options.urls, options.onWarning))
 }
 
 function pathOf(topic: string): string {

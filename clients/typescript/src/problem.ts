@@ -57,3 +57,8 @@ export async function problemOf(response: Response): Promise<SynodProblem> {
 export function isProblem(value: unknown): value is Problem {
   return typeof value === 'object' && value !== null && 'code' in value && typeof value.code === 'string'
 }
+
+/** Nothing answered, or only a proxy in front of the broker did. */
+export function isUnreachable(error: unknown): error is Error {
+  return error instanceof NoAnswer || (error instanceof SynodProblem && error.code === 'unexpected-answer')
+}

@@ -37,6 +37,14 @@ export interface Receipt {
   readonly duplicate: boolean
 }
 
+/** Consecutive records of a subscription. */
+export interface RecordBatch {
+  /** At least one, in order within each partition. */
+  readonly records: readonly SynodRecord[]
+  /** The position exactly after these records, in all partitions. Pass it as `cursor` to resume. */
+  readonly cursor: string
+}
+
 /** A page over all partitions. */
 export interface RecordPage {
   readonly records: readonly SynodRecord[]

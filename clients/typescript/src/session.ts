@@ -85,13 +85,26 @@ export class RecordSession {
     }
   }
 
+  /** The next frame of records, or undefined if none arrives within `timeoutMs` or the session has ended. */
+  async poll(timeoutMs: number): Promise<RecordsFrame | undefined> {
+    const deadlineMs = performance.now() + timeoutMs
+    while (this.#frames.length === 0 && this.#end === undefined && performance.now() < deadlineMs)
+      await this.#somethingComes(deadlineMs - performance.now())
+    return this.#frames.shift()
+  }
+
+  /** Allows the broker to send this much more. */
+  grant(credit: Credit): void {
+    this.#send({ type: 'credit', sid: SID, ...credit })
+  }
+
   /** The reader is done with a record that cost so much: as much more may come. Told in halves of the credit. */
   done(sizeBytes: number): void {
     this.#takenRecords++
     this.#takenBytes += sizeBytes
     const { records, bytes } = this.#options.credit
     if (this.#takenRecords * 2 < records && this.#takenBytes * 2 < bytes) return
-    this.#send({ type: 'credit', sid: SID, records: this.#takenRecords, bytes: this.#takenBytes })
+    this.grant({ records: this.#takenRecords, bytes: this.#takenBytes })
     this.#takenRecords = 0
     this.#takenBytes = 0
   }

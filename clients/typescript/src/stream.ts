@@ -6,6 +6,8 @@ export interface StreamRequest {
   /** From '/v1/…' on, with its query. */
   readonly path: string
   readonly headers: Readonly<Record<string, string>>
+  /** The stream has no end, so reaching one is an error. */
+  readonly follow: boolean
   /** Until it begins. */
   readonly timeoutMs: number
   /** Ends the iteration. */
@@ -33,6 +35,9 @@ export async function* stream(
       if ('problem' in said && isProblem(said.problem)) throw new SynodProblem(said.problem)
       yield said as SynodRecord
     }
+    if (request.follow) throw new NoAnswer('The stream was closed while following the topic.')
+  } catch (error) {
+    if (request.signal?.aborted !== true) throw error
   } finally {
     request.signal?.removeEventListener('abort', onAbort)
     await reader.cancel().catch(() => undefined)
@@ -60,6 +65,5 @@ async function* lines(reader: ChunkReader): AsyncGenerator<string, void, void> {
       if (line !== '') yield line
     }
   }
-  const last = pieces.join('') + decoder.decode()
-  if (last !== '') yield last
+  if (pieces.join('') + decoder.decode() !== '') throw new NoAnswer('The stream ended in the middle of a line.')
 }

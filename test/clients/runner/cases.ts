@@ -12,6 +12,13 @@ export const CASES = [
   'conflict',
   'too-large',
   'unavailable',
+  'odd-text',
+  'page-wait',
+  'batches',
+  'ingest',
+  'wrong-port',
+  'broken-stream',
+  'large-frame',
 ] as const
 
 export type CaseName = (typeof CASES)[number]

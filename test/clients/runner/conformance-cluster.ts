@@ -40,6 +40,10 @@ export class ConformanceCluster implements Deeds {
     await this.#cluster.end(leader, 'SIGKILL')
   }
 
+  async killFirst(): Promise<void> {
+    await this.#cluster.end(this.#cluster.ids[0]!, 'SIGKILL')
+  }
+
   async stopMajority(): Promise<void> {
     const [first, ...others] = this.#cluster.ids
     await Promise.all(others.map((id) => this.#cluster.end(id, 'SIGKILL')))

@@ -2,6 +2,8 @@
 export interface Deeds {
   /** Ends the leader's process at once; it stays down until `startAll`. */
   killLeader(topic: string, partition: number): Promise<void>
+  /** Kills the broker that a new client talks to; it stays down until `startAll`. */
+  killFirst(): Promise<void>
   /** Ends all brokers but the first; resolves when the first one knows that it is alone. */
   stopMajority(): Promise<void>
   /** Resolves when all are there and ready. */
@@ -21,6 +23,8 @@ export function perform(deeds: Deeds, { event, topic, partition }: DeedRequest):
       if (typeof topic !== 'string' || typeof partition !== 'number')
         return Promise.reject(new Error("'kill-leader' needs a topic and a partition."))
       return deeds.killLeader(topic, partition)
+    case 'kill-first':
+      return deeds.killFirst()
     case 'stop-majority':
       return deeds.stopMajority()
     case 'start-all':

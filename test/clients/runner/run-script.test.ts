@@ -17,6 +17,10 @@ class RecordedDeeds implements Deeds {
     return Promise.resolve()
   }
 
+  killFirst(): Promise<void> {
+    return Promise.resolve()
+  }
+
   stopMajority(): Promise<void> {
     return Promise.reject(new Error('The brokers do not end.'))
   }

@@ -12,9 +12,11 @@ export interface ScriptRun {
 }
 
 export interface ScriptOptions {
-  /** The program and its arguments, the brokers' URLs last. */
+  /** The program and its arguments. */
   readonly command: readonly [string, ...string[]]
   readonly deeds: Deeds
+  /** The cases to expect, if not all of them. */
+  readonly cases?: readonly CaseName[]
   /** A script that says nothing for so long hangs, and is ended. */
   readonly silenceMs: number
   /** Called with each case as it is reported. */
@@ -72,7 +74,7 @@ class Conversation {
   }
 
   result(): ScriptRun {
-    const cases = CASES.map(
+    const cases = (this.#options.cases ?? CASES).map(
       (name): CaseResult =>
         this.#cases.find((result) => result.name === name) ?? {
           name,
@@ -95,7 +97,7 @@ class Conversation {
     const said = parse(line)
     if (said === undefined) return this.#give(`It wrote a line that is none of the contract: ${line.slice(0, 200)}`)
     if ('event' in said) return this.#do(said)
-    const name = CASES[this.#cases.length]
+    const name = (this.#options.cases ?? CASES)[this.#cases.length]
     if (said.case !== name)
       return this.#give(`It reported '${said.case}' where '${name ?? 'the end'}' was due.`)
     this.#report(name, said)

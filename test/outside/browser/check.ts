@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import type { ChaosCluster } from '../../chaos/chaos-cluster.ts'
+import { CASES } from '../../clients/runner/cases.ts'
 import { ConformanceCluster } from '../../clients/runner/conformance-cluster.ts'
 import { runScript } from '../../clients/runner/run-script.ts'
 import { PAGES_MAY_CALL, withCluster } from '../cluster.ts'
@@ -54,6 +55,9 @@ async function runClient(): Promise<string> {
     const { cases, faults } = await runScript({
       command: [process.execPath, SCRIPT, cluster.urls.join(',')],
       deeds: cluster,
+      cases: CASES.filter(
+        (name) => !['hard-json', 'wrong-port', 'broken-stream', 'large-frame'].includes(name),
+      ),
       silenceMs: SILENCE_MS,
       onCase: ({ name, isPassed, detail }) =>
         console.log(`  ${name}: ${isPassed ? 'passed' : `FAILED, ${detail}`}`),

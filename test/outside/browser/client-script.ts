@@ -9,10 +9,12 @@ const CASES = `(async (urls) => {
   const { recordCases } = await import(at + 'records.js')
   const { breakCases } = await import(at + 'breaks.js')
   const { errorCases } = await import(at + 'errors.js')
+  const { pipelineCases } = await import(at + 'pipeline.js')
   for (const [name, run] of recordCases({ urls })) await report(name, run)
   for (const [name, run] of breakCases({ urls })) await report(name, run)
   await ask({ event: 'start-all' })
   for (const [name, run] of errorCases({ urls })) await report(name, run)
+  for (const [name, run] of pipelineCases({ urls })) await report(name, run)
 })`
 
 const urls = (process.argv[2] ?? '').split(',')

@@ -1,13 +1,17 @@
 """Client of Synod, a replicated, durable message log."""
 
 from .client import SynodClient
+from .ingest import IngestResult
 from .problem import NoAnswer, SynodError, SynodProblem
-from .records import NewRecord, Page, Receipt, Record
+from .records import Batch, NewRecord, Page, Receipt, Record
 from .session import Credit
-from .subscription import Subscription
+from .subscription import BatchSubscription, Subscription
 
 __all__ = [
+    "Batch",
+    "BatchSubscription",
     "Credit",
+    "IngestResult",
     "NewRecord",
     "NoAnswer",
     "Page",

@@ -5,10 +5,12 @@ import random
 import re
 import time
 from collections.abc import Mapping, Sequence
+from urllib.parse import urlencode
 
 import httpx
 
 from .problem import NoAnswer, SynodError, SynodProblem, problem_of
+from .reachability import Reachability, is_unreachable, reason_of
 
 _BACKOFF_FIRST = 0.1
 _BACKOFF_MAX = 5.0
@@ -32,6 +34,7 @@ class Brokers:
         for url in self._urls:
             if not url.startswith(("http://", "https://")):
                 raise ValueError(f"'{url}' is not the URL of a broker, like http://localhost:8080.")
+        self.reachability = Reachability(self._urls)
         self._http = http
         self._try_timeout = try_timeout
         self._at = 0
@@ -66,10 +69,11 @@ class Brokers:
     ) -> httpx.Response:
         """
         The answer of a broker, with a status below 400 and its body read. Every request must be such that sending it twice
-        does no harm: it only reads, or sets, or has an idempotency key. `timeout`: seconds for all tries together. `is_stream`:
+        does no harm: it only reads, or sets, or is deduplicated. `timeout`: seconds for all tries together. `is_stream`:
         the body is left to be read, and the answer to be closed.
         """
         given = {name: value for name, value in (query or {}).items() if value is not None}
+        try_timeout = self._try_timeout + wait_of(f"{path}&{urlencode(given)}")
         # httpx takes only ASCII by itself.
         written = httpx.Headers(headers, encoding="utf-8")
         give_up_at = time.monotonic() + timeout
@@ -78,7 +82,7 @@ class Brokers:
         while True:
             url = self.current
             try:
-                left = max(0.001, min(self._try_timeout + wait_of(path), give_up_at - time.monotonic()))
+                left = max(0.001, min(try_timeout, give_up_at - time.monotonic()))
                 # Empty params would take the query of the path away.
                 request = self._http.build_request(
                     method,
@@ -88,13 +92,17 @@ class Brokers:
                     content=content,
                     timeout=None if is_stream else left,
                 )
-                return await self._once(request, url, left, is_stream)
+                response = await self._once(request, url, left, is_stream)
+                self.reachability.reached()
+                return response
             except asyncio.CancelledError:
                 # Most often the caller's own time is over, and its next call is not to begin at this broker either.
                 self.move_on(url)
                 raise
             except SynodError as error:
                 failures += 1
+                if not is_unreachable(error):
+                    self.reachability.reached()
                 may_have_happened = may_have_happened or _is_unclear(error)
                 # Also before giving up: the next call is not to begin at a broker that did not help this one.
                 if _is_worth_another(error):
@@ -105,6 +113,7 @@ class Brokers:
                     if may_have_happened and not _is_unclear(error):
                         raise _as_unclear(error) from error
                     raise
+                self.reachability.failed(url, error)
             await asyncio.sleep(wait)
 
     async def _once(
@@ -118,9 +127,9 @@ class Brokers:
                 if response.status_code >= 400:
                     await response.aread()
         except (httpx.ConnectError, httpx.ConnectTimeout) as cause:
-            raise NoAnswer(f"{url} cannot be reached.", was_sent=False) from cause
+            raise NoAnswer(f"{url} cannot be reached: {reason_of(cause)}.", was_sent=False) from cause
         except (httpx.TransportError, TimeoutError) as cause:
-            raise NoAnswer(f"{url} did not answer.", was_sent=was_sent) from cause
+            raise NoAnswer(f"{url} did not answer: {reason_of(cause)}.", was_sent=was_sent) from cause
         if response.status_code >= 400:
             raise problem_of(response.status_code, response.content, str(response.url))
         return response

@@ -1,7 +1,6 @@
 """The client: produce, read, subscribe."""
 
 import json
-import re
 import secrets
 from collections.abc import AsyncIterator, Mapping, Sequence
 from types import TracebackType
@@ -11,15 +10,16 @@ from urllib.parse import quote
 import httpx
 
 from .brokers import Brokers, Query, wait_of
-from .problem import NoAnswer, SynodError, SynodProblem, undecodable
+from .feed import Feed, Start
+from .ingest import Ingest, IngestResult, Source
+from .problem import NoAnswer, SynodError
 from .records import NewRecord, Page, Receipt, Record, batch_body, places_of
 from .session import Credit
-from .subscription import Start, Subscription
+from .stream import lines_of, record_of
+from .subscription import BatchSubscription, Subscription
 
 CALL_TIMEOUT = 30.0
 _TRY_TIMEOUT = 10.0
-_PLACE = re.compile(rb'{"topic":"[^"]*","partition":(\d+),"offset":(\d+),')
-"""How the line of a record begins."""
 
 
 class SynodClient:
@@ -29,13 +29,14 @@ class SynodClient:
     Every call raises SynodProblem for what a broker answered and NoAnswer when none did, after it has tried again, at other
     brokers too, as long as that may help and does no harm. `timeout`: seconds for all tries together. `tries_max`: how often
     a call is sent at most; 1 sends it once, whatever comes of it. What a call that was cancelled asked for may be done.
+
+    While no broker can be reached, the logger `synod_client` gets a warning with the reason, at most every 30 seconds.
     """
 
     def __init__(self, urls: str | Sequence[str], *, try_timeout: float = _TRY_TIMEOUT) -> None:
         """`try_timeout`: seconds for one try of one broker."""
         # Brokers bounds the calls: httpx counts some connections of cancelled ones for ever, and at its bound nothing is sent.
         self._http = httpx.AsyncClient(limits=httpx.Limits(max_connections=None))
-        self._try_timeout = try_timeout
         self._brokers = Brokers(urls, self._http, try_timeout)
 
     async def __aenter__(self) -> Self:
@@ -82,9 +83,12 @@ class SynodClient:
         tries_max: int | None = None,
     ) -> Sequence[Receipt]:
         """
-        Stores the records, at most 1,000, and returns when a majority has them on disk: a receipt each, in their order. They
-        are stored once, however often they are sent: under one idempotency key, which is drawn if none is given. After a
-        SynodProblem with `side_effects_possible`, or NoAnswer with `was_sent`, they may be stored: call again with the same key.
+        Stores up to 1,000 records and returns one receipt each, in order, once a majority has them on disk. After a
+        SynodProblem with `side_effects_possible`, or NoAnswer with `was_sent`, they may have been stored.
+
+        `idempotency_key` (default: random): repeating a call with the same key stores its records once, but only for
+        10 minutes and while the key is among the partition's last 100,000 (topic settings `dedupWindowMs`,
+        `dedupWindowCount`). For a load that may be repeated later, use `ingest`.
         `expected_offset`: stored only if that offset is next in their one partition, else `offset-mismatch`.
         """
         answer = await self._brokers.request(
@@ -116,7 +120,7 @@ class SynodClient:
         timeout: float = CALL_TIMEOUT,
         tries_max: int | None = None,
     ) -> Receipt:
-        """The same for one record that is these bytes."""
+        """Like `produce`, for one raw value. `idempotency_key` lasts 10 minutes by default."""
         answer = await self._brokers.request(
             "POST",
             f"{_path(topic)}/records",
@@ -131,6 +135,21 @@ class SynodClient:
             tries_max=tries_max,
         )
         return Receipt.of_json(answer.json())
+
+    async def ingest(
+        self, topic: str, records: Source, *, key: str, timeout: float = CALL_TIMEOUT
+    ) -> IngestResult:
+        """
+        Loads a finite iterable or async iterable of any size into an existing topic, reading it once and surviving broker
+        failures. Running it again with the same key and the same records in the same order stores only what is missing; do
+        that after any error. Records with neither key nor partition all go to one partition.
+
+        `key` names this input, in 1 to 60 visible ASCII characters. It has no time limit: a partition remembers its 10,000
+        most recent producers, and a load uses up to two. `timeout`: seconds for each request. Raises SynodProblem
+        `idempotency-key-reused` if it finds that the input has changed; the first batch and the last five of each
+        partition are compared.
+        """
+        return await Ingest(self._brokers, _path(topic), key, timeout).run(records)
 
     async def read_bytes(
         self,
@@ -153,14 +172,18 @@ class SynodClient:
         start: str | None = None,
         cursor: str | None = None,
         limit: int | None = None,
+        wait: float = 0,
         read_after: Sequence[Receipt] = (),
-        timeout: float = CALL_TIMEOUT,
+        timeout: float | None = None,
     ) -> Page:
         """
         Some records of all partitions, from `start` (the earliest) or from the cursor of the page before; 100, or `limit` up
-        to 1,000. `read_after`: receipts of records that the answer must know of, on whatever broker.
+        to 1,000. `read_after`: receipts of records that the answer must know of, on whatever broker. `wait`: if there is
+        no record yet, seconds to wait for one, at most 60. `timeout` defaults to 30 seconds plus `wait`.
         """
-        query: Query = {"from": start, "cursor": cursor, "limit": limit}
+        timeout = CALL_TIMEOUT + wait if timeout is None else timeout
+        wait_text = f"{round(wait * 1000)}ms" if wait else None
+        query: Query = {"from": start, "cursor": cursor, "limit": limit, "wait": wait_text}
         path, headers = f"{_path(topic)}/records", _read_headers(read_after)
         answer = await self._brokers.request("GET", path, query=query, headers=headers, timeout=timeout)
         try:
@@ -191,8 +214,10 @@ class SynodClient:
             is_stream=True,
         )
         try:
-            async for line in _lines(response):
-                yield _record_of(line)
+            async for line in lines_of(response):
+                yield record_of(line)
+            if follow:
+                raise NoAnswer("The stream was closed while following the topic.", was_sent=True)
         except httpx.TransportError as cause:
             raise NoAnswer("The stream broke.", was_sent=True) from cause
         finally:
@@ -203,49 +228,39 @@ class SynodClient:
         topic: str,
         *,
         start: Start = "earliest",
+        cursor: str | None = None,
         partitions: list[int] | None = None,
         credit: Credit | None = None,
     ) -> Subscription:
         """
         The records of the topic, for as long as one likes: see Subscription. `start`: 'earliest', 'latest', '-10',
-        'time:2026-01-31T12:00:00Z', or the next offset of each partition, {0: 17, 1: 12}.
+        'time:2026-01-31T12:00:00Z', or the next offset of each partition, {0: 17, 1: 12}. `cursor`: that of a batch or page
+        to resume after; takes precedence over `start`.
         """
-        # With a place of its own among the brokers: where it goes on says nothing about calls.
-        brokers = Brokers(self._brokers.urls, self._http, self._try_timeout)
-        return Subscription(brokers, topic, start=start, partitions=partitions, credit=credit)
+        return Subscription(Feed(self._brokers, topic, start, cursor, partitions, credit or Credit()))
+
+    def subscribe_batches(
+        self,
+        topic: str,
+        *,
+        start: Start = "earliest",
+        cursor: str | None = None,
+        partitions: list[int] | None = None,
+        limit: int = 500,
+        wait: float = 0.2,
+    ) -> BatchSubscription:
+        """
+        Like `subscribe`, but yields batches, each with the cursor to store together with its result. A batch ends at `limit`
+        records, at 2 MiB of keys and values, or `wait` seconds after its first record.
+        """
+        if limit < 1:
+            raise ValueError("The limit of a batch must be positive.")
+        return BatchSubscription(Feed(self._brokers, topic, start, cursor, partitions, Credit(limit)), wait)
 
     async def get(self, path: str, *, timeout: float | None = None) -> Any:
         """Any other call that only reads, answered by any broker. `timeout` if left out: 30 s and the `wait` of the path."""
         timeout = CALL_TIMEOUT + wait_of(path) if timeout is None else timeout
         return (await self._brokers.request("GET", path, timeout=timeout)).json()
-
-
-def _record_of(line: bytes) -> Record:
-    try:
-        said = json.loads(line)
-        if "offset" in said:
-            return Record.of_json(said)
-    except (ValueError, RecursionError) as cause:
-        if (place := _PLACE.match(line)) is None:
-            raise SynodError(f"A line of the stream cannot be decoded: {cause}.") from cause
-        raise undecodable(int(place[1]), int(place[2]), cause) from cause
-    raise SynodProblem(said["problem"])
-
-
-async def _lines(response: httpx.Response) -> AsyncIterator[bytes]:
-    """Not httpx's own: it also ends lines at characters that may stand in a text."""
-    # A long line comes in many pieces; they are joined once.
-    pieces: list[bytes] = []
-    async for chunk in response.aiter_bytes():
-        rest, *more = chunk.split(b"\n")
-        pieces.append(rest)
-        for piece in more:
-            line = b"".join(pieces)
-            pieces = [piece]
-            if line:
-                yield line
-    if last := b"".join(pieces):
-        yield last
 
 
 def _path(topic: str) -> str:

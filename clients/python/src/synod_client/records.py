@@ -144,6 +144,16 @@ class Page:
         return cls(records=records, cursor=said["cursor"], up_to_date=said["upToDate"])
 
 
+@dataclass(frozen=True, slots=True)
+class Batch:
+    """Consecutive records of a subscription."""
+
+    records: Sequence[Record]
+    """At least one, in order within each partition."""
+    cursor: str
+    """The position exactly after these records, in all partitions. Pass it as `cursor` to resume."""
+
+
 def places_of(receipts: Sequence[Receipt]) -> str:
     """What `Read-After` names, so that a read knows of these records on any broker."""
     last: dict[int, int] = {}

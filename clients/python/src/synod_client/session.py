@@ -11,6 +11,7 @@ from websockets.exceptions import ConnectionClosed, InvalidHandshake, InvalidSta
 
 from .frames import SUBPROTOCOL, OtherFrame, RecordsFrame, decode_frame, encode_frame
 from .problem import NoAnswer, SynodError, SynodProblem, problem_of
+from .reachability import reason_of
 
 _SID = "a"
 _OPEN_TIMEOUT = 5.0
@@ -63,15 +64,19 @@ class Session:
             raise frame
         return frame
 
+    async def grant(self, records: int, size: int) -> None:
+        """Allows the broker to send this many more records and bytes."""
+        await self._send({"type": "credit", "sid": _SID, "records": records, "bytes": size})
+
     async def done(self, size: int) -> None:
         """The reader is done with a record that cost so much: as much more may come. Told in halves of the credit."""
         self._taken_records += 1
         self._taken_bytes += size
         if self._taken_records * 2 < self._credit.records and self._taken_bytes * 2 < self._credit.bytes:
             return
-        grant = {"records": self._taken_records, "bytes": self._taken_bytes}
+        records, size = self._taken_records, self._taken_bytes
         self._taken_records = self._taken_bytes = 0
-        await self._send({"type": "credit", "sid": _SID, **grant})
+        await self.grant(records, size)
 
     async def close(self) -> None:
         self._reader.cancel()
@@ -141,7 +146,7 @@ async def _connect(url: str) -> ClientConnection:
     except InvalidStatus as refusal:
         raise problem_of(refusal.response.status_code, bytes(refusal.response.body or b""), url) from refusal
     except (OSError, InvalidHandshake, WebSocketException, TimeoutError) as cause:
-        raise NoAnswer(f"{url} cannot be reached: {cause}", was_sent=False) from cause
+        raise NoAnswer(f"{url} cannot be reached: {reason_of(cause)}.", was_sent=False) from cause
     except Exception as cause:
         # Nothing that passes: a proxy for which a library is missing, for one.
         raise SynodError(f"{url} cannot be reached: {cause!r}") from cause

@@ -35,6 +35,7 @@ final class ErrorCases {
     SynodProblem differs = problemOf(() -> client.createTopic(TOPIC, 2));
     same(differs.status(), 409);
     same(differs.code(), "topic-config-differs");
+    check(differs.getMessage().contains("partitions: 1, not 2"), differs.getMessage());
     List<NewRecord> records = List.of(NewRecord.text("x").onPartition(0));
     SynodProblem mismatch =
         problemOf(() -> client.produce(TOPIC, records, ProduceOptions.DEFAULT.withExpectedOffset(5)));

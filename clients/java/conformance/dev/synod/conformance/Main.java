@@ -3,13 +3,14 @@ package dev.synod.conformance;
 import dev.synod.client.SynodClient;
 import java.util.List;
 
-/** The cases of clients/CONFORMANCE.md, for the Java client. The argument: the brokers' URLs, with commas. */
+/** The cases of clients/CONFORMANCE.md, for the Java client. Arguments: the brokers' URLs, with commas, and the stub's. */
 public final class Main {
   private Main() {}
 
   public static void main(String[] arguments) {
     List<String> urls = List.of(arguments[0].split(","));
-    try (SynodClient client = new SynodClient(urls)) {
+    try (SynodClient client = new SynodClient(urls);
+        SynodClient stub = new SynodClient(List.of(arguments[1]))) {
       RecordCases records = new RecordCases(client, urls);
       Talk.report("create", records::create);
       Talk.report("raw-bytes", records::rawBytes);
@@ -24,6 +25,13 @@ public final class Main {
       Talk.report("conflict", () -> ErrorCases.conflict(client));
       Talk.report("too-large", () -> ErrorCases.tooLarge(client));
       Talk.report("unavailable", () -> ErrorCases.unavailable(urls));
+      Talk.report("odd-text", () -> PipelineCases.oddText(client));
+      Talk.report("page-wait", () -> PipelineCases.pageWait(client));
+      Talk.report("batches", () -> PipelineCases.batches(client));
+      Talk.report("ingest", () -> PipelineCases.ingest(new SynodClient(urls)));
+      Talk.report("wrong-port", () -> ConnectionCases.wrongPort(urls));
+      Talk.report("broken-stream", () -> ConnectionCases.brokenStream(stub));
+      Talk.report("large-frame", () -> ConnectionCases.largeFrame(stub));
     }
     // Threads that okhttp keeps for a while are not waited for.
     System.exit(0);

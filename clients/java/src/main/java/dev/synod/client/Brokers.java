@@ -44,11 +44,13 @@ final class Brokers implements Interceptor {
   private static final long PROBLEM_BYTES_MAX = 1 << 20;
   private static final Set<String> HARMLESS_TWICE = Set.of("GET", "HEAD", "PUT");
 
-  private final List<HttpUrl> urls;
+  final List<HttpUrl> urls;
+  final Reachability reachability;
   private final AtomicInteger at = new AtomicInteger();
 
   Brokers(List<HttpUrl> urls) {
     this.urls = urls;
+    this.reachability = new Reachability(urls);
   }
 
   static List<HttpUrl> parse(List<String> addresses) {
@@ -85,16 +87,8 @@ final class Brokers implements Interceptor {
 
   private record Attempt(AtomicBoolean wasSent) {}
 
-  int place() {
-    return at.get();
-  }
-
-  HttpUrl url(int place) {
-    return urls.get(place);
-  }
-
   /** Goes on from a broker that did not help, unless another call did so meanwhile. */
-  void moveOn(int from) {
+  private void moveOn(int from) {
     at.compareAndSet(from, (from + 1) % urls.size());
   }
 
@@ -109,14 +103,19 @@ final class Brokers implements Interceptor {
     CallOptions given = chain.request().tag(CallOptions.class);
     CallOptions options = given == null ? CallOptions.DEFAULT : given;
     // What was given holds for all tries, whatever the call asks for.
-    long askedMs = given == null ? waitMs(chain.request().url()) : 0;
+    long askedMs = options == CallOptions.DEFAULT ? waitMs(chain.request().url()) : 0;
     long giveUpAt = System.nanoTime() + options.timeout().toNanos() + TimeUnit.MILLISECONDS.toNanos(askedMs);
     boolean mayHaveHappened = false;
     for (int failures = 1; ; failures++) {
-      int place = place();
+      int place = at.get();
       try {
-        return tryOnce(chain, url(place), giveUpAt);
+        Response response = tryOnce(chain, urls.get(place), giveUpAt);
+        reachability.reached();
+        return response;
       } catch (SynodException failure) {
+        if (!Reachability.isUnreachable(failure)) {
+          reachability.reached();
+        }
         mayHaveHappened |= isUnclear(failure);
         boolean isWorthAnother = canBeSentAgain(chain.request(), failure) && !chain.call().isCanceled();
         // Also before giving up: the next call is not to begin at a broker that did not help this one.
@@ -129,6 +128,7 @@ final class Brokers implements Interceptor {
         if (isOver || !isWorthAnother) {
           throw new IOException(mayHaveHappened && !isUnclear(failure) ? asUnclear(failure) : failure);
         }
+        reachability.failed(urls.get(place), failure);
         sleep(waitMs);
       }
     }

@@ -5,6 +5,7 @@ import com.google.gson.GsonBuilder;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
+import com.google.gson.JsonPrimitive;
 import java.nio.CharBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
@@ -13,6 +14,7 @@ import java.time.format.DateTimeFormatter;
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.stream.Collectors;
 import okio.ByteString;
 
@@ -60,7 +62,8 @@ public final class NewRecord {
 
   /** Their names are stored in lower case. */
   public NewRecord withHeaders(Map<String, String> headers) {
-    return with("headers", GSON.toJsonTree(headers));
+    // Sorted: the order of Map.of changes from run to run, and a repeated request must have the same bytes.
+    return with("headers", GSON.toJsonTree(new TreeMap<>(headers)));
   }
 
   /** Where it goes, instead of where its key leads. */
@@ -90,7 +93,17 @@ public final class NewRecord {
     }
   }
 
-  private String written() {
+  /** Null if it has none. */
+  String key() {
+    return head.get("key") instanceof JsonPrimitive key ? key.getAsString() : null;
+  }
+
+  /** Null if it names none. */
+  Integer partition() {
+    return head.has("partition") ? head.get("partition").getAsInt() : null;
+  }
+
+  String written() {
     String written = GSON.toJson(head);
     String separator = head.size() == 0 || value.isEmpty() ? "" : ",";
     return written.substring(0, written.length() - 1) + separator + value + "}";

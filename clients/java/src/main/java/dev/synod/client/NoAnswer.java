@@ -5,7 +5,7 @@ public final class NoAnswer extends SynodException {
   private final boolean wasSent;
 
   NoAnswer(String message, boolean wasSent, Throwable cause) {
-    super(cause == null ? message : message + " " + cause, cause);
+    super(cause == null ? message : message + " Reason: " + Reachability.reasonOf(cause) + ".", cause);
     this.wasSent = wasSent;
   }
 

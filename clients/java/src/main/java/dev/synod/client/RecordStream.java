@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.util.Iterator;
 import java.util.NoSuchElementException;
 import okhttp3.Response;
+import okio.BufferedSource;
 
 /**
  * The records of a stream of NDJSON, as they arrive; the broker is held back while the loop is busy. Throws SynodProblem for what
@@ -59,7 +60,8 @@ public final class RecordStream implements Iterator<SynodRecord>, Iterable<Synod
 
   private String readLine() {
     try {
-      return response.body().source().readUtf8Line();
+      BufferedSource source = response.body().source();
+      return source.exhausted() ? null : source.readUtf8LineStrict();
     } catch (IOException cause) {
       throw new NoAnswer("The stream broke.", true, cause);
     }
@@ -70,7 +72,7 @@ public final class RecordStream implements Iterator<SynodRecord>, Iterable<Synod
     try {
       said = JsonParser.parseString(line).getAsJsonObject();
     } catch (JsonParseException | IllegalStateException cause) {
-      throw new NoAnswer("The stream broke within a line.", true, cause);
+      throw new NoAnswer("A line of the stream is not a record.", true, cause);
     }
     if (said.has("problem")) {
       throw new SynodProblem(said.getAsJsonObject("problem"));

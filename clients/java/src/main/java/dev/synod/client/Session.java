@@ -3,8 +3,9 @@ package dev.synod.client;
 import com.google.gson.JsonObject;
 import dev.synod.client.Frames.Frame;
 import java.io.IOException;
-import java.util.concurrent.BlockingQueue;
-import java.util.concurrent.LinkedBlockingQueue;
+import java.time.Duration;
+import java.util.concurrent.BlockingDeque;
+import java.util.concurrent.LinkedBlockingDeque;
 import java.util.concurrent.TimeUnit;
 import okhttp3.HttpUrl;
 import okhttp3.OkHttpClient;
@@ -33,7 +34,7 @@ final class Session extends WebSocketListener {
   private final WebSocket socket;
 
   /** A Frame of records or of subscribed, or the SynodException that is the end. Bounded by the credit. */
-  private final BlockingQueue<Object> waiting = new LinkedBlockingQueue<>();
+  private final BlockingDeque<Object> waiting = new LinkedBlockingDeque<>();
 
   private long takenRecords;
   private long takenBytes;
@@ -57,10 +58,15 @@ final class Session extends WebSocketListener {
 
   /** The next frame of records or of subscribed. Throws how the session ended, after all that came before that. */
   Frame next() {
+    return next(null);
+  }
+
+  /** The same, or null if nothing arrives within the timeout. A null timeout waits forever. */
+  Frame next(Duration timeout) {
     try {
-      Object next = waiting.take();
+      Object next = timeout == null ? waiting.take() : waiting.poll(timeout.toNanos(), TimeUnit.NANOSECONDS);
       if (next instanceof SynodException end) {
-        waiting.add(end);
+        waiting.addFirst(end);
         throw end;
       }
       return (Frame) next;
@@ -77,13 +83,18 @@ final class Session extends WebSocketListener {
     if (takenRecords * 2 < credit.records() && takenBytes * 2 < credit.bytes()) {
       return;
     }
+    grant(takenRecords, takenBytes);
+    takenRecords = 0;
+    takenBytes = 0;
+  }
+
+  /** Allows the broker to send this much more. */
+  void grant(long records, long bytes) {
     JsonObject grant = new JsonObject();
     grant.addProperty("type", "credit");
     grant.addProperty("sid", SID);
-    grant.addProperty("records", takenRecords);
-    grant.addProperty("bytes", takenBytes);
-    takenRecords = 0;
-    takenBytes = 0;
+    grant.addProperty("records", records);
+    grant.addProperty("bytes", bytes);
     // That it is closed is said by next, after all that came before.
     socket.send(Frames.encode(grant));
   }

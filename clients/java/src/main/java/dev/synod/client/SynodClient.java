@@ -6,8 +6,10 @@ import com.google.gson.JsonParser;
 import dev.synod.client.generated.ApiClient;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.UUID;
 import java.util.stream.StreamSupport;
 import okhttp3.Headers;
@@ -23,6 +25,9 @@ import okhttp3.Response;
  *
  * <p>Every call throws SynodProblem for what a broker answered and NoAnswer when none did, after it has tried again, at other
  * brokers too, as long as that may help and does no harm.
+ *
+ * <p>While no broker can be reached, the {@link System.Logger} {@code dev.synod.client} gets a warning with the reason, at most
+ * every 30 seconds.
  */
 public final class SynodClient implements AutoCloseable {
   /** Stands for the broker that is asked. */
@@ -30,7 +35,7 @@ public final class SynodClient implements AutoCloseable {
 
   private static final MediaType JSON = MediaType.get("application/json");
 
-  private final List<HttpUrl> urls;
+  private final Brokers brokers;
   private final OkHttpClient connections;
   private final OkHttpClient http;
   private final CallOptions options;
@@ -42,15 +47,15 @@ public final class SynodClient implements AutoCloseable {
 
   /** Over connections as this one makes them, for its certificates or proxies. */
   public SynodClient(List<String> urls, OkHttpClient given) {
-    this(Brokers.parse(urls), Brokers.connectionsOf(given), CallOptions.DEFAULT);
+    this(new Brokers(Brokers.parse(urls)), Brokers.connectionsOf(given), CallOptions.DEFAULT);
   }
 
-  private SynodClient(List<HttpUrl> urls, OkHttpClient connections, CallOptions options) {
-    this(urls, connections, connections.newBuilder().addInterceptor(new Brokers(urls)).build(), options);
+  private SynodClient(Brokers brokers, OkHttpClient connections, CallOptions options) {
+    this(brokers, connections, connections.newBuilder().addInterceptor(brokers).build(), options);
   }
 
-  private SynodClient(List<HttpUrl> urls, OkHttpClient connections, OkHttpClient http, CallOptions options) {
-    this.urls = urls;
+  private SynodClient(Brokers brokers, OkHttpClient connections, OkHttpClient http, CallOptions options) {
+    this.brokers = brokers;
     this.connections = connections;
     this.http = http;
     this.options = options;
@@ -59,7 +64,7 @@ public final class SynodClient implements AutoCloseable {
 
   /** The same client, whose calls are tried so long and so often. The generated calls are not concerned. */
   public SynodClient with(CallOptions options) {
-    return new SynodClient(urls, connections, http, options);
+    return new SynodClient(brokers, connections, http, options);
   }
 
   /**
@@ -94,16 +99,30 @@ public final class SynodClient implements AutoCloseable {
   }
 
   /**
-   * Stores the records, at most 1,000, and returns when a majority has them on disk: a receipt each, in their order. They are
-   * stored once, however often they are sent. After a SynodProblem with {@code sideEffectsArePossible}, or NoAnswer with {@code
-   * wasSent}, they may be stored: call again with the same idempotency key.
+   * Stores up to 1,000 records and returns one receipt each, in order, once a majority has them on disk. Its retries store
+   * nothing twice. After a SynodProblem with {@code sideEffectsArePossible}, or NoAnswer with {@code wasSent}, the records may
+   * have been stored: call again with the same idempotency key before it expires (10 minutes by default).
    */
   public List<Receipt> produce(String topic, List<NewRecord> records, ProduceOptions options) {
-    RequestBody batch = RequestBody.create(NewRecord.batchOf(records), JSON);
-    JsonObject answer = json(producing(path(topic, "batches"), options).post(batch));
-    return StreamSupport.stream(answer.getAsJsonArray("results").spliterator(), false)
-        .map(each -> Receipt.of(each.getAsJsonObject()))
-        .toList();
+    return postBatch(producing(path(topic, "batches"), options), records);
+  }
+
+  /**
+   * Loads a finite input of any size into an existing topic, reading it once and surviving broker failures. Running it again with
+   * the same key and the same records in the same order stores only what is missing; do that after any error. Records with
+   * neither key nor partition all go to one partition. The CallOptions apply to each request.
+   *
+   * @param records for a Stream, pass {@code stream::iterator}
+   * @param key names this input, in 1 to 60 visible ASCII characters. It has no time limit: a partition remembers its 10,000 most
+   *     recent producers, and a load uses up to two
+   * @throws SynodProblem {@code idempotency-key-reused} if it finds that the input has changed; the first batch and the last five
+   *     of each partition are compared
+   */
+  public IngestResult ingest(String topic, Iterable<NewRecord> records, String key) {
+    HttpUrl url = path(topic, "batches").build();
+    Ingest ingest = new Ingest(key, (headers, batch) -> postBatch(new Request.Builder().url(url).headers(headers), batch));
+    JsonObject found = json(reading(path(topic).addQueryParameter("linearizable", "true"), List.of()));
+    return ingest.run(records, found.getAsJsonArray("partitions").size());
   }
 
   public Receipt produceBytes(String topic, byte[] value, String contentType) {
@@ -120,7 +139,7 @@ public final class SynodClient implements AutoCloseable {
     Request request = producing(url, options).build();
     Headers.Builder all = request.headers().newBuilder();
     // Sent as UTF-8, which brokers take.
-    headers.forEach((name, text) -> all.addUnsafeNonAscii("Record-Header-" + name, text));
+    new TreeMap<>(headers).forEach((name, text) -> all.addUnsafeNonAscii("Record-Header-" + name, text));
     RequestBody body = RequestBody.create(value, MediaType.get(contentType));
     return Receipt.of(json(request.newBuilder().headers(all.build()).post(body)));
   }
@@ -142,9 +161,17 @@ public final class SynodClient implements AutoCloseable {
    * @param readAfter receipts of records that the answer must know of, on whatever broker
    */
   public Page readPage(String topic, String cursor, int limit, List<Receipt> readAfter) {
+    return readPage(topic, cursor, limit, readAfter, Duration.ZERO);
+  }
+
+  /** The same, but if there is no record yet, waits for one: at most a minute, in addition to the default timeout. */
+  public Page readPage(String topic, String cursor, int limit, List<Receipt> readAfter, Duration wait) {
     HttpUrl.Builder url = path(topic, "records").addQueryParameter("limit", Integer.toString(limit));
     if (cursor != null) {
       url.addQueryParameter("cursor", cursor);
+    }
+    if (!wait.isZero()) {
+      url.addQueryParameter("wait", wait.toMillis() + "ms");
     }
     return Page.of(json(reading(url, readAfter)));
   }
@@ -168,19 +195,32 @@ public final class SynodClient implements AutoCloseable {
   /**
    * The records of the topic, for as long as one likes.
    *
-   * @param from "earliest", "latest", "-10", "time:2026-01-31T12:00:00Z"
+   * @param from "earliest", "latest", "-10", "time:2026-01-31T12:00:00Z", or "cursor:" and the cursor of a batch or page
    */
   public Subscription subscribe(String topic, String from, Credit credit) {
-    // With a place of its own among the brokers: where it goes on says nothing about calls.
-    return new Subscription(new Brokers(urls), connections, topic, from, credit);
+    return new Subscription(new Feed(brokers, connections, topic, from, credit));
   }
 
   /** From the next offset of each partition on: the positions of an earlier subscription. */
   public Subscription subscribe(String topic, Map<Integer, Long> positions, Credit credit) {
     Subscription subscription = subscribe(topic, positions.isEmpty() ? "earliest" : Receipt.places(positions), credit);
     // They count until the broker has said where it begins: who never got that far has to begin there again.
-    subscription.positions.putAll(positions);
+    subscription.feed.positions.putAll(positions);
     return subscription;
+  }
+
+  /** Like {@code subscribe}, but yields batches, each with the cursor to store together with its result. */
+  public BatchSubscription subscribeBatches(String topic, BatchOptions options) {
+    String from = options.cursor() == null ? options.from() : "cursor:" + options.cursor();
+    Credit oneBatch = new Credit(options.limit(), Credit.DEFAULT.bytes());
+    return new BatchSubscription(new Feed(brokers, connections, topic, from, oneBatch), options.maxWait());
+  }
+
+  private List<Receipt> postBatch(Request.Builder request, List<NewRecord> records) {
+    JsonObject answer = json(request.post(RequestBody.create(NewRecord.batchOf(records), JSON)));
+    return StreamSupport.stream(answer.getAsJsonArray("results").spliterator(), false)
+        .map(each -> Receipt.of(each.getAsJsonObject()))
+        .toList();
   }
 
   private static HttpUrl.Builder path(String topic, String... more) {

@@ -100,6 +100,18 @@ public final class SynodProblem extends SynodException {
     return new SynodProblem(made);
   }
 
+  static SynodProblem keyReused(String key) {
+    JsonObject made = new JsonObject();
+    made.addProperty("code", "idempotency-key-reused");
+    made.addProperty("status", 422);
+    made.addProperty("title", "The key was used for different records");
+    made.addProperty("detail", "The ingest key '" + key + "' was already used for different records.");
+    made.addProperty("hint", "Repeat a load with exactly the same input; load new records under a new key.");
+    made.addProperty("retryable", false);
+    made.addProperty("sideEffects", "possible");
+    return new SynodProblem(made);
+  }
+
   private static String text(JsonObject members, String name) {
     JsonElement text = members.get(name);
     return text == null ? "" : text.getAsString();

@@ -53,7 +53,7 @@ public class SubscriptionsTest {
     try (SynodClient client = new SynodClient(List.of("http://127.0.0.1:1"))) {
       Subscription records = client.subscribe("t");
       // From here on it waits for more than two seconds.
-      records.failures = 10;
+      records.feed.failures = 10;
       Thread loop = new Thread(records::hasNext);
       loop.start();
       while (loop.getState() != Thread.State.TIMED_WAITING) {

@@ -1,0 +1,151 @@
+package synod
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+)
+
+// feed delivers the frames of one subscription, across as many sessions and brokers as it takes.
+type feed struct {
+	brokers *brokers
+	// brokerIndex is independent of the broker that the client's calls use.
+	brokerIndex int
+	subscribe   subscribeFrame
+	// positions holds the next offset of each partition.
+	positions map[int]int64
+	// cursor is the position after the last frame returned; the next session starts here.
+	cursor       string
+	session      *session
+	isSubscribed bool
+	failures     int
+}
+
+func newFeed(brokers *brokers, topic string, options SubscribeOptions) *feed {
+	credit := options.Credit
+	if credit.Records <= 0 {
+		credit.Records = defaultCredit.Records
+	}
+	credit.Records = min(credit.Records, creditRecordsMax)
+	if credit.Bytes <= 0 {
+		credit.Bytes = defaultCredit.Bytes
+	}
+	positions := map[int]int64{}
+	maps.Copy(positions, options.Positions)
+	return &feed{brokers: brokers, positions: positions, subscribe: subscribeFrame{
+		Type: "subscribe", ID: subscriptionID, SID: subscriptionID,
+		Topic: topic, Partitions: options.Partitions, From: startOf(options), Credit: credit,
+	}}
+}
+
+// next returns the records of the next frame, reconnecting as needed.
+func (f *feed) next(ctx context.Context) ([]sizedRecord, error) {
+	for {
+		broker := f.brokers.urls[f.brokerIndex]
+		if f.session == nil {
+			f.session, f.isSubscribed = openSession(f.brokers.http, broker, f.startFrame()), false
+		}
+		frame, err := f.session.next(ctx)
+		if err == nil {
+			if records := f.take(frame); len(records) > 0 {
+				return records, nil
+			}
+			continue
+		}
+		// The session stays open, so a caller that stops waiting loses nothing.
+		if ctx.Err() != nil {
+			return nil, ctx.Err()
+		}
+		f.close()
+		if !isPassing(err) {
+			return nil, err
+		}
+		if !f.isSubscribed {
+			f.brokers.reachability.failed(broker, err)
+		}
+		f.brokerIndex = (f.brokerIndex + 1) % len(f.brokers.urls)
+		f.failures++
+		if !sleep(ctx, backoff(f.failures)) {
+			return nil, ctx.Err()
+		}
+	}
+}
+
+// poll returns the records of the current session's next frame, if it arrives by the deadline. Errors are left to next.
+func (f *feed) poll(ctx context.Context, deadline time.Time) []sizedRecord {
+	if len(f.session.frames) > 0 {
+		return f.take(<-f.session.frames)
+	}
+	ctx, cancel := context.WithDeadline(ctx, deadline)
+	defer cancel()
+	frame, err := f.session.next(ctx)
+	if err != nil {
+		return nil
+	}
+	return f.take(frame)
+}
+
+// advance moves positions past the record. It fails rather than pass on a gap, or a repeated or undecodable record.
+func (f *feed) advance(next sizedRecord) error {
+	partition, offset := next.record.Partition, next.record.Offset
+	if next.err != nil {
+		return undecodable(partition, offset, next.err)
+	}
+	if expected, isKnown := f.positions[partition]; isKnown && offset != expected {
+		return fmt.Errorf("expected record %d of partition %d, got %d", expected, partition, offset)
+	}
+	f.positions[partition] = offset + 1
+	return nil
+}
+
+func (f *feed) close() {
+	if f.session != nil {
+		f.session.close()
+		f.session = nil
+	}
+}
+
+func (f *feed) startFrame() subscribeFrame {
+	subscribe := f.subscribe
+	if f.cursor != "" {
+		subscribe.From, subscribe.Cursor = "", f.cursor
+	}
+	return subscribe
+}
+
+func (f *feed) take(frame *serverFrame) []sizedRecord {
+	if frame.Type == "records" {
+		f.cursor, f.failures = frame.Cursor, 0
+		return frame.records
+	}
+	f.isSubscribed = true
+	f.brokers.reachability.reached()
+	// "latest" or a time is resolved once, so that it means the same after every reconnect.
+	if f.cursor == "" {
+		f.cursor = frame.Cursor
+		for _, place := range frame.Positions {
+			f.positions[place.Partition] = place.NextOffset
+		}
+	}
+	return nil
+}
+
+func startOf(options SubscribeOptions) string {
+	if options.Cursor != "" {
+		return "cursor:" + options.Cursor
+	}
+	if len(options.Positions) > 0 {
+		places := make([]string, 0, len(options.Positions))
+		for _, partition := range slices.Sorted(maps.Keys(options.Positions)) {
+			places = append(places, fmt.Sprintf("%d@%d", partition, options.Positions[partition]))
+		}
+		return strings.Join(places, ",")
+	}
+	if options.From == "" {
+		return "earliest"
+	}
+	return options.From
+}

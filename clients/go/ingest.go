@@ -1,0 +1,145 @@
+package synod
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"hash/crc32"
+	"iter"
+	"maps"
+	"net/http"
+	"regexp"
+	"slices"
+
+	"synod.dev/client/generated"
+)
+
+// "How ingest works" in clients/CONFORMANCE.md specifies the algorithm and these constants.
+const (
+	ingestBatchRecords = 1_000
+	ingestBatchBytes   = 512 << 10
+	ingestBufferBytes  = 32 << 20
+)
+
+var ingestKey = regexp.MustCompile(`^[!-~]{1,60}$`)
+
+// IngestResult counts the records of a load.
+type IngestResult struct {
+	// Stored is the number of records that were new.
+	Stored int64
+	// Duplicates is the number that an earlier run, or a request whose response was lost, had already stored.
+	Duplicates int64
+}
+
+// Ingest loads a finite input of any size into an existing topic, reading it once and surviving broker failures. Running it
+// again with the same key and the same records in the same order stores only what is missing; do that after any error.
+// Records with neither key nor partition all go to one partition. An input that fails must yield its error, which Ingest returns.
+//
+// The key names this input, in 1 to 60 visible ASCII characters. It has no time limit: a partition remembers its 10,000 most
+// recent producers, and a load uses up to two. Ingest fails with the *Problem idempotency-key-reused if it finds that the
+// input has changed; the first batch and the last five of each partition are compared. If the context has no deadline, each
+// request has 30 seconds.
+func (c *Client) Ingest(ctx context.Context, topic string, records iter.Seq2[NewRecord, error], key string) (IngestResult, error) {
+	if !ingestKey.MatchString(key) {
+		return IngestResult{}, errors.New("an ingest key must be 1 to 60 visible ASCII characters")
+	}
+	linearizable := generated.GetTopicParamsLinearizable("true")
+	response, err := c.api.GetTopic(ctx, topic, &generated.GetTopicParams{Linearizable: &linearizable})
+	var found generated.Topic
+	if err := decode(response, err, &found); err != nil {
+		return IngestResult{}, err
+	}
+	load := ingest{client: c, topic: topic, key: key}
+	err = load.run(ctx, records, len(found.Partitions))
+	return load.result, err
+}
+
+type ingest struct {
+	client *Client
+	topic  string
+	key    string
+	result IngestResult
+}
+
+// pendingBatch holds the unsent records of one partition, and the producer and sequence number they will be sent with.
+type pendingBatch struct {
+	producer int
+	seq      int64
+	records  [][]byte
+	size     int
+}
+
+func (i *ingest) run(ctx context.Context, records iter.Seq2[NewRecord, error], partitionCount int) error {
+	pending := map[int]*pendingBatch{}
+	for record, err := range records {
+		if err := cmp.Or(err, record.err, ctx.Err()); err != nil {
+			return err
+		}
+		byKey := int(crc32.ChecksumIEEE([]byte(*cmp.Or(record.head.Key, &i.key))) % uint32(partitionCount))
+		partition := *cmp.Or(record.head.Partition, &byKey)
+		var encoded bytes.Buffer
+		if err := record.OnPartition(partition).write(&encoded); err != nil {
+			return err
+		}
+		if pending[partition] == nil {
+			pending[partition] = &pendingBatch{}
+		}
+		batch := pending[partition]
+		batch.records = append(batch.records, encoded.Bytes())
+		batch.size += encoded.Len()
+		if len(batch.records) == ingestBatchRecords || batch.size >= min(ingestBatchBytes, ingestBufferBytes/partitionCount) {
+			if err := i.flush(ctx, batch); err != nil {
+				return err
+			}
+		}
+	}
+	for _, partition := range slices.Sorted(maps.Keys(pending)) {
+		if err := i.flush(ctx, pending[partition]); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (i *ingest) flush(ctx context.Context, batch *pendingBatch) error {
+	if len(batch.records) == 0 {
+		return nil
+	}
+	id := fmt.Sprintf("%s#%d", i.key, batch.producer)
+	params := &generated.ProduceBatchParams{ProducerId: &id, ProducerEpoch: new(int64), ProducerSeq: &batch.seq}
+	body := fmt.Appendf(nil, `{"records":[%s]}`, bytes.Join(batch.records, []byte(",")))
+	receipts, err := i.client.postBatch(ctx, i.topic, params, body)
+	if problem, ok := err.(*Problem); ok {
+		if expected, _ := problem.AdditionalProperties["expectedSeq"].(float64); int64(expected) > batch.seq {
+			return keyReused(i.key)
+		}
+	}
+	if err != nil {
+		return err
+	}
+	for _, receipt := range receipts {
+		if receipt.Duplicate {
+			i.result.Duplicates++
+		} else {
+			i.result.Stored++
+		}
+	}
+	if batch.producer == 1 {
+		batch.seq += int64(len(batch.records))
+	}
+	*batch = pendingBatch{producer: 1, seq: batch.seq}
+	return nil
+}
+
+func keyReused(key string) *Problem {
+	return &Problem{generated.Problem{
+		Code:        generated.ErrorCodeIdempotencyKeyReused,
+		Status:      http.StatusUnprocessableEntity,
+		Title:       "The key was used for different records",
+		Detail:      fmt.Sprintf("The ingest key '%s' was already used for different records.", key),
+		Hint:        "Repeat a load with exactly the same input; load new records under a new key.",
+		SideEffects: "possible",
+	}}
+}

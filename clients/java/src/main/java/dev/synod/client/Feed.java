@@ -1,0 +1,185 @@
+package dev.synod.client;
+
+import com.google.gson.JsonElement;
+import com.google.gson.JsonObject;
+import dev.synod.client.Frames.Frame;
+import dev.synod.client.Frames.Sized;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import okhttp3.HttpUrl;
+import okhttp3.OkHttpClient;
+
+/** The frames of one subscription, across as many sessions and brokers as it takes. One thread reads; any thread may close. */
+final class Feed {
+  private final Brokers brokers;
+  private final OkHttpClient connections;
+  private final String topic;
+  private final String from;
+  final Credit credit;
+
+  /** The next offset of each partition. */
+  final Map<Integer, Long> positions = new TreeMap<>();
+
+  /** Independent of the broker that the client's calls use. */
+  private int brokerIndex;
+
+  private String cursor;
+  private Session session;
+  private boolean isSubscribed;
+  private boolean isClosed;
+
+  /** Consecutive failures, which determine the backoff. */
+  int failures;
+
+  Feed(Brokers brokers, OkHttpClient connections, String topic, String from, Credit credit) {
+    this.brokers = brokers;
+    this.connections = connections;
+    this.topic = topic;
+    this.from = from;
+    this.credit = credit;
+  }
+
+  /** The records of the next frame, reconnecting as needed; none once closed. */
+  List<Sized> next() {
+    while (!isClosed()) {
+      HttpUrl broker = brokers.urls.get(brokerIndex);
+      try {
+        List<Sized> records = take(sessionAt(broker).next());
+        if (!records.isEmpty()) {
+          return records;
+        }
+      } catch (SynodException failure) {
+        recover(broker, failure);
+      }
+    }
+    return List.of();
+  }
+
+  /** The records of the current session's next frame, if it arrives in time. Errors are left to {@code next}. */
+  List<Sized> poll(Duration timeout) {
+    try {
+      return session().map(current -> current.next(timeout)).map(this::take).orElse(List.of());
+    } catch (SynodException ended) {
+      return List.of();
+    }
+  }
+
+  /** The position after the last frame returned; the next session starts here. */
+  String cursor() {
+    return cursor;
+  }
+
+  /** Moves the positions past the record. Throws rather than pass on a gap or a repeated record. */
+  void advance(SynodRecord record) {
+    long expected = positions.getOrDefault(record.partition(), record.offset());
+    if (expected != record.offset()) {
+      throw new SynodException(
+          "Expected record " + expected + " of partition " + record.partition() + ", got " + record.offset() + ".", null);
+    }
+    positions.put(record.partition(), record.offset() + 1);
+  }
+
+  synchronized Optional<Session> session() {
+    return Optional.ofNullable(session);
+  }
+
+  synchronized void close() {
+    isClosed = true;
+    notifyAll();
+    dropSession();
+  }
+
+  synchronized boolean isClosed() {
+    return isClosed;
+  }
+
+  private void recover(HttpUrl broker, SynodException failure) {
+    dropSession();
+    if (isClosed()) {
+      return;
+    }
+    if (!isPassing(failure)) {
+      throw failure;
+    }
+    if (!isSubscribed) {
+      brokers.reachability.failed(broker, failure);
+    }
+    brokerIndex = (brokerIndex + 1) % brokers.urls.size();
+    failures++;
+    pause(Brokers.backoffMs(failures));
+  }
+
+  /** Ends early when it is closed. */
+  private synchronized void pause(long ms) {
+    try {
+      if (!isClosed) {
+        wait(ms);
+      }
+    } catch (InterruptedException interrupted) {
+      Thread.currentThread().interrupt();
+      throw new SynodException("The thread was interrupted.", interrupted);
+    }
+  }
+
+  private synchronized Session sessionAt(HttpUrl broker) {
+    if (isClosed) {
+      throw new NoAnswer("The subscription was closed.", true, null);
+    }
+    if (session == null) {
+      isSubscribed = false;
+      session = new Session(connections, broker, subscribeFrame(), credit);
+    }
+    return session;
+  }
+
+  private synchronized void dropSession() {
+    if (session != null) {
+      session.close();
+      session = null;
+    }
+  }
+
+  private JsonObject subscribeFrame() {
+    JsonObject granted = new JsonObject();
+    granted.addProperty("records", credit.records());
+    granted.addProperty("bytes", credit.bytes());
+    JsonObject frame = new JsonObject();
+    frame.addProperty("type", "subscribe");
+    frame.addProperty("id", Session.SID);
+    frame.addProperty("sid", Session.SID);
+    frame.addProperty("topic", topic);
+    frame.addProperty(cursor == null ? "from" : "cursor", cursor == null ? from : cursor);
+    frame.add("credit", granted);
+    return frame;
+  }
+
+  private List<Sized> take(Frame frame) {
+    if (frame.type().equals("records")) {
+      cursor = frame.header().get("cursor").getAsString();
+      failures = 0;
+      return frame.records();
+    }
+    isSubscribed = true;
+    brokers.reachability.reached();
+    if (cursor == null) {
+      // What "latest" or a time means is settled once, so that it means the same after every break.
+      cursor = frame.header().get("cursor").getAsString();
+      for (JsonElement each : frame.header().getAsJsonArray("positions")) {
+        JsonObject start = each.getAsJsonObject();
+        positions.put(start.get("partition").getAsInt(), start.get("nextOffset").getAsLong());
+      }
+    }
+    return List.of();
+  }
+
+  /** A reader goes on at another broker after it; any other error will not pass by itself. */
+  private static boolean isPassing(SynodException failure) {
+    if (failure instanceof SynodProblem problem) {
+      return problem.isRetryable() || problem.status() >= 500;
+    }
+    return failure instanceof NoAnswer;
+  }
+}

@@ -1,0 +1,80 @@
+package dev.synod.client;
+
+import com.google.gson.JsonElement;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.function.BiFunction;
+import java.util.zip.CRC32;
+import okhttp3.Headers;
+import okio.Utf8;
+
+/** A repeatable load. "How ingest works" in clients/CONFORMANCE.md specifies the algorithm and its constants. */
+final class Ingest {
+  private static final int BATCH_RECORDS = 1_000;
+  private static final int BATCH_BYTES = 512 << 10;
+  private static final int BUFFER_BYTES = 32 << 20;
+
+  private final String key;
+  private final BiFunction<Headers, List<NewRecord>, List<Receipt>> postBatch;
+  private long stored;
+  private long duplicates;
+
+  /** The unsent records of one partition, and the producer and sequence number they will be sent with. */
+  private static final class Pending {
+    final List<NewRecord> records = new ArrayList<>();
+    int producer;
+    long seq;
+    long bytes;
+  }
+
+  Ingest(String key, BiFunction<Headers, List<NewRecord>, List<Receipt>> postBatch) {
+    if (!key.matches("[!-~]{1,60}")) {
+      throw new IllegalArgumentException("An ingest key must be 1 to 60 visible ASCII characters.");
+    }
+    this.key = key;
+    this.postBatch = postBatch;
+  }
+
+  IngestResult run(Iterable<NewRecord> records, int partitionCount) {
+    int batchBytes = Math.min(BATCH_BYTES, BUFFER_BYTES / partitionCount);
+    Map<Integer, Pending> pending = new TreeMap<>();
+    for (NewRecord record : records) {
+      NewRecord placed = record.partition() == null ? record.onPartition(partitionOf(record, partitionCount)) : record;
+      Pending batch = pending.computeIfAbsent(placed.partition(), partition -> new Pending());
+      batch.records.add(placed);
+      batch.bytes += Utf8.size(placed.written());
+      if (batch.records.size() == BATCH_RECORDS || batch.bytes >= batchBytes) {
+        flush(batch);
+      }
+    }
+    pending.values().stream().filter(batch -> !batch.records.isEmpty()).forEach(this::flush);
+    return new IngestResult(stored, duplicates);
+  }
+
+  private int partitionOf(NewRecord record, int partitionCount) {
+    CRC32 crc = new CRC32();
+    crc.update(Objects.requireNonNullElse(record.key(), key).getBytes(StandardCharsets.UTF_8));
+    return (int) (crc.getValue() % partitionCount);
+  }
+
+  private void flush(Pending batch) {
+    Headers headers =
+        Headers.of("Producer-Id", key + "#" + batch.producer, "Producer-Epoch", "0", "Producer-Seq", Long.toString(batch.seq));
+    try {
+      long known = postBatch.apply(headers, batch.records).stream().filter(Receipt::duplicate).count();
+      duplicates += known;
+      stored += batch.records.size() - known;
+    } catch (SynodProblem problem) {
+      JsonElement expected = problem.members().get("expectedSeq");
+      throw expected != null && expected.getAsLong() > batch.seq ? SynodProblem.keyReused(key) : problem;
+    }
+    batch.seq = batch.producer == 0 ? 0 : batch.seq + batch.records.size();
+    batch.producer = 1;
+    batch.bytes = 0;
+    batch.records.clear();
+  }
+}

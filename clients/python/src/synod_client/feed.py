@@ -1,0 +1,139 @@
+"""The frames of one subscription, across as many sessions and brokers as it takes."""
+
+import asyncio
+from collections.abc import Mapping
+from contextlib import suppress
+from typing import Any
+
+from .brokers import Brokers, backoff
+from .frames import RecordsFrame
+from .problem import SynodError, is_passing
+from .records import Record
+from .session import Credit, Session
+
+Start = str | Mapping[int, int]
+
+
+class Feed:
+    def __init__(
+        self,
+        brokers: Brokers,
+        topic: str,
+        start: Start,
+        cursor: str | None,
+        partitions: list[int] | None,
+        credit: Credit,
+    ) -> None:
+        self._brokers = brokers
+        self._broker_index = 0
+        """Independent of the broker that the client's calls use."""
+        self._topic = topic
+        self._start = start if cursor is None else f"cursor:{cursor}"
+        self._partitions = partitions
+        self.credit = credit
+        self.positions: dict[int, int] = {} if isinstance(self._start, str) else dict(self._start)
+        """The next offset of each partition."""
+        self._cursor: str | None = None
+        """The position after the last frame returned; the next session starts here."""
+        self.session: Session | None = None
+        self._is_subscribed = False
+        self._failures = 0
+        self.is_closed = False
+        self._waiting: asyncio.Timeout | None = None
+        """Lets `close` interrupt `next`."""
+
+    async def next(self) -> RecordsFrame:
+        """Reconnects as needed. Raises StopAsyncIteration once closed."""
+        if self.is_closed:
+            raise StopAsyncIteration
+        try:
+            async with asyncio.timeout(None) as self._waiting:
+                return await self._next_of_any_session()
+        except TimeoutError:
+            if not self.is_closed:
+                raise
+            # A session may have opened at the same moment.
+            await self._drop_session()
+            raise StopAsyncIteration from None
+        finally:
+            self._waiting = None
+
+    async def poll(self, timeout: float) -> RecordsFrame | None:
+        """The next frame of the current session, if it arrives within `timeout` seconds. Errors are left to `next`."""
+        if self.session is not None:
+            with suppress(TimeoutError, SynodError):
+                async with asyncio.timeout(timeout):
+                    return await self._next_of(self.session)
+        return None
+
+    def advance(self, record: Record) -> None:
+        """Moves `positions` past the record. Raises rather than pass on a gap or a repeated record."""
+        expected = self.positions.get(record.partition, record.offset)
+        if record.offset != expected:
+            raise SynodError(
+                f"Expected record {expected} of partition {record.partition}, got {record.offset}."
+            )
+        self.positions[record.partition] = record.offset + 1
+
+    async def close(self) -> None:
+        self.is_closed = True
+        waiting, self._waiting = self._waiting, None
+        if waiting is not None:
+            waiting.reschedule(0)
+        await self._drop_session()
+
+    async def _next_of(self, session: Session) -> RecordsFrame:
+        frame = await session.next()
+        self._cursor = frame.cursor
+        self._failures = 0
+        return frame
+
+    async def _next_of_any_session(self) -> RecordsFrame:
+        while True:
+            url = self._brokers.urls[self._broker_index]
+            if self.session is None:
+                self.session = self._open(url)
+            try:
+                return await self._next_of(self.session)
+            except SynodError as error:
+                # Before any await, so that a cancelled caller does not return to the same broker.
+                self._broker_index = (self._broker_index + 1) % len(self._brokers.urls)
+                self._failures += 1
+                await self._drop_session()
+                if not is_passing(error):
+                    raise
+                if not self._is_subscribed and not self.is_closed:
+                    self._brokers.reachability.failed(url, error)
+            await asyncio.sleep(backoff(self._failures))
+
+    def _open(self, url: str) -> Session:
+        where: dict[str, Any] = {"topic": self._topic}
+        if self._partitions is not None:
+            where["partitions"] = self._partitions
+        if self._cursor is None:
+            where["from"] = _text_of(self._start)
+        else:
+            where["cursor"] = self._cursor
+        self._is_subscribed = False
+        return Session(url, where, self.credit, self._begin)
+
+    def _begin(self, subscribed: Mapping[str, Any]) -> None:
+        """What 'latest' or a time means is settled once, so that it means the same after every break."""
+        self._is_subscribed = True
+        self._brokers.reachability.reached()
+        if self._cursor is not None:
+            return
+        self._cursor = subscribed["cursor"]
+        for place in subscribed["positions"]:
+            self.positions[place["partition"]] = place["nextOffset"]
+
+    async def _drop_session(self) -> None:
+        session, self.session = self.session, None
+        if session is not None:
+            await session.close()
+
+
+def _text_of(start: Start) -> str:
+    if isinstance(start, str):
+        return start
+    return ",".join(f"{partition}@{offset}" for partition, offset in start.items()) or "earliest"

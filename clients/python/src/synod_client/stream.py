@@ -1,0 +1,41 @@
+"""Decodes a response that has one record per line."""
+
+import json
+import re
+from collections.abc import AsyncIterator
+
+import httpx
+
+from .problem import NoAnswer, SynodError, SynodProblem, undecodable
+from .records import Record
+
+_PLACE = re.compile(rb'{"topic":"[^"]*","partition":(\d+),"offset":(\d+),')
+"""How the line of a record begins."""
+
+
+def record_of(line: bytes) -> Record:
+    try:
+        said = json.loads(line)
+        if "offset" in said:
+            return Record.of_json(said)
+    except (ValueError, RecursionError) as cause:
+        if (place := _PLACE.match(line)) is None:
+            raise SynodError(f"A line of the stream cannot be decoded: {cause}.") from cause
+        raise undecodable(int(place[1]), int(place[2]), cause) from cause
+    raise SynodProblem(said["problem"])
+
+
+async def lines_of(response: httpx.Response) -> AsyncIterator[bytes]:
+    """Splits at line feeds only; httpx's `aiter_lines` also splits at U+2028, U+2029 and U+0085."""
+    # A long line comes in many pieces; they are joined once.
+    pieces: list[bytes] = []
+    async for chunk in response.aiter_bytes():
+        rest, *more = chunk.split(b"\n")
+        pieces.append(rest)
+        for piece in more:
+            line = b"".join(pieces)
+            pieces = [piece]
+            if line:
+                yield line
+    if any(pieces):
+        raise NoAnswer("The stream ended in the middle of a line.", was_sent=True)

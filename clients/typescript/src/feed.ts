@@ -1,0 +1,174 @@
+import { backoffMs, Brokers, pause } from './brokers.ts'
+import type { Credit, ServerFrame } from './frames.ts'
+import { isUnreachable, NoAnswer, SynodProblem } from './problem.ts'
+import type { Reachability } from './reachability.ts'
+import { RecordSession, type RecordsFrame, type WebSocketConstructor } from './session.ts'
+
+export interface FeedOptions {
+  /** Of any brokers of the cluster; the first is tried first. */
+  readonly urls: string | readonly string[]
+  readonly topic: string
+  /**
+   * Where to begin: 'earliest' (the default here), 'latest', '-10', 'time:2026-01-31T12:00:00Z', or the next offset of each
+   * partition, {0: 17, 1: 12}; partitions that are left out begin at their earliest record.
+   */
+  readonly from?: string | Readonly<Record<number, number>> | undefined
+  /** The cursor of a batch or page to resume after. Takes precedence over `from`. */
+  readonly cursor?: string | undefined
+  /** Read only this partition. */
+  readonly partition?: number | undefined
+  /** Ends the iteration. */
+  readonly signal?: AbortSignal | undefined
+  /** The WebSocket of `ws`, where there is no global one (Node 20). */
+  readonly WebSocket?: WebSocketConstructor | undefined
+  readonly fetch?: typeof fetch | undefined
+  /** After so long without a word of the broker it is asked whether it is there; 20 s. */
+  readonly silenceMs?: number | undefined
+  /** Called with the URL of its broker whenever a subscription has begun. */
+  readonly onOpen?: ((url: string) => void) | undefined
+}
+
+const SILENCE_MS = 20_000
+/** A broker that is there answers what is asked here well within this. */
+const TRY_MS = 3_000
+
+/** The frames of one subscription, across as many sessions and brokers as it takes. */
+export class Feed {
+  readonly #options: FeedOptions
+  readonly #credit: Credit
+  readonly #reachability: Reachability
+  readonly #brokers: Brokers
+  readonly #WebSocket: WebSocketConstructor
+  readonly #onAbort = (): void => this.close()
+  /** Next offsets, as far as they are known. */
+  readonly #next = new Map<number, number>()
+  /** The position after the last frame returned; the next session starts here. */
+  #cursor: string | undefined
+  #session: RecordSession | undefined
+  #failures = 0
+
+  constructor(options: FeedOptions, credit: Credit, reachability: Reachability) {
+    this.#options = options
+    this.#credit = credit
+    this.#reachability = reachability
+    this.#brokers = new Brokers(options.urls, { fetch: options.fetch, tryMs: TRY_MS })
+    const constructor = options.WebSocket ?? (globalThis as { WebSocket?: WebSocketConstructor }).WebSocket
+    if (constructor === undefined)
+      throw new TypeError('There is no WebSocket here: give that of the package `ws` as an option.')
+    this.#WebSocket = constructor
+    options.signal?.addEventListener('abort', this.#onAbort)
+  }
+
+  /** The next frame, over as many sessions as it takes; undefined when the signal has aborted. */
+  async next(): Promise<RecordsFrame | undefined> {
+    for (;;) {
+      if (this.#isAborted()) return undefined
+      const url = this.#brokers.current
+      this.#session ??= this.#open(url)
+      const frame = await this.#session.next(this.#options.silenceMs ?? SILENCE_MS)
+      if (this.#isAborted()) return undefined
+      if (!('kind' in frame)) return this.#accept(frame)
+      if (frame.kind === 'failed' && !isWorthAnother(frame.error)) throw frame.error
+      if (frame.kind === 'never-open') await this.#diagnose(url)
+      await this.#moveOn(url)
+    }
+  }
+
+  /** The next frame of the current session, if it arrives within `timeoutMs`. Errors are left to `next`. */
+  async poll(timeoutMs: number): Promise<RecordsFrame | undefined> {
+    const frame = await this.#session?.poll(timeoutMs)
+    return frame === undefined ? undefined : this.#accept(frame)
+  }
+
+  /** Returns the credit of one consumed record. */
+  done(sizeBytes: number): void {
+    this.#session?.done(sizeBytes)
+  }
+
+  grant(credit: Credit): void {
+    this.#session?.grant(credit)
+  }
+
+  close(): void {
+    this.#options.signal?.removeEventListener('abort', this.#onAbort)
+    this.#session?.drop()
+  }
+
+  /** Throws rather than pass on a gap or a repeated record. */
+  #accept(frame: RecordsFrame): RecordsFrame {
+    for (const { partition, offset } of frame.records) {
+      const expected = this.#next.get(partition) ?? offset
+      if (offset !== expected) throw new Error(`Expected record ${expected} of partition ${partition}, got ${offset}.`)
+      this.#next.set(partition, offset + 1)
+    }
+    this.#cursor = frame.cursor
+    this.#failures = 0
+    return frame
+  }
+
+  #open(url: string): RecordSession {
+    const { topic, partition, onOpen } = this.#options
+    return new RecordSession({
+      url,
+      WebSocket: this.#WebSocket,
+      topic,
+      ...(partition === undefined ? {} : { partitions: [partition] }),
+      start: this.#cursor === undefined ? { from: this.#from() } : { cursor: this.#cursor },
+      credit: this.#credit,
+      onSubscribed: (frame) => {
+        this.#reachability.reached()
+        this.#begin(frame)
+        onOpen?.(url)
+      },
+    })
+  }
+
+  /** What 'latest' or a time means is settled once, so that it means the same after every break. */
+  #begin({ cursor, positions }: Extract<ServerFrame, { type: 'subscribed' }>): void {
+    if (this.#cursor !== undefined) return
+    this.#cursor = cursor
+    for (const { partition, nextOffset } of positions) this.#next.set(partition, nextOffset)
+  }
+
+  #from(): string {
+    const { from = 'earliest', cursor } = this.#options
+    if (cursor !== undefined) return `cursor:${cursor}`
+    if (typeof from === 'string') return from
+    const places = Object.entries(from).map(([partition, offset]) => `${partition}@${offset}`)
+    return places.length === 0 ? 'earliest' : places.join(',')
+  }
+
+  /** A browser hides why a handshake was refused; a plain request is refused for the same reason. */
+  async #diagnose(url: string): Promise<void> {
+    const path = `/v1/topics/${encodeURIComponent(this.#options.topic)}`
+    const { signal } = this.#options
+    try {
+      await this.#brokers.request({ method: 'GET', path, isRepeatable: true, timeoutMs: TRY_MS, triesMax: 1, signal })
+      this.#reachability.failed(url, `${url} answers HTTP requests, but the WebSocket handshake failed.`)
+    } catch (error) {
+      if (this.#isAborted()) return
+      if (!isWorthAnother(error)) throw error
+      if (isUnreachable(error)) this.#reachability.failed(url, error.message)
+    }
+  }
+
+  async #moveOn(from: string): Promise<void> {
+    this.#session?.drop()
+    this.#session = undefined
+    this.#brokers.moveOn(from)
+    this.#failures++
+    await pause(backoffMs(this.#failures), this.#options.signal).catch(() => undefined)
+  }
+
+  #isAborted(): boolean {
+    return this.#options.signal?.aborted === true
+  }
+}
+
+/** A subscriber waits as long as it takes for brokers that are away; only what will not pass ends it. */
+function isWorthAnother(error: unknown): boolean {
+  return (
+    error instanceof NoAnswer ||
+    (error instanceof SynodProblem && (error.problem.retryable || error.problem.status >= 500))
+  )
+}

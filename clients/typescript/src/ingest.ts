@@ -1,0 +1,87 @@
+/** Repeatable loads. "How ingest works" in clients/CONFORMANCE.md specifies the algorithm and its constants. */
+import { SynodProblem } from './problem.ts'
+import type { Receipt, RecordInput } from './records.ts'
+
+export interface IngestResult {
+  /** The number of records that were new. */
+  readonly stored: number
+  /** The number that an earlier run, or a request whose response was lost, had already stored. */
+  readonly duplicates: number
+}
+
+interface IngestTarget {
+  partitionCount(): Promise<number>
+  postBatch(body: string, headers: Readonly<Record<string, string>>): Promise<readonly Receipt[]>
+}
+
+/** The unsent records of one partition, and the producer and sequence number they will be sent with. */
+interface Pending {
+  readonly producerId: string
+  readonly seq: number
+  readonly records: string[]
+  bytes: number
+}
+
+const BATCH_RECORDS = 1_000
+const BATCH_BYTES = 512 * 1_024
+const BUFFER_BYTES = 32 * 1_024 * 1_024
+
+const encoder = new TextEncoder()
+
+export async function ingest(
+  target: IngestTarget,
+  records: Iterable<RecordInput> | AsyncIterable<RecordInput>,
+  key: string,
+): Promise<IngestResult> {
+  if (typeof key !== 'string' || !/^[!-~]{1,60}$/.test(key))
+    throw new TypeError('An ingest key must be 1 to 60 visible ASCII characters.')
+  const partitionCount = await target.partitionCount()
+  const batchBytes = Math.min(BATCH_BYTES, Math.floor(BUFFER_BYTES / partitionCount))
+  const [first, rest] = [`${key}#0`, `${key}#1`]
+  const pending = new Map<number, Pending>()
+  const result = { stored: 0, duplicates: 0 }
+
+  async function flush(partition: number, { producerId, seq, records: batch }: Pending): Promise<void> {
+    const headers = { 'producer-id': producerId, 'producer-epoch': '0', 'producer-seq': String(seq) }
+    const receipts = await target.postBatch(`{"records":[${batch.join(',')}]}`, headers).catch((error: unknown) => {
+      throw error instanceof SynodProblem && Number(error.problem['expectedSeq']) > seq ? keyReused(key, error) : error
+    })
+    for (const { duplicate } of receipts) result[duplicate ? 'duplicates' : 'stored']++
+    pending.set(partition, { producerId: rest, seq: producerId === first ? 0 : seq + batch.length, records: [], bytes: 0 })
+  }
+
+  for await (const record of records) {
+    const partition = record.partition ?? crc32(record.key ?? key) % partitionCount
+    const batch = pending.get(partition) ?? { producerId: first, seq: 0, records: [], bytes: 0 }
+    pending.set(partition, batch)
+    const json = JSON.stringify({ ...record, partition })
+    batch.records.push(json)
+    batch.bytes += encoder.encode(json).length
+    if (batch.records.length === BATCH_RECORDS || batch.bytes >= batchBytes) await flush(partition, batch)
+  }
+  for (const [partition, batch] of pending) if (batch.records.length > 0) await flush(partition, batch)
+  return result
+}
+
+function keyReused(key: string, { problem }: SynodProblem): SynodProblem {
+  return new SynodProblem({
+    code: 'idempotency-key-reused',
+    status: 422,
+    title: 'The key was used for different records',
+    detail: `The ingest key '${key}' was already used for different records.`,
+    hint: 'Repeat a load with exactly the same input; load new records under a new key.',
+    retryable: false,
+    sideEffects: 'possible',
+    requestId: problem.requestId,
+  })
+}
+
+/** zlib's CRC-32 of the UTF-8, which brokers partition by. Browsers have no zlib. */
+function crc32(text: string): number {
+  let crc = -1
+  for (const byte of encoder.encode(text)) {
+    crc ^= byte
+    for (let bit = 0; bit < 8; bit++) crc = (crc >>> 1) ^ (crc & 1 ? 0xedb88320 : 0)
+  }
+  return ~crc >>> 0
+}

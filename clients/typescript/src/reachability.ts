@@ -1,0 +1,43 @@
+const WARNING_INTERVAL_MS = 30_000
+/** With backoff, trying more brokers than this would delay the first warning beyond two seconds. */
+const FAILED_BROKERS_MAX = 5
+
+const REASONS: Readonly<Record<string, string>> = {
+  ECONNREFUSED: 'connection refused',
+  ECONNRESET: 'connection reset',
+  ENOTFOUND: 'unknown host',
+  EAI_AGAIN: 'host name lookup failed',
+}
+
+/** Warns when no broker can be reached. A failover stays quiet, because the next broker answers. */
+export class Reachability {
+  readonly #threshold: number
+  readonly #warn: (message: string) => void
+  /** The last failure of each URL since any broker answered. */
+  readonly #failures = new Map<string, string>()
+  #quietUntilMs = 0
+
+  constructor(urls: string | readonly string[], warn = (message: string): void => console.warn(message)) {
+    this.#threshold = Math.min(new Set([urls].flat()).size, FAILED_BROKERS_MAX)
+    this.#warn = warn
+  }
+
+  reached(): void {
+    this.#failures.clear()
+  }
+
+  failed(url: string, message: string): void {
+    this.#failures.set(url, message)
+    if (this.#failures.size < this.#threshold || performance.now() < this.#quietUntilMs) return
+    this.#quietUntilMs = performance.now() + WARNING_INTERVAL_MS
+    this.#warn(`Cannot reach Synod, still trying. ${[...this.#failures.values()].join(' ')}`)
+  }
+}
+
+/** Why a fetch failed. Node keeps the reason in the innermost cause; browsers do not reveal it. */
+export function reasonOf(error: unknown): string {
+  if (!(error instanceof Error)) return String(error)
+  if (error.cause !== undefined) return reasonOf(error.cause)
+  const code = 'code' in error ? String(error.code) : ''
+  return REASONS[code] ?? (error.message || code)
+}

@@ -1,0 +1,78 @@
+/** Runs docs/recipes.md. It needs Python, so it belongs to `npm run test:clients` rather than `npm test`. */
+import assert from 'node:assert/strict'
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { readFileSync, writeFileSync } from 'node:fs'
+import { join, resolve } from 'node:path'
+import { test, type TestContext } from 'node:test'
+import { snippetsOf } from '../docs/snippets.ts'
+import { startDev } from '../support/dev-cluster.ts'
+import { eventually } from '../support/eventually.ts'
+import { tempDir } from '../support/temp-dir.ts'
+
+const PYTHON = resolve('clients/python/.cache/conformance/bin/python')
+const PATIENCE = { timeoutMs: 60_000 }
+
+function startPython(t: TestContext, cwd: string, args: readonly string[]) {
+  const child = spawn(PYTHON, ['-Bu', ...args], { cwd, env: { PYTHONPATH: resolve('clients/python/src') } })
+  t.after(() => child.kill('SIGKILL'))
+  let output = ''
+  for (const stream of [child.stdout, child.stderr]) stream.on('data', (data: Buffer) => (output += data.toString()))
+  return {
+    child,
+    output: () => output,
+    ended: once(child, 'close').then(() => output),
+    prints: (pattern: RegExp) => eventually(() => assert.match(output, pattern), PATIENCE),
+  }
+}
+
+test('docs/recipes.md', async (t) => {
+  const cluster = await startDev(t)
+  const folder = tempDir(t)
+  for (const { code } of snippetsOf(readFileSync('docs/recipes.md', 'utf8'), ['python'])) {
+    const local = code.replaceAll(/http:\/\/localhost:808(\d)/g, (_, index) => cluster.brokers()[Number(index)]!.url)
+    writeFileSync(join(folder, /^# (\S+)/.exec(code)![1]!), local)
+  }
+  const python = (...args: string[]) => startPython(t, folder, args)
+  const load = (name: string, rows: string): Promise<string> => {
+    writeFileSync(join(folder, name), `customer,amount\n${rows}`)
+    return python('load.py', name).ended
+  }
+
+  await t.test('a load continues after a bad row, stores nothing twice, and refuses a changed file', async () => {
+    const half = 'ada,1\nbob,2\neve,3\n'.repeat(15_000)
+    assert.match(await load('a.csv', `${half}ada,oops\n`), /ValueError/)
+    assert.match(await load('a.csv', half + half), /^[1-9]\d+ stored, [1-9]\d+ already there/)
+    assert.equal(await load('a.csv', half + half), '0 stored, 90000 already there\n')
+    assert.match(await load('a.csv', `${half}ada,7\n${half}`), /idempotency-key-reused/)
+  })
+
+  await t.test('the sums are exact after kill -9 of the consumer', async () => {
+    for (let round = 0; round < 5; round++) {
+      const consumer = python('sums.py')
+      await consumer.prints(/\{/)
+      consumer.child.kill('SIGKILL')
+      await consumer.ended
+      // Leaves work for the next round, however far this one got.
+      await load(`round-${round}.csv`, 'ada,1\n')
+    }
+    const last = python('sums.py')
+    await last.prints(/\{'ada': 30005, 'bob': 60000, 'eve': 90000\}\n$/)
+    last.child.kill('SIGKILL')
+  })
+
+  await t.test('one of two copies stops, and nothing is counted twice', async () => {
+    const copies = [python('sums.py'), python('sums.py')]
+    for (const copy of copies) await copy.prints(/starting at/)
+    await load('b.csv', 'bob,5\n')
+    await eventually(() => {
+      const output = copies.map((copy) => copy.output()).join('')
+      assert.match(output, /Another copy/)
+      assert.deepEqual(output.match(/\{.*/g), ["{'ada': 30005, 'bob': 60005, 'eve': 90000}"])
+    }, PATIENCE)
+  })
+
+  await t.test('a job catches up and exits', async () => {
+    assert.equal(await python('count.py').ended, '90006 sales\n')
+  })
+})
