@@ -7,5 +7,6 @@ if [ "$1" = --into ]; then
   exit
 fi
 sh "$here/tools/go.sh" >&2
+cd "$here"
 go run github.com/oapi-codegen/oapi-codegen/v2/cmd/oapi-codegen@v2.8.2 -config "$here/tools/generator.yaml" \
   -o "$1/synod.go" "$2"

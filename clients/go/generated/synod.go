@@ -578,6 +578,24 @@ func (e IngestRecordsParamsRedirect) Valid() bool {
 	}
 }
 
+// Defines values for IngestRecordsParamsReceipts.
+const (
+	IngestRecordsParamsReceiptsFalse IngestRecordsParamsReceipts = "false"
+	IngestRecordsParamsReceiptsTrue  IngestRecordsParamsReceipts = "true"
+)
+
+// Valid indicates whether the value is a known member of the IngestRecordsParamsReceipts enum.
+func (e IngestRecordsParamsReceipts) Valid() bool {
+	switch e {
+	case IngestRecordsParamsReceiptsFalse:
+		return true
+	case IngestRecordsParamsReceiptsTrue:
+		return true
+	default:
+		return false
+	}
+}
+
 // Defines values for GetOffsetsParamsLinearizable.
 const (
 	GetOffsetsParamsLinearizableFalse GetOffsetsParamsLinearizable = "false"
@@ -1178,7 +1196,7 @@ type Record struct {
 	Value interface{} `json:"value,omitempty"`
 }
 
-// RecordInput At most one of value, text and base64; with none of them it is a tombstone.
+// RecordInput At most one of value, text and base64; with none of them it is a tombstone. A field that is null counts as left out, except for `value` when neither text nor base64 is given.
 type RecordInput struct {
 	// Base64 Instead of `value`: any bytes, in base64.
 	Base64 *string `json:"base64,omitempty"`
@@ -1458,7 +1476,7 @@ type ProduceBatchParams struct {
 	// Redirect true: answer 307 with the address of the broker that leads all that the request is about, if there is one.
 	Redirect *ProduceBatchParamsRedirect `form:"redirect,omitempty" json:"redirect,omitempty"`
 
-	// IdempotencyKey Makes sending the same request again safe while the partition remembers the key, unless the topic gets more partitions in between.
+	// IdempotencyKey Makes sending the same request again safe for 10 minutes (the topic’s dedupWindowMs), unless the topic gets more partitions in between. The key of an ingest has no time limit: a partition remembers its last 10,000 producers and ingest keys.
 	IdempotencyKey *string `json:"idempotency-key,omitempty"`
 
 	// ProducerId With Producer-Epoch and Producer-Seq: the same for a sequence of records.
@@ -1488,11 +1506,14 @@ type FollowEventsParams struct {
 	// Partition Only this partition.
 	Partition *int64 `form:"partition,omitempty" json:"partition,omitempty"`
 
-	// Consistency local: what the broker that is asked knows to be committed, or the leader, if it knows that it is later than MaxLag. leader: what the partition’s leader knows. linearizable: not older than any answer that anybody got before this request; a majority is asked. Of what is followed it says where to begin.
+	// Consistency local: what this broker knows to be committed, including every write that it has acknowledged; a broker that lags by more than MaxLag asks the leader. leader: what the partition’s leader knows. linearizable: not older than any answer that anybody got before this request; a majority is asked. Of what is followed it says where to begin.
 	Consistency *FollowEventsParamsConsistency `form:"consistency,omitempty" json:"consistency,omitempty"`
 
 	// Redirect true: answer 307 with the address of the broker that leads all that the request is about, if there is one.
 	Redirect *FollowEventsParamsRedirect `form:"redirect,omitempty" json:"redirect,omitempty"`
+
+	// LastEventIdQuery The same as the header Last-Event-ID, as EventSource polyfills send it. The header wins.
+	LastEventIdQuery *string `form:"lastEventId,omitempty" json:"lastEventId,omitempty"`
 
 	// ReadAfter Records that the answer must know of, as receipts tell them: partition@offset, with commas. Whatever was written is so read on any broker.
 	ReadAfter *string `json:"read-after,omitempty"`
@@ -1515,7 +1536,10 @@ type IngestRecordsParams struct {
 	// Redirect true: answer 307 with the address of the broker that leads all that the request is about, if there is one.
 	Redirect *IngestRecordsParamsRedirect `form:"redirect,omitempty" json:"redirect,omitempty"`
 
-	// IdempotencyKey Makes sending the same request again safe while the partition remembers the key, unless the topic gets more partitions in between.
+	// Receipts false: answer only at the end, with the last line or with a problem and its status. For clients and proxies that cannot read while they send.
+	Receipts *IngestRecordsParamsReceipts `form:"receipts,omitempty" json:"receipts,omitempty"`
+
+	// IdempotencyKey Makes sending the same request again safe for 10 minutes (the topic’s dedupWindowMs), unless the topic gets more partitions in between. The key of an ingest has no time limit: a partition remembers its last 10,000 producers and ingest keys.
 	IdempotencyKey *string `json:"idempotency-key,omitempty"`
 
 	// ProducerId With Producer-Epoch and Producer-Seq: the same for a sequence of records.
@@ -1536,6 +1560,9 @@ type IngestRecordsParamsAcks string
 
 // IngestRecordsParamsRedirect defines parameters for IngestRecords.
 type IngestRecordsParamsRedirect string
+
+// IngestRecordsParamsReceipts defines parameters for IngestRecords.
+type IngestRecordsParamsReceipts string
 
 // GetOffsetsParams defines parameters for GetOffsets.
 type GetOffsetsParams struct {
@@ -1560,10 +1587,10 @@ type ReadPageParams struct {
 	// From An offset (one partition only), 0@17,1@12 (partition@next offset; the others from the earliest), earliest, latest, -N (the last N of each partition), time:RFC3339 (the first appended at or after) or cursor:… (where another read of the topic ended).
 	From *string `form:"from,omitempty" json:"from,omitempty"`
 
-	// Until Where to end, in the forms of `from`: the page stops before that record. If both ends are offsets and the page is whole, it never changes: it has an ETag, may be cached for ever, and leaves out the high watermark.
+	// Until Where to end, in the forms of `from`: the page stops before that record. If both ends are offsets and the page is whole, it has an ETag and leaves out the high watermark. If one end is a cursor, which names the topic’s id, it is also `immutable`.
 	Until *string `form:"until,omitempty" json:"until,omitempty"`
 
-	// Consistency local: what the broker that is asked knows to be committed, or the leader, if it knows that it is later than MaxLag. leader: what the partition’s leader knows. linearizable: not older than any answer that anybody got before this request; a majority is asked. Of what is followed it says where to begin.
+	// Consistency local: what this broker knows to be committed, including every write that it has acknowledged; a broker that lags by more than MaxLag asks the leader. leader: what the partition’s leader knows. linearizable: not older than any answer that anybody got before this request; a majority is asked. Of what is followed it says where to begin.
 	Consistency *ReadPageParamsConsistency `form:"consistency,omitempty" json:"consistency,omitempty"`
 
 	// Redirect true: answer 307 with the address of the broker that leads all that the request is about, if there is one.
@@ -1593,7 +1620,7 @@ type ReadPageParamsRedirect string
 
 // ReadRecordParams defines parameters for ReadRecord.
 type ReadRecordParams struct {
-	// Consistency local: what the broker that is asked knows to be committed, or the leader, if it knows that it is later than MaxLag. leader: what the partition’s leader knows. linearizable: not older than any answer that anybody got before this request; a majority is asked. Of what is followed it says where to begin.
+	// Consistency local: what this broker knows to be committed, including every write that it has acknowledged; a broker that lags by more than MaxLag asks the leader. leader: what the partition’s leader knows. linearizable: not older than any answer that anybody got before this request; a majority is asked. Of what is followed it says where to begin.
 	Consistency *ReadRecordParamsConsistency `form:"consistency,omitempty" json:"consistency,omitempty"`
 
 	// Redirect true: answer 307 with the address of the broker that leads all that the request is about, if there is one.
@@ -1620,7 +1647,7 @@ type ReadTopicParams struct {
 	// Cursor The cursor of the page before, instead of `from`.
 	Cursor *string `form:"cursor,omitempty" json:"cursor,omitempty"`
 
-	// Consistency local: what the broker that is asked knows to be committed, or the leader, if it knows that it is later than MaxLag. leader: what the partition’s leader knows. linearizable: not older than any answer that anybody got before this request; a majority is asked. Of what is followed it says where to begin.
+	// Consistency local: what this broker knows to be committed, including every write that it has acknowledged; a broker that lags by more than MaxLag asks the leader. leader: what the partition’s leader knows. linearizable: not older than any answer that anybody got before this request; a majority is asked. Of what is followed it says where to begin.
 	Consistency *ReadTopicParamsConsistency `form:"consistency,omitempty" json:"consistency,omitempty"`
 
 	// Redirect true: answer 307 with the address of the broker that leads all that the request is about, if there is one.
@@ -1659,7 +1686,7 @@ type ProduceRecordParams struct {
 	// Redirect true: answer 307 with the address of the broker that leads all that the request is about, if there is one.
 	Redirect *ProduceRecordParamsRedirect `form:"redirect,omitempty" json:"redirect,omitempty"`
 
-	// IdempotencyKey Makes sending the same request again safe while the partition remembers the key, unless the topic gets more partitions in between.
+	// IdempotencyKey Makes sending the same request again safe for 10 minutes (the topic’s dedupWindowMs), unless the topic gets more partitions in between. The key of an ingest has no time limit: a partition remembers its last 10,000 producers and ingest keys.
 	IdempotencyKey *string `json:"idempotency-key,omitempty"`
 
 	// ProducerId With Producer-Epoch and Producer-Seq: the same for a sequence of records.
@@ -1695,7 +1722,7 @@ type StreamTopicParams struct {
 	// Partition Only this partition.
 	Partition *int64 `form:"partition,omitempty" json:"partition,omitempty"`
 
-	// Consistency local: what the broker that is asked knows to be committed, or the leader, if it knows that it is later than MaxLag. leader: what the partition’s leader knows. linearizable: not older than any answer that anybody got before this request; a majority is asked. Of what is followed it says where to begin.
+	// Consistency local: what this broker knows to be committed, including every write that it has acknowledged; a broker that lags by more than MaxLag asks the leader. leader: what the partition’s leader knows. linearizable: not older than any answer that anybody got before this request; a majority is asked. Of what is followed it says where to begin.
 	Consistency *StreamTopicParamsConsistency `form:"consistency,omitempty" json:"consistency,omitempty"`
 
 	// Redirect true: answer 307 with the address of the broker that leads all that the request is about, if there is one.
@@ -2187,14 +2214,14 @@ type ClientInterface interface {
 
 	// FollowEvents Read records as they arrive, as server-sent events
 	//
-	// For EventSource: each event is one `Record` as JSON, its id the cursor after it. Nothing is skipped or repeated when the browser connects again. A comment comes every 15 seconds. A failure ends it with an event `problem`; one that passes does so from the beginning, with status 200, if `Accept` names `text/event-stream`: any other status would end an EventSource for good.
+	// For EventSource: each event is one `Record` as JSON, its id the cursor after it. Nothing is skipped or repeated when the browser connects again. A comment comes every 15 seconds. If the records at the cursor are gone, an event `reset` gives the `reason` and, after a trim, how many were `lost`; the first record that is left follows. A failure ends the stream with an event `problem`. If `Accept` names `text/event-stream`, a transient failure or a missing topic is reported that way from the start, with status 200: any other status would stop an EventSource for good.
 	//
 	// Corresponds with GET /v1/topics/{topic}/events (the `FollowEvents` operationId).
 	FollowEvents(ctx context.Context, topic string, params *FollowEventsParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// IngestRecordsWithBody Append records without an end, one a line
 	//
-	// Each line of the body is a record as in a batch; blank lines are skipped. Each line of the answer is the receipt of the record whose turn it is, sent when a majority has it on disk. The last line is `{"end":true,"accepted":n}` or `{"problem":{…}}` with `accepted`, the number of receipts, and `line`, the first line without one. Read the receipts while you send: when neither side takes what the other has to say, the broker stops reading. Producer-Seq and Expected-Offset count on over the lines, which then go to one partition. With an Idempotency-Key the whole may be sent again from its first line: lines that are stored are answered with their receipts, further ones are stored, and a line that is another one than before ends it with `idempotency-key-reused`.
+	// Each line of the body is a record as in a batch; blank lines are skipped. Each line of the answer is the receipt of the record whose turn it is, sent when a majority has it on disk. The last line is `{"end":true,"accepted":n}` or `{"problem":{…}}` with `accepted`, the number of receipts, and `line`, the first line without one; after a problem the connection breaks. A problem before the first receipt is the whole response, with its own status. Read the receipts while you send: when neither side takes what the other has to say, the broker stops reading. Producer-Seq and Expected-Offset count on over the lines, which then go to one partition. With an Idempotency-Key the whole may be sent again from its first line: lines that are stored are answered with their receipts, further ones are stored, and a line that is another one than before ends it with `idempotency-key-reused`.
 	//
 	// Takes any type of body and a specified content type.
 	//
@@ -2292,7 +2319,7 @@ type ClientInterface interface {
 
 	// ProduceRecordWithBody Append one record: the body is the value
 	//
-	// Any bytes of any content type; the type is kept with the record. Further headers `Record-Header-<name>` are kept as the record’s headers. Answered when a majority has the record on disk.
+	// Any bytes of any content type; the type is kept with the record. A body with a JSON type must be valid JSON. A JSON object or array without a type is stored as JSON too. Further headers `Record-Header-<name>` are kept as the record’s headers. Answered when a majority has the record on disk.
 	//
 	// Takes any type of body and a specified content type.
 	//
@@ -2301,7 +2328,7 @@ type ClientInterface interface {
 
 	// StreamTopic Read records as they arrive, one JSON object a line
 	//
-	// NDJSON of `Record`. A blank line comes every 15 seconds in which no record did: skip it. A stream that fails after it began ends with a line `{"problem": …}`.
+	// NDJSON of `Record`. A blank line comes every 15 seconds in which no record did: skip it. A stream that fails after it began sends a line `{"problem": …}` and breaks the connection.
 	//
 	// Corresponds with GET /v1/topics/{topic}/stream (the `StreamTopic` operationId).
 	StreamTopic(ctx context.Context, topic string, params *StreamTopicParams, reqEditors ...RequestEditorFn) (*http.Response, error)
@@ -2695,7 +2722,7 @@ func (c *Client) ProduceBatch(ctx context.Context, topic string, params *Produce
 
 // FollowEvents Read records as they arrive, as server-sent events
 //
-// For EventSource: each event is one `Record` as JSON, its id the cursor after it. Nothing is skipped or repeated when the browser connects again. A comment comes every 15 seconds. A failure ends it with an event `problem`; one that passes does so from the beginning, with status 200, if `Accept` names `text/event-stream`: any other status would end an EventSource for good.
+// For EventSource: each event is one `Record` as JSON, its id the cursor after it. Nothing is skipped or repeated when the browser connects again. A comment comes every 15 seconds. If the records at the cursor are gone, an event `reset` gives the `reason` and, after a trim, how many were `lost`; the first record that is left follows. A failure ends the stream with an event `problem`. If `Accept` names `text/event-stream`, a transient failure or a missing topic is reported that way from the start, with status 200: any other status would stop an EventSource for good.
 //
 // Corresponds with GET /v1/topics/{topic}/events (the `FollowEvents` operationId).
 func (c *Client) FollowEvents(ctx context.Context, topic string, params *FollowEventsParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -2712,7 +2739,7 @@ func (c *Client) FollowEvents(ctx context.Context, topic string, params *FollowE
 
 // IngestRecordsWithBody Append records without an end, one a line
 //
-// Each line of the body is a record as in a batch; blank lines are skipped. Each line of the answer is the receipt of the record whose turn it is, sent when a majority has it on disk. The last line is `{"end":true,"accepted":n}` or `{"problem":{…}}` with `accepted`, the number of receipts, and `line`, the first line without one. Read the receipts while you send: when neither side takes what the other has to say, the broker stops reading. Producer-Seq and Expected-Offset count on over the lines, which then go to one partition. With an Idempotency-Key the whole may be sent again from its first line: lines that are stored are answered with their receipts, further ones are stored, and a line that is another one than before ends it with `idempotency-key-reused`.
+// Each line of the body is a record as in a batch; blank lines are skipped. Each line of the answer is the receipt of the record whose turn it is, sent when a majority has it on disk. The last line is `{"end":true,"accepted":n}` or `{"problem":{…}}` with `accepted`, the number of receipts, and `line`, the first line without one; after a problem the connection breaks. A problem before the first receipt is the whole response, with its own status. Read the receipts while you send: when neither side takes what the other has to say, the broker stops reading. Producer-Seq and Expected-Offset count on over the lines, which then go to one partition. With an Idempotency-Key the whole may be sent again from its first line: lines that are stored are answered with their receipts, further ones are stored, and a line that is another one than before ends it with `idempotency-key-reused`.
 //
 // Takes any type of body and a specified content type.
 //
@@ -2930,7 +2957,7 @@ func (c *Client) ReadTopic(ctx context.Context, topic string, params *ReadTopicP
 
 // ProduceRecordWithBody Append one record: the body is the value
 //
-// Any bytes of any content type; the type is kept with the record. Further headers `Record-Header-<name>` are kept as the record’s headers. Answered when a majority has the record on disk.
+// Any bytes of any content type; the type is kept with the record. A body with a JSON type must be valid JSON. A JSON object or array without a type is stored as JSON too. Further headers `Record-Header-<name>` are kept as the record’s headers. Answered when a majority has the record on disk.
 //
 // Takes any type of body and a specified content type.
 //
@@ -2949,7 +2976,7 @@ func (c *Client) ProduceRecordWithBody(ctx context.Context, topic string, params
 
 // StreamTopic Read records as they arrive, one JSON object a line
 //
-// NDJSON of `Record`. A blank line comes every 15 seconds in which no record did: skip it. A stream that fails after it began ends with a line `{"problem": …}`.
+// NDJSON of `Record`. A blank line comes every 15 seconds in which no record did: skip it. A stream that fails after it began sends a line `{"problem": …}` and breaks the connection.
 //
 // Corresponds with GET /v1/topics/{topic}/stream (the `StreamTopic` operationId).
 func (c *Client) StreamTopic(ctx context.Context, topic string, params *StreamTopicParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -3936,6 +3963,18 @@ func NewFollowEventsRequest(server string, topic string, params *FollowEventsPar
 
 		}
 
+		if params.LastEventIdQuery != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "lastEventId", *params.LastEventIdQuery, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
 		if encoded := queryValues.Encode(); encoded != "" {
 			rawQueryFragments = append(rawQueryFragments, encoded)
 		}
@@ -4026,6 +4065,18 @@ func NewIngestRecordsRequestWithBody(server string, topic string, params *Ingest
 		if params.Redirect != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "redirect", *params.Redirect, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Receipts != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "receipts", *params.Receipts, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
 				return nil, err
 			} else {
 				for _, qp := range strings.Split(queryFrag, "&") {
@@ -5369,7 +5420,7 @@ type ClientWithResponsesInterface interface {
 
 	// FollowEventsWithResponse Read records as they arrive, as server-sent events
 	//
-	// For EventSource: each event is one `Record` as JSON, its id the cursor after it. Nothing is skipped or repeated when the browser connects again. A comment comes every 15 seconds. A failure ends it with an event `problem`; one that passes does so from the beginning, with status 200, if `Accept` names `text/event-stream`: any other status would end an EventSource for good.
+	// For EventSource: each event is one `Record` as JSON, its id the cursor after it. Nothing is skipped or repeated when the browser connects again. A comment comes every 15 seconds. If the records at the cursor are gone, an event `reset` gives the `reason` and, after a trim, how many were `lost`; the first record that is left follows. A failure ends the stream with an event `problem`. If `Accept` names `text/event-stream`, a transient failure or a missing topic is reported that way from the start, with status 200: any other status would stop an EventSource for good.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -5378,7 +5429,7 @@ type ClientWithResponsesInterface interface {
 
 	// IngestRecordsWithBodyWithResponse Append records without an end, one a line
 	//
-	// Each line of the body is a record as in a batch; blank lines are skipped. Each line of the answer is the receipt of the record whose turn it is, sent when a majority has it on disk. The last line is `{"end":true,"accepted":n}` or `{"problem":{…}}` with `accepted`, the number of receipts, and `line`, the first line without one. Read the receipts while you send: when neither side takes what the other has to say, the broker stops reading. Producer-Seq and Expected-Offset count on over the lines, which then go to one partition. With an Idempotency-Key the whole may be sent again from its first line: lines that are stored are answered with their receipts, further ones are stored, and a line that is another one than before ends it with `idempotency-key-reused`.
+	// Each line of the body is a record as in a batch; blank lines are skipped. Each line of the answer is the receipt of the record whose turn it is, sent when a majority has it on disk. The last line is `{"end":true,"accepted":n}` or `{"problem":{…}}` with `accepted`, the number of receipts, and `line`, the first line without one; after a problem the connection breaks. A problem before the first receipt is the whole response, with its own status. Read the receipts while you send: when neither side takes what the other has to say, the broker stops reading. Producer-Seq and Expected-Offset count on over the lines, which then go to one partition. With an Idempotency-Key the whole may be sent again from its first line: lines that are stored are answered with their receipts, further ones are stored, and a line that is another one than before ends it with `idempotency-key-reused`.
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -5486,7 +5537,7 @@ type ClientWithResponsesInterface interface {
 
 	// ProduceRecordWithBodyWithResponse Append one record: the body is the value
 	//
-	// Any bytes of any content type; the type is kept with the record. Further headers `Record-Header-<name>` are kept as the record’s headers. Answered when a majority has the record on disk.
+	// Any bytes of any content type; the type is kept with the record. A body with a JSON type must be valid JSON. A JSON object or array without a type is stored as JSON too. Further headers `Record-Header-<name>` are kept as the record’s headers. Answered when a majority has the record on disk.
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -5495,7 +5546,7 @@ type ClientWithResponsesInterface interface {
 
 	// StreamTopicWithResponse Read records as they arrive, one JSON object a line
 	//
-	// NDJSON of `Record`. A blank line comes every 15 seconds in which no record did: skip it. A stream that fails after it began ends with a line `{"problem": …}`.
+	// NDJSON of `Record`. A blank line comes every 15 seconds in which no record did: skip it. A stream that fails after it began sends a line `{"problem": …}` and breaks the connection.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -7412,12 +7463,24 @@ type IngestRecordsResponse struct {
 	ApplicationproblemJSON403 *Problem
 	// ApplicationproblemJSON404 the response for an HTTP 404 `application/problem+json` response
 	ApplicationproblemJSON404 *Problem
+	// ApplicationproblemJSON409 the response for an HTTP 409 `application/problem+json` response
+	ApplicationproblemJSON409 *Problem
 	// ApplicationproblemJSON410 the response for an HTTP 410 `application/problem+json` response
 	ApplicationproblemJSON410 *Problem
+	// ApplicationproblemJSON412 the response for an HTTP 412 `application/problem+json` response
+	ApplicationproblemJSON412 *Problem
+	// ApplicationproblemJSON413 the response for an HTTP 413 `application/problem+json` response
+	ApplicationproblemJSON413 *Problem
 	// ApplicationproblemJSON415 the response for an HTTP 415 `application/problem+json` response
 	ApplicationproblemJSON415 *Problem
+	// ApplicationproblemJSON422 the response for an HTTP 422 `application/problem+json` response
+	ApplicationproblemJSON422 *Problem
 	// ApplicationproblemJSON503 the response for an HTTP 503 `application/problem+json` response
 	ApplicationproblemJSON503 *Problem
+	// ApplicationproblemJSON504 the response for an HTTP 504 `application/problem+json` response
+	ApplicationproblemJSON504 *Problem
+	// ApplicationproblemJSON507 the response for an HTTP 507 `application/problem+json` response
+	ApplicationproblemJSON507 *Problem
 	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
 	ApplicationproblemJSONDefault *Problem
 	// Headers200 the parsed response headers for an HTTP 200 response
@@ -7441,9 +7504,24 @@ func (r IngestRecordsResponse) GetApplicationproblemJSON404() *Problem {
 	return r.ApplicationproblemJSON404
 }
 
+// GetApplicationproblemJSON409 returns the response for an HTTP 409 `application/problem+json` response
+func (r IngestRecordsResponse) GetApplicationproblemJSON409() *Problem {
+	return r.ApplicationproblemJSON409
+}
+
 // GetApplicationproblemJSON410 returns the response for an HTTP 410 `application/problem+json` response
 func (r IngestRecordsResponse) GetApplicationproblemJSON410() *Problem {
 	return r.ApplicationproblemJSON410
+}
+
+// GetApplicationproblemJSON412 returns the response for an HTTP 412 `application/problem+json` response
+func (r IngestRecordsResponse) GetApplicationproblemJSON412() *Problem {
+	return r.ApplicationproblemJSON412
+}
+
+// GetApplicationproblemJSON413 returns the response for an HTTP 413 `application/problem+json` response
+func (r IngestRecordsResponse) GetApplicationproblemJSON413() *Problem {
+	return r.ApplicationproblemJSON413
 }
 
 // GetApplicationproblemJSON415 returns the response for an HTTP 415 `application/problem+json` response
@@ -7451,9 +7529,24 @@ func (r IngestRecordsResponse) GetApplicationproblemJSON415() *Problem {
 	return r.ApplicationproblemJSON415
 }
 
+// GetApplicationproblemJSON422 returns the response for an HTTP 422 `application/problem+json` response
+func (r IngestRecordsResponse) GetApplicationproblemJSON422() *Problem {
+	return r.ApplicationproblemJSON422
+}
+
 // GetApplicationproblemJSON503 returns the response for an HTTP 503 `application/problem+json` response
 func (r IngestRecordsResponse) GetApplicationproblemJSON503() *Problem {
 	return r.ApplicationproblemJSON503
+}
+
+// GetApplicationproblemJSON504 returns the response for an HTTP 504 `application/problem+json` response
+func (r IngestRecordsResponse) GetApplicationproblemJSON504() *Problem {
+	return r.ApplicationproblemJSON504
+}
+
+// GetApplicationproblemJSON507 returns the response for an HTTP 507 `application/problem+json` response
+func (r IngestRecordsResponse) GetApplicationproblemJSON507() *Problem {
+	return r.ApplicationproblemJSON507
 }
 
 // GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
@@ -9030,7 +9123,7 @@ func (c *ClientWithResponses) ProduceBatchWithResponse(ctx context.Context, topi
 
 // FollowEventsWithResponse Read records as they arrive, as server-sent events
 //
-// For EventSource: each event is one `Record` as JSON, its id the cursor after it. Nothing is skipped or repeated when the browser connects again. A comment comes every 15 seconds. A failure ends it with an event `problem`; one that passes does so from the beginning, with status 200, if `Accept` names `text/event-stream`: any other status would end an EventSource for good.
+// For EventSource: each event is one `Record` as JSON, its id the cursor after it. Nothing is skipped or repeated when the browser connects again. A comment comes every 15 seconds. If the records at the cursor are gone, an event `reset` gives the `reason` and, after a trim, how many were `lost`; the first record that is left follows. A failure ends the stream with an event `problem`. If `Accept` names `text/event-stream`, a transient failure or a missing topic is reported that way from the start, with status 200: any other status would stop an EventSource for good.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -9045,7 +9138,7 @@ func (c *ClientWithResponses) FollowEventsWithResponse(ctx context.Context, topi
 
 // IngestRecordsWithBodyWithResponse Append records without an end, one a line
 //
-// Each line of the body is a record as in a batch; blank lines are skipped. Each line of the answer is the receipt of the record whose turn it is, sent when a majority has it on disk. The last line is `{"end":true,"accepted":n}` or `{"problem":{…}}` with `accepted`, the number of receipts, and `line`, the first line without one. Read the receipts while you send: when neither side takes what the other has to say, the broker stops reading. Producer-Seq and Expected-Offset count on over the lines, which then go to one partition. With an Idempotency-Key the whole may be sent again from its first line: lines that are stored are answered with their receipts, further ones are stored, and a line that is another one than before ends it with `idempotency-key-reused`.
+// Each line of the body is a record as in a batch; blank lines are skipped. Each line of the answer is the receipt of the record whose turn it is, sent when a majority has it on disk. The last line is `{"end":true,"accepted":n}` or `{"problem":{…}}` with `accepted`, the number of receipts, and `line`, the first line without one; after a problem the connection breaks. A problem before the first receipt is the whole response, with its own status. Read the receipts while you send: when neither side takes what the other has to say, the broker stops reading. Producer-Seq and Expected-Offset count on over the lines, which then go to one partition. With an Idempotency-Key the whole may be sent again from its first line: lines that are stored are answered with their receipts, further ones are stored, and a line that is another one than before ends it with `idempotency-key-reused`.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -9225,7 +9318,7 @@ func (c *ClientWithResponses) ReadTopicWithResponse(ctx context.Context, topic s
 
 // ProduceRecordWithBodyWithResponse Append one record: the body is the value
 //
-// Any bytes of any content type; the type is kept with the record. Further headers `Record-Header-<name>` are kept as the record’s headers. Answered when a majority has the record on disk.
+// Any bytes of any content type; the type is kept with the record. A body with a JSON type must be valid JSON. A JSON object or array without a type is stored as JSON too. Further headers `Record-Header-<name>` are kept as the record’s headers. Answered when a majority has the record on disk.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -9240,7 +9333,7 @@ func (c *ClientWithResponses) ProduceRecordWithBodyWithResponse(ctx context.Cont
 
 // StreamTopicWithResponse Read records as they arrive, one JSON object a line
 //
-// NDJSON of `Record`. A blank line comes every 15 seconds in which no record did: skip it. A stream that fails after it began ends with a line `{"problem": …}`.
+// NDJSON of `Record`. A blank line comes every 15 seconds in which no record did: skip it. A stream that fails after it began sends a line `{"problem": …}` and breaks the connection.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -11259,12 +11352,33 @@ func ParseIngestRecordsResponse(rsp *http.Response) (*IngestRecordsResponse, err
 		}
 		response.ApplicationproblemJSON404 = &dest
 
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 409:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON409 = &dest
+
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 410:
 		var dest Problem
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
 			return nil, err
 		}
 		response.ApplicationproblemJSON410 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 412:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON412 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 413:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON413 = &dest
 
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 415:
 		var dest Problem
@@ -11273,12 +11387,33 @@ func ParseIngestRecordsResponse(rsp *http.Response) (*IngestRecordsResponse, err
 		}
 		response.ApplicationproblemJSON415 = &dest
 
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 422:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON422 = &dest
+
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 503:
 		var dest Problem
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
 			return nil, err
 		}
 		response.ApplicationproblemJSON503 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 504:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON504 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 507:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON507 = &dest
 
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
 		var dest Problem

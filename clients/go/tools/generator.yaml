@@ -6,3 +6,5 @@ generate:
   client: true
 output-options:
   exclude-operation-ids: [openSession, subscribeTopic, getOpenapiJson, getOpenapiYaml, getAsyncapiJson]
+  overlay:
+    path: tools/overlay.yaml

@@ -71,7 +71,7 @@ export interface paths {
         put?: never;
         /**
          * Append one record: the body is the value
-         * @description Any bytes of any content type; the type is kept with the record. Further headers `Record-Header-<name>` are kept as the record’s headers. Answered when a majority has the record on disk.
+         * @description Any bytes of any content type; the type is kept with the record. A body with a JSON type must be valid JSON. A JSON object or array without a type is stored as JSON too. Further headers `Record-Header-<name>` are kept as the record’s headers. Answered when a majority has the record on disk.
          */
         post: operations["produceRecord"];
         delete?: never;
@@ -111,7 +111,7 @@ export interface paths {
         put?: never;
         /**
          * Append records without an end, one a line
-         * @description Each line of the body is a record as in a batch; blank lines are skipped. Each line of the answer is the receipt of the record whose turn it is, sent when a majority has it on disk. The last line is `{"end":true,"accepted":n}` or `{"problem":{…}}` with `accepted`, the number of receipts, and `line`, the first line without one. Read the receipts while you send: when neither side takes what the other has to say, the broker stops reading. Producer-Seq and Expected-Offset count on over the lines, which then go to one partition. With an Idempotency-Key the whole may be sent again from its first line: lines that are stored are answered with their receipts, further ones are stored, and a line that is another one than before ends it with `idempotency-key-reused`.
+         * @description Each line of the body is a record as in a batch; blank lines are skipped. Each line of the answer is the receipt of the record whose turn it is, sent when a majority has it on disk. The last line is `{"end":true,"accepted":n}` or `{"problem":{…}}` with `accepted`, the number of receipts, and `line`, the first line without one; after a problem the connection breaks. A problem before the first receipt is the whole response, with its own status. Read the receipts while you send: when neither side takes what the other has to say, the broker stops reading. Producer-Seq and Expected-Offset count on over the lines, which then go to one partition. With an Idempotency-Key the whole may be sent again from its first line: lines that are stored are answered with their receipts, further ones are stored, and a line that is another one than before ends it with `idempotency-key-reused`.
          */
         post: operations["ingestRecords"];
         delete?: never;
@@ -169,7 +169,7 @@ export interface paths {
         };
         /**
          * Read records as they arrive, one JSON object a line
-         * @description NDJSON of `Record`. A blank line comes every 15 seconds in which no record did: skip it. A stream that fails after it began ends with a line `{"problem": …}`.
+         * @description NDJSON of `Record`. A blank line comes every 15 seconds in which no record did: skip it. A stream that fails after it began sends a line `{"problem": …}` and breaks the connection.
          */
         get: operations["streamTopic"];
         put?: never;
@@ -189,7 +189,7 @@ export interface paths {
         };
         /**
          * Read records as they arrive, as server-sent events
-         * @description For EventSource: each event is one `Record` as JSON, its id the cursor after it. Nothing is skipped or repeated when the browser connects again. A comment comes every 15 seconds. A failure ends it with an event `problem`; one that passes does so from the beginning, with status 200, if `Accept` names `text/event-stream`: any other status would end an EventSource for good.
+         * @description For EventSource: each event is one `Record` as JSON, its id the cursor after it. Nothing is skipped or repeated when the browser connects again. A comment comes every 15 seconds. If the records at the cursor are gone, an event `reset` gives the `reason` and, after a trim, how many were `lost`; the first record that is left follows. A failure ends the stream with an event `problem`. If `Accept` names `text/event-stream`, a transient failure or a missing topic is reported that way from the start, with status 200: any other status would stop an EventSource for good.
          */
         get: operations["followEvents"];
         put?: never;
@@ -715,7 +715,7 @@ export interface components {
                 seq: number;
             };
         };
-        /** @description At most one of value, text and base64; with none of them it is a tombstone. */
+        /** @description At most one of value, text and base64; with none of them it is a tombstone. A field that is null counts as left out, except for `value` when neither text nor base64 is given. */
         RecordInput: {
             /** @description Records of one key are in one partition, in order. */
             key?: string;
@@ -801,9 +801,14 @@ export interface components {
                 subscriptions: number;
                 /**
                  * Format: int64
-                 * @description A frame of the client.
+                 * @description The largest frame that the client may send.
                  */
                 frameBytes: number;
+                /**
+                 * Format: int64
+                 * @description The largest frame that the broker sends. The client has to accept this size.
+                 */
+                serverFrameBytes: number;
                 /**
                  * Format: int64
                  * @description Key, value and headers of one record.
@@ -2262,7 +2267,7 @@ export interface operations {
                 from?: string;
                 /** @description The cursor of the page before, instead of `from`. */
                 cursor?: string;
-                /** @description local: what the broker that is asked knows to be committed, or the leader, if it knows that it is later than MaxLag. leader: what the partition’s leader knows. linearizable: not older than any answer that anybody got before this request; a majority is asked. Of what is followed it says where to begin. */
+                /** @description local: what this broker knows to be committed, including every write that it has acknowledged; a broker that lags by more than MaxLag asks the leader. leader: what the partition’s leader knows. linearizable: not older than any answer that anybody got before this request; a majority is asked. Of what is followed it says where to begin. */
                 consistency?: "local" | "leader" | "linearizable";
                 /** @description true: answer 307 with the address of the broker that leads all that the request is about, if there is one. */
                 redirect?: "true" | "false";
@@ -2398,7 +2403,7 @@ export interface operations {
                 redirect?: "true" | "false";
             };
             header?: {
-                /** @description Makes sending the same request again safe while the partition remembers the key, unless the topic gets more partitions in between. */
+                /** @description Makes sending the same request again safe for 10 minutes (the topic’s dedupWindowMs), unless the topic gets more partitions in between. The key of an ingest has no time limit: a partition remembers its last 10,000 producers and ingest keys. */
                 "idempotency-key"?: string;
                 /** @description With Producer-Epoch and Producer-Seq: the same for a sequence of records. */
                 "producer-id"?: string;
@@ -2470,7 +2475,7 @@ export interface operations {
                 };
                 content?: never;
             };
-            /** @description `malformed-request`, `unknown-parameter`, `invalid-parameter` */
+            /** @description `malformed-request`, `unknown-parameter`, `invalid-parameter`, `malformed-json` */
             400: {
                 headers: {
                     [name: string]: unknown;
@@ -2598,7 +2603,7 @@ export interface operations {
                 redirect?: "true" | "false";
             };
             header?: {
-                /** @description Makes sending the same request again safe while the partition remembers the key, unless the topic gets more partitions in between. */
+                /** @description Makes sending the same request again safe for 10 minutes (the topic’s dedupWindowMs), unless the topic gets more partitions in between. The key of an ingest has no time limit: a partition remembers its last 10,000 producers and ingest keys. */
                 "idempotency-key"?: string;
                 /** @description With Producer-Epoch and Producer-Seq: the same for a sequence of records. */
                 "producer-id"?: string;
@@ -2810,9 +2815,11 @@ export interface operations {
                 acks?: "majority" | "all";
                 /** @description true: answer 307 with the address of the broker that leads all that the request is about, if there is one. */
                 redirect?: "true" | "false";
+                /** @description false: answer only at the end, with the last line or with a problem and its status. For clients and proxies that cannot read while they send. */
+                receipts?: "true" | "false";
             };
             header?: {
-                /** @description Makes sending the same request again safe while the partition remembers the key, unless the topic gets more partitions in between. */
+                /** @description Makes sending the same request again safe for 10 minutes (the topic’s dedupWindowMs), unless the topic gets more partitions in between. The key of an ingest has no time limit: a partition remembers its last 10,000 producers and ingest keys. */
                 "idempotency-key"?: string;
                 /** @description With Producer-Epoch and Producer-Seq: the same for a sequence of records. */
                 "producer-id"?: string;
@@ -2862,7 +2869,7 @@ export interface operations {
                 };
                 content?: never;
             };
-            /** @description `malformed-request`, `unknown-parameter`, `invalid-parameter` */
+            /** @description `malformed-request`, `unknown-parameter`, `invalid-parameter`, `malformed-json`, `unknown-field`, `invalid-field` */
             400: {
                 headers: {
                     [name: string]: unknown;
@@ -2871,7 +2878,7 @@ export interface operations {
                     "application/problem+json": components["schemas"]["Problem"];
                 };
             };
-            /** @description `origin-not-allowed` */
+            /** @description `origin-not-allowed`, `producer-fenced` */
             403: {
                 headers: {
                     [name: string]: unknown;
@@ -2880,8 +2887,17 @@ export interface operations {
                     "application/problem+json": components["schemas"]["Problem"];
                 };
             };
-            /** @description `topic-not-found` */
+            /** @description `topic-not-found`, `partition-not-found` */
             404: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `sequence-gap`, `topic-closed` */
+            409: {
                 headers: {
                     [name: string]: unknown;
                 };
@@ -2898,6 +2914,24 @@ export interface operations {
                     "application/problem+json": components["schemas"]["Problem"];
                 };
             };
+            /** @description `offset-mismatch` */
+            412: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `record-too-large` */
+            413: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
             /** @description `unsupported-media-type` */
             415: {
                 headers: {
@@ -2907,8 +2941,35 @@ export interface operations {
                     "application/problem+json": components["schemas"]["Problem"];
                 };
             };
-            /** @description `no-leader`, `no-quorum` */
+            /** @description `idempotency-key-reused` */
+            422: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `no-leader`, `no-quorum`, `not-enough-in-sync`, `partial-append` */
             503: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `outcome-unknown` */
+            504: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `topic-full`, `disk-full` */
+            507: {
                 headers: {
                     [name: string]: unknown;
                 };
@@ -2932,9 +2993,9 @@ export interface operations {
             query?: {
                 /** @description An offset (one partition only), 0@17,1@12 (partition@next offset; the others from the earliest), earliest, latest, -N (the last N of each partition), time:RFC3339 (the first appended at or after) or cursor:… (where another read of the topic ended). */
                 from?: string;
-                /** @description Where to end, in the forms of `from`: the page stops before that record. If both ends are offsets and the page is whole, it never changes: it has an ETag, may be cached for ever, and leaves out the high watermark. */
+                /** @description Where to end, in the forms of `from`: the page stops before that record. If both ends are offsets and the page is whole, it has an ETag and leaves out the high watermark. If one end is a cursor, which names the topic’s id, it is also `immutable`. */
                 until?: string;
-                /** @description local: what the broker that is asked knows to be committed, or the leader, if it knows that it is later than MaxLag. leader: what the partition’s leader knows. linearizable: not older than any answer that anybody got before this request; a majority is asked. Of what is followed it says where to begin. */
+                /** @description local: what this broker knows to be committed, including every write that it has acknowledged; a broker that lags by more than MaxLag asks the leader. leader: what the partition’s leader knows. linearizable: not older than any answer that anybody got before this request; a majority is asked. Of what is followed it says where to begin. */
                 consistency?: "local" | "leader" | "linearizable";
                 /** @description true: answer 307 with the address of the broker that leads all that the request is about, if there is one. */
                 redirect?: "true" | "false";
@@ -3081,7 +3142,7 @@ export interface operations {
     readRecord: {
         parameters: {
             query?: {
-                /** @description local: what the broker that is asked knows to be committed, or the leader, if it knows that it is later than MaxLag. leader: what the partition’s leader knows. linearizable: not older than any answer that anybody got before this request; a majority is asked. Of what is followed it says where to begin. */
+                /** @description local: what this broker knows to be committed, including every write that it has acknowledged; a broker that lags by more than MaxLag asks the leader. leader: what the partition’s leader knows. linearizable: not older than any answer that anybody got before this request; a majority is asked. Of what is followed it says where to begin. */
                 consistency?: "local" | "leader" | "linearizable";
                 /** @description true: answer 307 with the address of the broker that leads all that the request is about, if there is one. */
                 redirect?: "true" | "false";
@@ -3246,7 +3307,7 @@ export interface operations {
                 follow?: "true" | "false";
                 /** @description Only this partition. */
                 partition?: number;
-                /** @description local: what the broker that is asked knows to be committed, or the leader, if it knows that it is later than MaxLag. leader: what the partition’s leader knows. linearizable: not older than any answer that anybody got before this request; a majority is asked. Of what is followed it says where to begin. */
+                /** @description local: what this broker knows to be committed, including every write that it has acknowledged; a broker that lags by more than MaxLag asks the leader. leader: what the partition’s leader knows. linearizable: not older than any answer that anybody got before this request; a majority is asked. Of what is followed it says where to begin. */
                 consistency?: "local" | "leader" | "linearizable";
                 /** @description true: answer 307 with the address of the broker that leads all that the request is about, if there is one. */
                 redirect?: "true" | "false";
@@ -3370,10 +3431,12 @@ export interface operations {
                 from?: string;
                 /** @description Only this partition. */
                 partition?: number;
-                /** @description local: what the broker that is asked knows to be committed, or the leader, if it knows that it is later than MaxLag. leader: what the partition’s leader knows. linearizable: not older than any answer that anybody got before this request; a majority is asked. Of what is followed it says where to begin. */
+                /** @description local: what this broker knows to be committed, including every write that it has acknowledged; a broker that lags by more than MaxLag asks the leader. leader: what the partition’s leader knows. linearizable: not older than any answer that anybody got before this request; a majority is asked. Of what is followed it says where to begin. */
                 consistency?: "local" | "leader" | "linearizable";
                 /** @description true: answer 307 with the address of the broker that leads all that the request is about, if there is one. */
                 redirect?: "true" | "false";
+                /** @description The same as the header Last-Event-ID, as EventSource polyfills send it. The header wins. */
+                lastEventId?: string;
             };
             header?: {
                 /** @description Records that the answer must know of, as receipts tell them: partition@offset, with commas. Whatever was written is so read on any broker. */
@@ -3496,12 +3559,14 @@ export interface operations {
                 from?: string;
                 /** @description Only this partition. */
                 partition?: number;
-                /** @description local: what the broker that is asked knows to be committed, or the leader, if it knows that it is later than MaxLag. leader: what the partition’s leader knows. linearizable: not older than any answer that anybody got before this request; a majority is asked. Of what is followed it says where to begin. */
+                /** @description local: what this broker knows to be committed, including every write that it has acknowledged; a broker that lags by more than MaxLag asks the leader. leader: what the partition’s leader knows. linearizable: not older than any answer that anybody got before this request; a majority is asked. Of what is followed it says where to begin. */
                 consistency?: "local" | "leader" | "linearizable";
                 /** @description true: answer 307 with the address of the broker that leads all that the request is about, if there is one. */
                 redirect?: "true" | "false";
                 /** @description Frames are arrays of up to so many records. */
                 batch?: number;
+                /** @description The largest frame to send. A record that does not fit comes as a reference: its position, `omitted: true`, the `size` of its value, and the `href` to fetch it from. */
+                maxBytes?: number;
                 /** @description only: frames are the values alone. */
                 values?: "only";
             };

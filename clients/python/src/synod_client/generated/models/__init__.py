@@ -37,6 +37,7 @@ from .health_status import HealthStatus
 from .heartbeat_frame import HeartbeatFrame
 from .heartbeat_frame_type import HeartbeatFrameType
 from .ingest_records_acks import IngestRecordsAcks
+from .ingest_records_receipts import IngestRecordsReceipts
 from .ingest_records_redirect import IngestRecordsRedirect
 from .leader_move import LeaderMove
 from .moving_frame import MovingFrame
@@ -160,6 +161,7 @@ __all__ = (
     "HeartbeatFrame",
     "HeartbeatFrameType",
     "IngestRecordsAcks",
+    "IngestRecordsReceipts",
     "IngestRecordsRedirect",
     "LeaderMove",
     "MovingFrame",

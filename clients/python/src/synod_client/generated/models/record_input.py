@@ -17,16 +17,17 @@ T = TypeVar("T", bound="RecordInput")
 
 @_attrs_define
 class RecordInput:
-    """At most one of value, text and base64; with none of them it is a tombstone.
+    """At most one of value, text and base64; with none of them it is a tombstone. A field that is null counts as left out,
+    except for `value` when neither text nor base64 is given.
 
-    Attributes:
-        base64 (str | Unset): Instead of `value`: any bytes, in base64.
-        headers (RecordInputHeaders | Unset): Names in lower case. Example: {'trace': 'abc'}.
-        key (str | Unset): Records of one key are in one partition, in order.
-        partition (int | Unset): The number of a partition, from 0.
-        text (str | Unset): Instead of `value`: a text.
-        timestamp (datetime.datetime | Unset): The producer’s own time; only shown. Example: 2026-01-31 12:00:00+00:00.
-        value (Any | Unset): Any JSON; kept byte for byte.
+        Attributes:
+            base64 (str | Unset): Instead of `value`: any bytes, in base64.
+            headers (RecordInputHeaders | Unset): Names in lower case. Example: {'trace': 'abc'}.
+            key (str | Unset): Records of one key are in one partition, in order.
+            partition (int | Unset): The number of a partition, from 0.
+            text (str | Unset): Instead of `value`: a text.
+            timestamp (datetime.datetime | Unset): The producer’s own time; only shown. Example: 2026-01-31 12:00:00+00:00.
+            value (Any | Unset): Any JSON; kept byte for byte.
     """
 
     base64: str | Unset = UNSET

@@ -12,19 +12,23 @@ T = TypeVar("T", bound="WelcomeFrameLimits")
 class WelcomeFrameLimits:
     """
     Attributes:
-        frame_bytes (int): A frame of the client.
+        frame_bytes (int): The largest frame that the client may send.
         record_bytes (int): Key, value and headers of one record.
+        server_frame_bytes (int): The largest frame that the broker sends. The client has to accept this size.
         subscriptions (int): Subscriptions at the same time.
     """
 
     frame_bytes: int
     record_bytes: int
+    server_frame_bytes: int
     subscriptions: int
 
     def to_dict(self) -> dict[str, Any]:
         frame_bytes = self.frame_bytes
 
         record_bytes = self.record_bytes
+
+        server_frame_bytes = self.server_frame_bytes
 
         subscriptions = self.subscriptions
 
@@ -34,6 +38,7 @@ class WelcomeFrameLimits:
             {
                 "frameBytes": frame_bytes,
                 "recordBytes": record_bytes,
+                "serverFrameBytes": server_frame_bytes,
                 "subscriptions": subscriptions,
             }
         )
@@ -47,11 +52,14 @@ class WelcomeFrameLimits:
 
         record_bytes = d.pop("recordBytes")
 
+        server_frame_bytes = d.pop("serverFrameBytes")
+
         subscriptions = d.pop("subscriptions")
 
         welcome_frame_limits = cls(
             frame_bytes=frame_bytes,
             record_bytes=record_bytes,
+            server_frame_bytes=server_frame_bytes,
             subscriptions=subscriptions,
         )
 

@@ -18,15 +18,16 @@ def _get_kwargs(
     partition: int | Unset = UNSET,
     consistency: FollowEventsConsistency | Unset = FollowEventsConsistency.LOCAL,
     redirect: FollowEventsRedirect | Unset = FollowEventsRedirect.FALSE,
+    last_event_id_query: str | Unset = UNSET,
     read_after: str | Unset = UNSET,
-    last_event_id: str | Unset = UNSET,
+    last_event_id_header: str | Unset = UNSET,
 ) -> dict[str, Any]:
     headers: dict[str, Any] = {}
     if not isinstance(read_after, Unset):
         headers["read-after"] = read_after
 
-    if not isinstance(last_event_id, Unset):
-        headers["last-event-id"] = last_event_id
+    if not isinstance(last_event_id_header, Unset):
+        headers["last-event-id"] = last_event_id_header
 
     params: dict[str, Any] = {}
 
@@ -45,6 +46,8 @@ def _get_kwargs(
         json_redirect = redirect.value
 
     params["redirect"] = json_redirect
+
+    params["lastEventId"] = last_event_id_query
 
     params = {k: v for k, v in params.items() if v is not UNSET and v is not None}
 
@@ -130,15 +133,18 @@ def sync_detailed(
     partition: int | Unset = UNSET,
     consistency: FollowEventsConsistency | Unset = FollowEventsConsistency.LOCAL,
     redirect: FollowEventsRedirect | Unset = FollowEventsRedirect.FALSE,
+    last_event_id_query: str | Unset = UNSET,
     read_after: str | Unset = UNSET,
-    last_event_id: str | Unset = UNSET,
+    last_event_id_header: str | Unset = UNSET,
 ) -> Response[Any | Problem | str]:
     """Read records as they arrive, as server-sent events
 
      For EventSource: each event is one `Record` as JSON, its id the cursor after it. Nothing is skipped
-    or repeated when the browser connects again. A comment comes every 15 seconds. A failure ends it
-    with an event `problem`; one that passes does so from the beginning, with status 200, if `Accept`
-    names `text/event-stream`: any other status would end an EventSource for good.
+    or repeated when the browser connects again. A comment comes every 15 seconds. If the records at the
+    cursor are gone, an event `reset` gives the `reason` and, after a trim, how many were `lost`; the
+    first record that is left follows. A failure ends the stream with an event `problem`. If `Accept`
+    names `text/event-stream`, a transient failure or a missing topic is reported that way from the
+    start, with status 200: any other status would stop an EventSource for good.
 
     Args:
         topic (str): The name of a topic. Example: orders.
@@ -147,19 +153,21 @@ def sync_detailed(
             time:RFC3339 (the first appended at or after) or cursor:… (where another read of the topic
             ended). Example: earliest.
         partition (int | Unset): Only this partition.
-        consistency (FollowEventsConsistency | Unset): local: what the broker that is asked knows
-            to be committed, or the leader, if it knows that it is later than MaxLag. leader: what the
-            partition’s leader knows. linearizable: not older than any answer that anybody got before
-            this request; a majority is asked. Of what is followed it says where to begin. Default:
-            FollowEventsConsistency.LOCAL.
+        consistency (FollowEventsConsistency | Unset): local: what this broker knows to be
+            committed, including every write that it has acknowledged; a broker that lags by more than
+            MaxLag asks the leader. leader: what the partition’s leader knows. linearizable: not older
+            than any answer that anybody got before this request; a majority is asked. Of what is
+            followed it says where to begin. Default: FollowEventsConsistency.LOCAL.
         redirect (FollowEventsRedirect | Unset): true: answer 307 with the address of the broker
             that leads all that the request is about, if there is one. Default:
             FollowEventsRedirect.FALSE.
+        last_event_id_query (str | Unset): The same as the header Last-Event-ID, as EventSource
+            polyfills send it. The header wins.
         read_after (str | Unset): Records that the answer must know of, as receipts tell them:
             partition@offset, with commas. Whatever was written is so read on any broker. Example:
             0@17.
-        last_event_id (str | Unset): The id of the last event that was seen; counts instead of
-            `from`.
+        last_event_id_header (str | Unset): The id of the last event that was seen; counts instead
+            of `from`.
 
     Raises:
         errors.UnexpectedStatus: If the server returns an undocumented status code and Client.raise_on_unexpected_status is True.
@@ -175,8 +183,9 @@ def sync_detailed(
         partition=partition,
         consistency=consistency,
         redirect=redirect,
+        last_event_id_query=last_event_id_query,
         read_after=read_after,
-        last_event_id=last_event_id,
+        last_event_id_header=last_event_id_header,
     )
 
     response = client.get_httpx_client().request(
@@ -194,15 +203,18 @@ def sync(
     partition: int | Unset = UNSET,
     consistency: FollowEventsConsistency | Unset = FollowEventsConsistency.LOCAL,
     redirect: FollowEventsRedirect | Unset = FollowEventsRedirect.FALSE,
+    last_event_id_query: str | Unset = UNSET,
     read_after: str | Unset = UNSET,
-    last_event_id: str | Unset = UNSET,
+    last_event_id_header: str | Unset = UNSET,
 ) -> Any | Problem | str | None:
     """Read records as they arrive, as server-sent events
 
      For EventSource: each event is one `Record` as JSON, its id the cursor after it. Nothing is skipped
-    or repeated when the browser connects again. A comment comes every 15 seconds. A failure ends it
-    with an event `problem`; one that passes does so from the beginning, with status 200, if `Accept`
-    names `text/event-stream`: any other status would end an EventSource for good.
+    or repeated when the browser connects again. A comment comes every 15 seconds. If the records at the
+    cursor are gone, an event `reset` gives the `reason` and, after a trim, how many were `lost`; the
+    first record that is left follows. A failure ends the stream with an event `problem`. If `Accept`
+    names `text/event-stream`, a transient failure or a missing topic is reported that way from the
+    start, with status 200: any other status would stop an EventSource for good.
 
     Args:
         topic (str): The name of a topic. Example: orders.
@@ -211,19 +223,21 @@ def sync(
             time:RFC3339 (the first appended at or after) or cursor:… (where another read of the topic
             ended). Example: earliest.
         partition (int | Unset): Only this partition.
-        consistency (FollowEventsConsistency | Unset): local: what the broker that is asked knows
-            to be committed, or the leader, if it knows that it is later than MaxLag. leader: what the
-            partition’s leader knows. linearizable: not older than any answer that anybody got before
-            this request; a majority is asked. Of what is followed it says where to begin. Default:
-            FollowEventsConsistency.LOCAL.
+        consistency (FollowEventsConsistency | Unset): local: what this broker knows to be
+            committed, including every write that it has acknowledged; a broker that lags by more than
+            MaxLag asks the leader. leader: what the partition’s leader knows. linearizable: not older
+            than any answer that anybody got before this request; a majority is asked. Of what is
+            followed it says where to begin. Default: FollowEventsConsistency.LOCAL.
         redirect (FollowEventsRedirect | Unset): true: answer 307 with the address of the broker
             that leads all that the request is about, if there is one. Default:
             FollowEventsRedirect.FALSE.
+        last_event_id_query (str | Unset): The same as the header Last-Event-ID, as EventSource
+            polyfills send it. The header wins.
         read_after (str | Unset): Records that the answer must know of, as receipts tell them:
             partition@offset, with commas. Whatever was written is so read on any broker. Example:
             0@17.
-        last_event_id (str | Unset): The id of the last event that was seen; counts instead of
-            `from`.
+        last_event_id_header (str | Unset): The id of the last event that was seen; counts instead
+            of `from`.
 
     Raises:
         errors.UnexpectedStatus: If the server returns an undocumented status code and Client.raise_on_unexpected_status is True.
@@ -240,8 +254,9 @@ def sync(
         partition=partition,
         consistency=consistency,
         redirect=redirect,
+        last_event_id_query=last_event_id_query,
         read_after=read_after,
-        last_event_id=last_event_id,
+        last_event_id_header=last_event_id_header,
     ).parsed
 
 
@@ -253,15 +268,18 @@ async def asyncio_detailed(
     partition: int | Unset = UNSET,
     consistency: FollowEventsConsistency | Unset = FollowEventsConsistency.LOCAL,
     redirect: FollowEventsRedirect | Unset = FollowEventsRedirect.FALSE,
+    last_event_id_query: str | Unset = UNSET,
     read_after: str | Unset = UNSET,
-    last_event_id: str | Unset = UNSET,
+    last_event_id_header: str | Unset = UNSET,
 ) -> Response[Any | Problem | str]:
     """Read records as they arrive, as server-sent events
 
      For EventSource: each event is one `Record` as JSON, its id the cursor after it. Nothing is skipped
-    or repeated when the browser connects again. A comment comes every 15 seconds. A failure ends it
-    with an event `problem`; one that passes does so from the beginning, with status 200, if `Accept`
-    names `text/event-stream`: any other status would end an EventSource for good.
+    or repeated when the browser connects again. A comment comes every 15 seconds. If the records at the
+    cursor are gone, an event `reset` gives the `reason` and, after a trim, how many were `lost`; the
+    first record that is left follows. A failure ends the stream with an event `problem`. If `Accept`
+    names `text/event-stream`, a transient failure or a missing topic is reported that way from the
+    start, with status 200: any other status would stop an EventSource for good.
 
     Args:
         topic (str): The name of a topic. Example: orders.
@@ -270,19 +288,21 @@ async def asyncio_detailed(
             time:RFC3339 (the first appended at or after) or cursor:… (where another read of the topic
             ended). Example: earliest.
         partition (int | Unset): Only this partition.
-        consistency (FollowEventsConsistency | Unset): local: what the broker that is asked knows
-            to be committed, or the leader, if it knows that it is later than MaxLag. leader: what the
-            partition’s leader knows. linearizable: not older than any answer that anybody got before
-            this request; a majority is asked. Of what is followed it says where to begin. Default:
-            FollowEventsConsistency.LOCAL.
+        consistency (FollowEventsConsistency | Unset): local: what this broker knows to be
+            committed, including every write that it has acknowledged; a broker that lags by more than
+            MaxLag asks the leader. leader: what the partition’s leader knows. linearizable: not older
+            than any answer that anybody got before this request; a majority is asked. Of what is
+            followed it says where to begin. Default: FollowEventsConsistency.LOCAL.
         redirect (FollowEventsRedirect | Unset): true: answer 307 with the address of the broker
             that leads all that the request is about, if there is one. Default:
             FollowEventsRedirect.FALSE.
+        last_event_id_query (str | Unset): The same as the header Last-Event-ID, as EventSource
+            polyfills send it. The header wins.
         read_after (str | Unset): Records that the answer must know of, as receipts tell them:
             partition@offset, with commas. Whatever was written is so read on any broker. Example:
             0@17.
-        last_event_id (str | Unset): The id of the last event that was seen; counts instead of
-            `from`.
+        last_event_id_header (str | Unset): The id of the last event that was seen; counts instead
+            of `from`.
 
     Raises:
         errors.UnexpectedStatus: If the server returns an undocumented status code and Client.raise_on_unexpected_status is True.
@@ -298,8 +318,9 @@ async def asyncio_detailed(
         partition=partition,
         consistency=consistency,
         redirect=redirect,
+        last_event_id_query=last_event_id_query,
         read_after=read_after,
-        last_event_id=last_event_id,
+        last_event_id_header=last_event_id_header,
     )
 
     response = await client.get_async_httpx_client().request(**kwargs)
@@ -315,15 +336,18 @@ async def asyncio(
     partition: int | Unset = UNSET,
     consistency: FollowEventsConsistency | Unset = FollowEventsConsistency.LOCAL,
     redirect: FollowEventsRedirect | Unset = FollowEventsRedirect.FALSE,
+    last_event_id_query: str | Unset = UNSET,
     read_after: str | Unset = UNSET,
-    last_event_id: str | Unset = UNSET,
+    last_event_id_header: str | Unset = UNSET,
 ) -> Any | Problem | str | None:
     """Read records as they arrive, as server-sent events
 
      For EventSource: each event is one `Record` as JSON, its id the cursor after it. Nothing is skipped
-    or repeated when the browser connects again. A comment comes every 15 seconds. A failure ends it
-    with an event `problem`; one that passes does so from the beginning, with status 200, if `Accept`
-    names `text/event-stream`: any other status would end an EventSource for good.
+    or repeated when the browser connects again. A comment comes every 15 seconds. If the records at the
+    cursor are gone, an event `reset` gives the `reason` and, after a trim, how many were `lost`; the
+    first record that is left follows. A failure ends the stream with an event `problem`. If `Accept`
+    names `text/event-stream`, a transient failure or a missing topic is reported that way from the
+    start, with status 200: any other status would stop an EventSource for good.
 
     Args:
         topic (str): The name of a topic. Example: orders.
@@ -332,19 +356,21 @@ async def asyncio(
             time:RFC3339 (the first appended at or after) or cursor:… (where another read of the topic
             ended). Example: earliest.
         partition (int | Unset): Only this partition.
-        consistency (FollowEventsConsistency | Unset): local: what the broker that is asked knows
-            to be committed, or the leader, if it knows that it is later than MaxLag. leader: what the
-            partition’s leader knows. linearizable: not older than any answer that anybody got before
-            this request; a majority is asked. Of what is followed it says where to begin. Default:
-            FollowEventsConsistency.LOCAL.
+        consistency (FollowEventsConsistency | Unset): local: what this broker knows to be
+            committed, including every write that it has acknowledged; a broker that lags by more than
+            MaxLag asks the leader. leader: what the partition’s leader knows. linearizable: not older
+            than any answer that anybody got before this request; a majority is asked. Of what is
+            followed it says where to begin. Default: FollowEventsConsistency.LOCAL.
         redirect (FollowEventsRedirect | Unset): true: answer 307 with the address of the broker
             that leads all that the request is about, if there is one. Default:
             FollowEventsRedirect.FALSE.
+        last_event_id_query (str | Unset): The same as the header Last-Event-ID, as EventSource
+            polyfills send it. The header wins.
         read_after (str | Unset): Records that the answer must know of, as receipts tell them:
             partition@offset, with commas. Whatever was written is so read on any broker. Example:
             0@17.
-        last_event_id (str | Unset): The id of the last event that was seen; counts instead of
-            `from`.
+        last_event_id_header (str | Unset): The id of the last event that was seen; counts instead
+            of `from`.
 
     Raises:
         errors.UnexpectedStatus: If the server returns an undocumented status code and Client.raise_on_unexpected_status is True.
@@ -362,7 +388,8 @@ async def asyncio(
             partition=partition,
             consistency=consistency,
             redirect=redirect,
+            last_event_id_query=last_event_id_query,
             read_after=read_after,
-            last_event_id=last_event_id,
+            last_event_id_header=last_event_id_header,
         )
     ).parsed

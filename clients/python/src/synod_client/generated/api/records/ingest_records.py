@@ -6,6 +6,7 @@ import httpx
 
 from ...client import AuthenticatedClient, Client
 from ...models.ingest_records_acks import IngestRecordsAcks
+from ...models.ingest_records_receipts import IngestRecordsReceipts
 from ...models.ingest_records_redirect import IngestRecordsRedirect
 from ...models.problem import Problem
 from ...types import UNSET, Response, Unset
@@ -17,6 +18,7 @@ def _get_kwargs(
     body: str,
     acks: IngestRecordsAcks | Unset = IngestRecordsAcks.MAJORITY,
     redirect: IngestRecordsRedirect | Unset = IngestRecordsRedirect.FALSE,
+    receipts: IngestRecordsReceipts | Unset = IngestRecordsReceipts.TRUE,
     idempotency_key: str | Unset = UNSET,
     producer_id: str | Unset = UNSET,
     producer_epoch: int | Unset = UNSET,
@@ -52,6 +54,12 @@ def _get_kwargs(
         json_redirect = redirect.value
 
     params["redirect"] = json_redirect
+
+    json_receipts: str | Unset = UNSET
+    if not isinstance(receipts, Unset):
+        json_receipts = receipts.value
+
+    params["receipts"] = json_receipts
 
     params = {k: v for k, v in params.items() if v is not UNSET and v is not None}
 
@@ -96,20 +104,50 @@ def _parse_response(
 
         return response_404
 
+    if response.status_code == 409:
+        response_409 = Problem.from_dict(response.json())
+
+        return response_409
+
     if response.status_code == 410:
         response_410 = Problem.from_dict(response.json())
 
         return response_410
+
+    if response.status_code == 412:
+        response_412 = Problem.from_dict(response.json())
+
+        return response_412
+
+    if response.status_code == 413:
+        response_413 = Problem.from_dict(response.json())
+
+        return response_413
 
     if response.status_code == 415:
         response_415 = Problem.from_dict(response.json())
 
         return response_415
 
+    if response.status_code == 422:
+        response_422 = Problem.from_dict(response.json())
+
+        return response_422
+
     if response.status_code == 503:
         response_503 = Problem.from_dict(response.json())
 
         return response_503
+
+    if response.status_code == 504:
+        response_504 = Problem.from_dict(response.json())
+
+        return response_504
+
+    if response.status_code == 507:
+        response_507 = Problem.from_dict(response.json())
+
+        return response_507
 
     response_default = Problem.from_dict(response.json())
 
@@ -134,6 +172,7 @@ def sync_detailed(
     body: str,
     acks: IngestRecordsAcks | Unset = IngestRecordsAcks.MAJORITY,
     redirect: IngestRecordsRedirect | Unset = IngestRecordsRedirect.FALSE,
+    receipts: IngestRecordsReceipts | Unset = IngestRecordsReceipts.TRUE,
     idempotency_key: str | Unset = UNSET,
     producer_id: str | Unset = UNSET,
     producer_epoch: int | Unset = UNSET,
@@ -145,11 +184,13 @@ def sync_detailed(
      Each line of the body is a record as in a batch; blank lines are skipped. Each line of the answer is
     the receipt of the record whose turn it is, sent when a majority has it on disk. The last line is
     `{"end":true,"accepted":n}` or `{"problem":{…}}` with `accepted`, the number of receipts, and
-    `line`, the first line without one. Read the receipts while you send: when neither side takes what
-    the other has to say, the broker stops reading. Producer-Seq and Expected-Offset count on over the
-    lines, which then go to one partition. With an Idempotency-Key the whole may be sent again from its
-    first line: lines that are stored are answered with their receipts, further ones are stored, and a
-    line that is another one than before ends it with `idempotency-key-reused`.
+    `line`, the first line without one; after a problem the connection breaks. A problem before the
+    first receipt is the whole response, with its own status. Read the receipts while you send: when
+    neither side takes what the other has to say, the broker stops reading. Producer-Seq and Expected-
+    Offset count on over the lines, which then go to one partition. With an Idempotency-Key the whole
+    may be sent again from its first line: lines that are stored are answered with their receipts,
+    further ones are stored, and a line that is another one than before ends it with `idempotency-key-
+    reused`.
 
     Args:
         topic (str): The name of a topic. Example: orders.
@@ -158,8 +199,13 @@ def sync_detailed(
         redirect (IngestRecordsRedirect | Unset): true: answer 307 with the address of the broker
             that leads all that the request is about, if there is one. Default:
             IngestRecordsRedirect.FALSE.
-        idempotency_key (str | Unset): Makes sending the same request again safe while the
-            partition remembers the key, unless the topic gets more partitions in between.
+        receipts (IngestRecordsReceipts | Unset): false: answer only at the end, with the last
+            line or with a problem and its status. For clients and proxies that cannot read while they
+            send. Default: IngestRecordsReceipts.TRUE.
+        idempotency_key (str | Unset): Makes sending the same request again safe for 10 minutes
+            (the topic’s dedupWindowMs), unless the topic gets more partitions in between. The key of
+            an ingest has no time limit: a partition remembers its last 10,000 producers and ingest
+            keys.
         producer_id (str | Unset): With Producer-Epoch and Producer-Seq: the same for a sequence
             of records.
         producer_epoch (int | Unset): A higher one fences lower ones off.
@@ -182,6 +228,7 @@ def sync_detailed(
         body=body,
         acks=acks,
         redirect=redirect,
+        receipts=receipts,
         idempotency_key=idempotency_key,
         producer_id=producer_id,
         producer_epoch=producer_epoch,
@@ -203,6 +250,7 @@ def sync(
     body: str,
     acks: IngestRecordsAcks | Unset = IngestRecordsAcks.MAJORITY,
     redirect: IngestRecordsRedirect | Unset = IngestRecordsRedirect.FALSE,
+    receipts: IngestRecordsReceipts | Unset = IngestRecordsReceipts.TRUE,
     idempotency_key: str | Unset = UNSET,
     producer_id: str | Unset = UNSET,
     producer_epoch: int | Unset = UNSET,
@@ -214,11 +262,13 @@ def sync(
      Each line of the body is a record as in a batch; blank lines are skipped. Each line of the answer is
     the receipt of the record whose turn it is, sent when a majority has it on disk. The last line is
     `{"end":true,"accepted":n}` or `{"problem":{…}}` with `accepted`, the number of receipts, and
-    `line`, the first line without one. Read the receipts while you send: when neither side takes what
-    the other has to say, the broker stops reading. Producer-Seq and Expected-Offset count on over the
-    lines, which then go to one partition. With an Idempotency-Key the whole may be sent again from its
-    first line: lines that are stored are answered with their receipts, further ones are stored, and a
-    line that is another one than before ends it with `idempotency-key-reused`.
+    `line`, the first line without one; after a problem the connection breaks. A problem before the
+    first receipt is the whole response, with its own status. Read the receipts while you send: when
+    neither side takes what the other has to say, the broker stops reading. Producer-Seq and Expected-
+    Offset count on over the lines, which then go to one partition. With an Idempotency-Key the whole
+    may be sent again from its first line: lines that are stored are answered with their receipts,
+    further ones are stored, and a line that is another one than before ends it with `idempotency-key-
+    reused`.
 
     Args:
         topic (str): The name of a topic. Example: orders.
@@ -227,8 +277,13 @@ def sync(
         redirect (IngestRecordsRedirect | Unset): true: answer 307 with the address of the broker
             that leads all that the request is about, if there is one. Default:
             IngestRecordsRedirect.FALSE.
-        idempotency_key (str | Unset): Makes sending the same request again safe while the
-            partition remembers the key, unless the topic gets more partitions in between.
+        receipts (IngestRecordsReceipts | Unset): false: answer only at the end, with the last
+            line or with a problem and its status. For clients and proxies that cannot read while they
+            send. Default: IngestRecordsReceipts.TRUE.
+        idempotency_key (str | Unset): Makes sending the same request again safe for 10 minutes
+            (the topic’s dedupWindowMs), unless the topic gets more partitions in between. The key of
+            an ingest has no time limit: a partition remembers its last 10,000 producers and ingest
+            keys.
         producer_id (str | Unset): With Producer-Epoch and Producer-Seq: the same for a sequence
             of records.
         producer_epoch (int | Unset): A higher one fences lower ones off.
@@ -252,6 +307,7 @@ def sync(
         body=body,
         acks=acks,
         redirect=redirect,
+        receipts=receipts,
         idempotency_key=idempotency_key,
         producer_id=producer_id,
         producer_epoch=producer_epoch,
@@ -267,6 +323,7 @@ async def asyncio_detailed(
     body: str,
     acks: IngestRecordsAcks | Unset = IngestRecordsAcks.MAJORITY,
     redirect: IngestRecordsRedirect | Unset = IngestRecordsRedirect.FALSE,
+    receipts: IngestRecordsReceipts | Unset = IngestRecordsReceipts.TRUE,
     idempotency_key: str | Unset = UNSET,
     producer_id: str | Unset = UNSET,
     producer_epoch: int | Unset = UNSET,
@@ -278,11 +335,13 @@ async def asyncio_detailed(
      Each line of the body is a record as in a batch; blank lines are skipped. Each line of the answer is
     the receipt of the record whose turn it is, sent when a majority has it on disk. The last line is
     `{"end":true,"accepted":n}` or `{"problem":{…}}` with `accepted`, the number of receipts, and
-    `line`, the first line without one. Read the receipts while you send: when neither side takes what
-    the other has to say, the broker stops reading. Producer-Seq and Expected-Offset count on over the
-    lines, which then go to one partition. With an Idempotency-Key the whole may be sent again from its
-    first line: lines that are stored are answered with their receipts, further ones are stored, and a
-    line that is another one than before ends it with `idempotency-key-reused`.
+    `line`, the first line without one; after a problem the connection breaks. A problem before the
+    first receipt is the whole response, with its own status. Read the receipts while you send: when
+    neither side takes what the other has to say, the broker stops reading. Producer-Seq and Expected-
+    Offset count on over the lines, which then go to one partition. With an Idempotency-Key the whole
+    may be sent again from its first line: lines that are stored are answered with their receipts,
+    further ones are stored, and a line that is another one than before ends it with `idempotency-key-
+    reused`.
 
     Args:
         topic (str): The name of a topic. Example: orders.
@@ -291,8 +350,13 @@ async def asyncio_detailed(
         redirect (IngestRecordsRedirect | Unset): true: answer 307 with the address of the broker
             that leads all that the request is about, if there is one. Default:
             IngestRecordsRedirect.FALSE.
-        idempotency_key (str | Unset): Makes sending the same request again safe while the
-            partition remembers the key, unless the topic gets more partitions in between.
+        receipts (IngestRecordsReceipts | Unset): false: answer only at the end, with the last
+            line or with a problem and its status. For clients and proxies that cannot read while they
+            send. Default: IngestRecordsReceipts.TRUE.
+        idempotency_key (str | Unset): Makes sending the same request again safe for 10 minutes
+            (the topic’s dedupWindowMs), unless the topic gets more partitions in between. The key of
+            an ingest has no time limit: a partition remembers its last 10,000 producers and ingest
+            keys.
         producer_id (str | Unset): With Producer-Epoch and Producer-Seq: the same for a sequence
             of records.
         producer_epoch (int | Unset): A higher one fences lower ones off.
@@ -315,6 +379,7 @@ async def asyncio_detailed(
         body=body,
         acks=acks,
         redirect=redirect,
+        receipts=receipts,
         idempotency_key=idempotency_key,
         producer_id=producer_id,
         producer_epoch=producer_epoch,
@@ -334,6 +399,7 @@ async def asyncio(
     body: str,
     acks: IngestRecordsAcks | Unset = IngestRecordsAcks.MAJORITY,
     redirect: IngestRecordsRedirect | Unset = IngestRecordsRedirect.FALSE,
+    receipts: IngestRecordsReceipts | Unset = IngestRecordsReceipts.TRUE,
     idempotency_key: str | Unset = UNSET,
     producer_id: str | Unset = UNSET,
     producer_epoch: int | Unset = UNSET,
@@ -345,11 +411,13 @@ async def asyncio(
      Each line of the body is a record as in a batch; blank lines are skipped. Each line of the answer is
     the receipt of the record whose turn it is, sent when a majority has it on disk. The last line is
     `{"end":true,"accepted":n}` or `{"problem":{…}}` with `accepted`, the number of receipts, and
-    `line`, the first line without one. Read the receipts while you send: when neither side takes what
-    the other has to say, the broker stops reading. Producer-Seq and Expected-Offset count on over the
-    lines, which then go to one partition. With an Idempotency-Key the whole may be sent again from its
-    first line: lines that are stored are answered with their receipts, further ones are stored, and a
-    line that is another one than before ends it with `idempotency-key-reused`.
+    `line`, the first line without one; after a problem the connection breaks. A problem before the
+    first receipt is the whole response, with its own status. Read the receipts while you send: when
+    neither side takes what the other has to say, the broker stops reading. Producer-Seq and Expected-
+    Offset count on over the lines, which then go to one partition. With an Idempotency-Key the whole
+    may be sent again from its first line: lines that are stored are answered with their receipts,
+    further ones are stored, and a line that is another one than before ends it with `idempotency-key-
+    reused`.
 
     Args:
         topic (str): The name of a topic. Example: orders.
@@ -358,8 +426,13 @@ async def asyncio(
         redirect (IngestRecordsRedirect | Unset): true: answer 307 with the address of the broker
             that leads all that the request is about, if there is one. Default:
             IngestRecordsRedirect.FALSE.
-        idempotency_key (str | Unset): Makes sending the same request again safe while the
-            partition remembers the key, unless the topic gets more partitions in between.
+        receipts (IngestRecordsReceipts | Unset): false: answer only at the end, with the last
+            line or with a problem and its status. For clients and proxies that cannot read while they
+            send. Default: IngestRecordsReceipts.TRUE.
+        idempotency_key (str | Unset): Makes sending the same request again safe for 10 minutes
+            (the topic’s dedupWindowMs), unless the topic gets more partitions in between. The key of
+            an ingest has no time limit: a partition remembers its last 10,000 producers and ingest
+            keys.
         producer_id (str | Unset): With Producer-Epoch and Producer-Seq: the same for a sequence
             of records.
         producer_epoch (int | Unset): A higher one fences lower ones off.
@@ -384,6 +457,7 @@ async def asyncio(
             body=body,
             acks=acks,
             redirect=redirect,
+            receipts=receipts,
             idempotency_key=idempotency_key,
             producer_id=producer_id,
             producer_epoch=producer_epoch,

@@ -192,8 +192,10 @@ def sync_detailed(
         redirect (ProduceBatchRedirect | Unset): true: answer 307 with the address of the broker
             that leads all that the request is about, if there is one. Default:
             ProduceBatchRedirect.FALSE.
-        idempotency_key (str | Unset): Makes sending the same request again safe while the
-            partition remembers the key, unless the topic gets more partitions in between.
+        idempotency_key (str | Unset): Makes sending the same request again safe for 10 minutes
+            (the topic’s dedupWindowMs), unless the topic gets more partitions in between. The key of
+            an ingest has no time limit: a partition remembers its last 10,000 producers and ingest
+            keys.
         producer_id (str | Unset): With Producer-Epoch and Producer-Seq: the same for a sequence
             of records.
         producer_epoch (int | Unset): A higher one fences lower ones off.
@@ -254,8 +256,10 @@ def sync(
         redirect (ProduceBatchRedirect | Unset): true: answer 307 with the address of the broker
             that leads all that the request is about, if there is one. Default:
             ProduceBatchRedirect.FALSE.
-        idempotency_key (str | Unset): Makes sending the same request again safe while the
-            partition remembers the key, unless the topic gets more partitions in between.
+        idempotency_key (str | Unset): Makes sending the same request again safe for 10 minutes
+            (the topic’s dedupWindowMs), unless the topic gets more partitions in between. The key of
+            an ingest has no time limit: a partition remembers its last 10,000 producers and ingest
+            keys.
         producer_id (str | Unset): With Producer-Epoch and Producer-Seq: the same for a sequence
             of records.
         producer_epoch (int | Unset): A higher one fences lower ones off.
@@ -311,8 +315,10 @@ async def asyncio_detailed(
         redirect (ProduceBatchRedirect | Unset): true: answer 307 with the address of the broker
             that leads all that the request is about, if there is one. Default:
             ProduceBatchRedirect.FALSE.
-        idempotency_key (str | Unset): Makes sending the same request again safe while the
-            partition remembers the key, unless the topic gets more partitions in between.
+        idempotency_key (str | Unset): Makes sending the same request again safe for 10 minutes
+            (the topic’s dedupWindowMs), unless the topic gets more partitions in between. The key of
+            an ingest has no time limit: a partition remembers its last 10,000 producers and ingest
+            keys.
         producer_id (str | Unset): With Producer-Epoch and Producer-Seq: the same for a sequence
             of records.
         producer_epoch (int | Unset): A higher one fences lower ones off.
@@ -371,8 +377,10 @@ async def asyncio(
         redirect (ProduceBatchRedirect | Unset): true: answer 307 with the address of the broker
             that leads all that the request is about, if there is one. Default:
             ProduceBatchRedirect.FALSE.
-        idempotency_key (str | Unset): Makes sending the same request again safe while the
-            partition remembers the key, unless the topic gets more partitions in between.
+        idempotency_key (str | Unset): Makes sending the same request again safe for 10 minutes
+            (the topic’s dedupWindowMs), unless the topic gets more partitions in between. The key of
+            an ingest has no time limit: a partition remembers its last 10,000 producers and ingest
+            keys.
         producer_id (str | Unset): With Producer-Epoch and Producer-Seq: the same for a sequence
             of records.
         producer_epoch (int | Unset): A higher one fences lower ones off.

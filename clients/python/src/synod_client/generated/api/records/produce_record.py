@@ -192,7 +192,8 @@ def sync_detailed(
 ) -> Response[Any | Problem | Receipt]:
     """Append one record: the body is the value
 
-     Any bytes of any content type; the type is kept with the record. Further headers `Record-
+     Any bytes of any content type; the type is kept with the record. A body with a JSON type must be
+    valid JSON. A JSON object or array without a type is stored as JSON too. Further headers `Record-
     Header-<name>` are kept as the record’s headers. Answered when a majority has the record on disk.
 
     Args:
@@ -205,8 +206,10 @@ def sync_detailed(
         redirect (ProduceRecordRedirect | Unset): true: answer 307 with the address of the broker
             that leads all that the request is about, if there is one. Default:
             ProduceRecordRedirect.FALSE.
-        idempotency_key (str | Unset): Makes sending the same request again safe while the
-            partition remembers the key, unless the topic gets more partitions in between.
+        idempotency_key (str | Unset): Makes sending the same request again safe for 10 minutes
+            (the topic’s dedupWindowMs), unless the topic gets more partitions in between. The key of
+            an ingest has no time limit: a partition remembers its last 10,000 producers and ingest
+            keys.
         producer_id (str | Unset): With Producer-Epoch and Producer-Seq: the same for a sequence
             of records.
         producer_epoch (int | Unset): A higher one fences lower ones off.
@@ -263,7 +266,8 @@ def sync(
 ) -> Any | Problem | Receipt | None:
     """Append one record: the body is the value
 
-     Any bytes of any content type; the type is kept with the record. Further headers `Record-
+     Any bytes of any content type; the type is kept with the record. A body with a JSON type must be
+    valid JSON. A JSON object or array without a type is stored as JSON too. Further headers `Record-
     Header-<name>` are kept as the record’s headers. Answered when a majority has the record on disk.
 
     Args:
@@ -276,8 +280,10 @@ def sync(
         redirect (ProduceRecordRedirect | Unset): true: answer 307 with the address of the broker
             that leads all that the request is about, if there is one. Default:
             ProduceRecordRedirect.FALSE.
-        idempotency_key (str | Unset): Makes sending the same request again safe while the
-            partition remembers the key, unless the topic gets more partitions in between.
+        idempotency_key (str | Unset): Makes sending the same request again safe for 10 minutes
+            (the topic’s dedupWindowMs), unless the topic gets more partitions in between. The key of
+            an ingest has no time limit: a partition remembers its last 10,000 producers and ingest
+            keys.
         producer_id (str | Unset): With Producer-Epoch and Producer-Seq: the same for a sequence
             of records.
         producer_epoch (int | Unset): A higher one fences lower ones off.
@@ -329,7 +335,8 @@ async def asyncio_detailed(
 ) -> Response[Any | Problem | Receipt]:
     """Append one record: the body is the value
 
-     Any bytes of any content type; the type is kept with the record. Further headers `Record-
+     Any bytes of any content type; the type is kept with the record. A body with a JSON type must be
+    valid JSON. A JSON object or array without a type is stored as JSON too. Further headers `Record-
     Header-<name>` are kept as the record’s headers. Answered when a majority has the record on disk.
 
     Args:
@@ -342,8 +349,10 @@ async def asyncio_detailed(
         redirect (ProduceRecordRedirect | Unset): true: answer 307 with the address of the broker
             that leads all that the request is about, if there is one. Default:
             ProduceRecordRedirect.FALSE.
-        idempotency_key (str | Unset): Makes sending the same request again safe while the
-            partition remembers the key, unless the topic gets more partitions in between.
+        idempotency_key (str | Unset): Makes sending the same request again safe for 10 minutes
+            (the topic’s dedupWindowMs), unless the topic gets more partitions in between. The key of
+            an ingest has no time limit: a partition remembers its last 10,000 producers and ingest
+            keys.
         producer_id (str | Unset): With Producer-Epoch and Producer-Seq: the same for a sequence
             of records.
         producer_epoch (int | Unset): A higher one fences lower ones off.
@@ -398,7 +407,8 @@ async def asyncio(
 ) -> Any | Problem | Receipt | None:
     """Append one record: the body is the value
 
-     Any bytes of any content type; the type is kept with the record. Further headers `Record-
+     Any bytes of any content type; the type is kept with the record. A body with a JSON type must be
+    valid JSON. A JSON object or array without a type is stored as JSON too. Further headers `Record-
     Header-<name>` are kept as the record’s headers. Answered when a majority has the record on disk.
 
     Args:
@@ -411,8 +421,10 @@ async def asyncio(
         redirect (ProduceRecordRedirect | Unset): true: answer 307 with the address of the broker
             that leads all that the request is about, if there is one. Default:
             ProduceRecordRedirect.FALSE.
-        idempotency_key (str | Unset): Makes sending the same request again safe while the
-            partition remembers the key, unless the topic gets more partitions in between.
+        idempotency_key (str | Unset): Makes sending the same request again safe for 10 minutes
+            (the topic’s dedupWindowMs), unless the topic gets more partitions in between. The key of
+            an ingest has no time limit: a partition remembers its last 10,000 producers and ingest
+            keys.
         producer_id (str | Unset): With Producer-Epoch and Producer-Seq: the same for a sequence
             of records.
         producer_epoch (int | Unset): A higher one fences lower ones off.

@@ -167,13 +167,14 @@ def sync_detailed(
             time:RFC3339 (the first appended at or after) or cursor:… (where another read of the topic
             ended). Example: earliest.
         until (str | Unset): Where to end, in the forms of `from`: the page stops before that
-            record. If both ends are offsets and the page is whole, it never changes: it has an ETag,
-            may be cached for ever, and leaves out the high watermark. Example: 100.
-        consistency (ReadPageConsistency | Unset): local: what the broker that is asked knows to
-            be committed, or the leader, if it knows that it is later than MaxLag. leader: what the
-            partition’s leader knows. linearizable: not older than any answer that anybody got before
-            this request; a majority is asked. Of what is followed it says where to begin. Default:
-            ReadPageConsistency.LOCAL.
+            record. If both ends are offsets and the page is whole, it has an ETag and leaves out the
+            high watermark. If one end is a cursor, which names the topic’s id, it is also
+            `immutable`. Example: 100.
+        consistency (ReadPageConsistency | Unset): local: what this broker knows to be committed,
+            including every write that it has acknowledged; a broker that lags by more than MaxLag
+            asks the leader. leader: what the partition’s leader knows. linearizable: not older than
+            any answer that anybody got before this request; a majority is asked. Of what is followed
+            it says where to begin. Default: ReadPageConsistency.LOCAL.
         redirect (ReadPageRedirect | Unset): true: answer 307 with the address of the broker that
             leads all that the request is about, if there is one. Default: ReadPageRedirect.FALSE.
         limit (int | Unset): How many records at most. Default: 100.
@@ -243,13 +244,14 @@ def sync(
             time:RFC3339 (the first appended at or after) or cursor:… (where another read of the topic
             ended). Example: earliest.
         until (str | Unset): Where to end, in the forms of `from`: the page stops before that
-            record. If both ends are offsets and the page is whole, it never changes: it has an ETag,
-            may be cached for ever, and leaves out the high watermark. Example: 100.
-        consistency (ReadPageConsistency | Unset): local: what the broker that is asked knows to
-            be committed, or the leader, if it knows that it is later than MaxLag. leader: what the
-            partition’s leader knows. linearizable: not older than any answer that anybody got before
-            this request; a majority is asked. Of what is followed it says where to begin. Default:
-            ReadPageConsistency.LOCAL.
+            record. If both ends are offsets and the page is whole, it has an ETag and leaves out the
+            high watermark. If one end is a cursor, which names the topic’s id, it is also
+            `immutable`. Example: 100.
+        consistency (ReadPageConsistency | Unset): local: what this broker knows to be committed,
+            including every write that it has acknowledged; a broker that lags by more than MaxLag
+            asks the leader. leader: what the partition’s leader knows. linearizable: not older than
+            any answer that anybody got before this request; a majority is asked. Of what is followed
+            it says where to begin. Default: ReadPageConsistency.LOCAL.
         redirect (ReadPageRedirect | Unset): true: answer 307 with the address of the broker that
             leads all that the request is about, if there is one. Default: ReadPageRedirect.FALSE.
         limit (int | Unset): How many records at most. Default: 100.
@@ -314,13 +316,14 @@ async def asyncio_detailed(
             time:RFC3339 (the first appended at or after) or cursor:… (where another read of the topic
             ended). Example: earliest.
         until (str | Unset): Where to end, in the forms of `from`: the page stops before that
-            record. If both ends are offsets and the page is whole, it never changes: it has an ETag,
-            may be cached for ever, and leaves out the high watermark. Example: 100.
-        consistency (ReadPageConsistency | Unset): local: what the broker that is asked knows to
-            be committed, or the leader, if it knows that it is later than MaxLag. leader: what the
-            partition’s leader knows. linearizable: not older than any answer that anybody got before
-            this request; a majority is asked. Of what is followed it says where to begin. Default:
-            ReadPageConsistency.LOCAL.
+            record. If both ends are offsets and the page is whole, it has an ETag and leaves out the
+            high watermark. If one end is a cursor, which names the topic’s id, it is also
+            `immutable`. Example: 100.
+        consistency (ReadPageConsistency | Unset): local: what this broker knows to be committed,
+            including every write that it has acknowledged; a broker that lags by more than MaxLag
+            asks the leader. leader: what the partition’s leader knows. linearizable: not older than
+            any answer that anybody got before this request; a majority is asked. Of what is followed
+            it says where to begin. Default: ReadPageConsistency.LOCAL.
         redirect (ReadPageRedirect | Unset): true: answer 307 with the address of the broker that
             leads all that the request is about, if there is one. Default: ReadPageRedirect.FALSE.
         limit (int | Unset): How many records at most. Default: 100.
@@ -388,13 +391,14 @@ async def asyncio(
             time:RFC3339 (the first appended at or after) or cursor:… (where another read of the topic
             ended). Example: earliest.
         until (str | Unset): Where to end, in the forms of `from`: the page stops before that
-            record. If both ends are offsets and the page is whole, it never changes: it has an ETag,
-            may be cached for ever, and leaves out the high watermark. Example: 100.
-        consistency (ReadPageConsistency | Unset): local: what the broker that is asked knows to
-            be committed, or the leader, if it knows that it is later than MaxLag. leader: what the
-            partition’s leader knows. linearizable: not older than any answer that anybody got before
-            this request; a majority is asked. Of what is followed it says where to begin. Default:
-            ReadPageConsistency.LOCAL.
+            record. If both ends are offsets and the page is whole, it has an ETag and leaves out the
+            high watermark. If one end is a cursor, which names the topic’s id, it is also
+            `immutable`. Example: 100.
+        consistency (ReadPageConsistency | Unset): local: what this broker knows to be committed,
+            including every write that it has acknowledged; a broker that lags by more than MaxLag
+            asks the leader. leader: what the partition’s leader knows. linearizable: not older than
+            any answer that anybody got before this request; a majority is asked. Of what is followed
+            it says where to begin. Default: ReadPageConsistency.LOCAL.
         redirect (ReadPageRedirect | Unset): true: answer 307 with the address of the broker that
             leads all that the request is about, if there is one. Default: ReadPageRedirect.FALSE.
         limit (int | Unset): How many records at most. Default: 100.

@@ -154,11 +154,11 @@ def sync_detailed(
             time:RFC3339 (the first appended at or after) or cursor:… (where another read of the topic
             ended). Example: earliest.
         cursor (str | Unset): The cursor of the page before, instead of `from`.
-        consistency (ReadTopicConsistency | Unset): local: what the broker that is asked knows to
-            be committed, or the leader, if it knows that it is later than MaxLag. leader: what the
-            partition’s leader knows. linearizable: not older than any answer that anybody got before
-            this request; a majority is asked. Of what is followed it says where to begin. Default:
-            ReadTopicConsistency.LOCAL.
+        consistency (ReadTopicConsistency | Unset): local: what this broker knows to be committed,
+            including every write that it has acknowledged; a broker that lags by more than MaxLag
+            asks the leader. leader: what the partition’s leader knows. linearizable: not older than
+            any answer that anybody got before this request; a majority is asked. Of what is followed
+            it says where to begin. Default: ReadTopicConsistency.LOCAL.
         redirect (ReadTopicRedirect | Unset): true: answer 307 with the address of the broker that
             leads all that the request is about, if there is one. Default: ReadTopicRedirect.FALSE.
         limit (int | Unset): How many records at most. Default: 100.
@@ -222,11 +222,11 @@ def sync(
             time:RFC3339 (the first appended at or after) or cursor:… (where another read of the topic
             ended). Example: earliest.
         cursor (str | Unset): The cursor of the page before, instead of `from`.
-        consistency (ReadTopicConsistency | Unset): local: what the broker that is asked knows to
-            be committed, or the leader, if it knows that it is later than MaxLag. leader: what the
-            partition’s leader knows. linearizable: not older than any answer that anybody got before
-            this request; a majority is asked. Of what is followed it says where to begin. Default:
-            ReadTopicConsistency.LOCAL.
+        consistency (ReadTopicConsistency | Unset): local: what this broker knows to be committed,
+            including every write that it has acknowledged; a broker that lags by more than MaxLag
+            asks the leader. leader: what the partition’s leader knows. linearizable: not older than
+            any answer that anybody got before this request; a majority is asked. Of what is followed
+            it says where to begin. Default: ReadTopicConsistency.LOCAL.
         redirect (ReadTopicRedirect | Unset): true: answer 307 with the address of the broker that
             leads all that the request is about, if there is one. Default: ReadTopicRedirect.FALSE.
         limit (int | Unset): How many records at most. Default: 100.
@@ -285,11 +285,11 @@ async def asyncio_detailed(
             time:RFC3339 (the first appended at or after) or cursor:… (where another read of the topic
             ended). Example: earliest.
         cursor (str | Unset): The cursor of the page before, instead of `from`.
-        consistency (ReadTopicConsistency | Unset): local: what the broker that is asked knows to
-            be committed, or the leader, if it knows that it is later than MaxLag. leader: what the
-            partition’s leader knows. linearizable: not older than any answer that anybody got before
-            this request; a majority is asked. Of what is followed it says where to begin. Default:
-            ReadTopicConsistency.LOCAL.
+        consistency (ReadTopicConsistency | Unset): local: what this broker knows to be committed,
+            including every write that it has acknowledged; a broker that lags by more than MaxLag
+            asks the leader. leader: what the partition’s leader knows. linearizable: not older than
+            any answer that anybody got before this request; a majority is asked. Of what is followed
+            it says where to begin. Default: ReadTopicConsistency.LOCAL.
         redirect (ReadTopicRedirect | Unset): true: answer 307 with the address of the broker that
             leads all that the request is about, if there is one. Default: ReadTopicRedirect.FALSE.
         limit (int | Unset): How many records at most. Default: 100.
@@ -351,11 +351,11 @@ async def asyncio(
             time:RFC3339 (the first appended at or after) or cursor:… (where another read of the topic
             ended). Example: earliest.
         cursor (str | Unset): The cursor of the page before, instead of `from`.
-        consistency (ReadTopicConsistency | Unset): local: what the broker that is asked knows to
-            be committed, or the leader, if it knows that it is later than MaxLag. leader: what the
-            partition’s leader knows. linearizable: not older than any answer that anybody got before
-            this request; a majority is asked. Of what is followed it says where to begin. Default:
-            ReadTopicConsistency.LOCAL.
+        consistency (ReadTopicConsistency | Unset): local: what this broker knows to be committed,
+            including every write that it has acknowledged; a broker that lags by more than MaxLag
+            asks the leader. leader: what the partition’s leader knows. linearizable: not older than
+            any answer that anybody got before this request; a majority is asked. Of what is followed
+            it says where to begin. Default: ReadTopicConsistency.LOCAL.
         redirect (ReadTopicRedirect | Unset): true: answer 307 with the address of the broker that
             leads all that the request is about, if there is one. Default: ReadTopicRedirect.FALSE.
         limit (int | Unset): How many records at most. Default: 100.

@@ -140,7 +140,7 @@ def sync_detailed(
     """Read records as they arrive, one JSON object a line
 
      NDJSON of `Record`. A blank line comes every 15 seconds in which no record did: skip it. A stream
-    that fails after it began ends with a line `{"problem": …}`.
+    that fails after it began sends a line `{"problem": …}` and breaks the connection.
 
     Args:
         topic (str): The name of a topic. Example: orders.
@@ -151,11 +151,11 @@ def sync_detailed(
         follow (StreamTopicFollow | Unset): false: end at what is readable now, and begin at the
             earliest record unless `from` says otherwise. Default: StreamTopicFollow.TRUE.
         partition (int | Unset): Only this partition.
-        consistency (StreamTopicConsistency | Unset): local: what the broker that is asked knows
-            to be committed, or the leader, if it knows that it is later than MaxLag. leader: what the
-            partition’s leader knows. linearizable: not older than any answer that anybody got before
-            this request; a majority is asked. Of what is followed it says where to begin. Default:
-            StreamTopicConsistency.LOCAL.
+        consistency (StreamTopicConsistency | Unset): local: what this broker knows to be
+            committed, including every write that it has acknowledged; a broker that lags by more than
+            MaxLag asks the leader. leader: what the partition’s leader knows. linearizable: not older
+            than any answer that anybody got before this request; a majority is asked. Of what is
+            followed it says where to begin. Default: StreamTopicConsistency.LOCAL.
         redirect (StreamTopicRedirect | Unset): true: answer 307 with the address of the broker
             that leads all that the request is about, if there is one. Default:
             StreamTopicRedirect.FALSE.
@@ -202,7 +202,7 @@ def sync(
     """Read records as they arrive, one JSON object a line
 
      NDJSON of `Record`. A blank line comes every 15 seconds in which no record did: skip it. A stream
-    that fails after it began ends with a line `{"problem": …}`.
+    that fails after it began sends a line `{"problem": …}` and breaks the connection.
 
     Args:
         topic (str): The name of a topic. Example: orders.
@@ -213,11 +213,11 @@ def sync(
         follow (StreamTopicFollow | Unset): false: end at what is readable now, and begin at the
             earliest record unless `from` says otherwise. Default: StreamTopicFollow.TRUE.
         partition (int | Unset): Only this partition.
-        consistency (StreamTopicConsistency | Unset): local: what the broker that is asked knows
-            to be committed, or the leader, if it knows that it is later than MaxLag. leader: what the
-            partition’s leader knows. linearizable: not older than any answer that anybody got before
-            this request; a majority is asked. Of what is followed it says where to begin. Default:
-            StreamTopicConsistency.LOCAL.
+        consistency (StreamTopicConsistency | Unset): local: what this broker knows to be
+            committed, including every write that it has acknowledged; a broker that lags by more than
+            MaxLag asks the leader. leader: what the partition’s leader knows. linearizable: not older
+            than any answer that anybody got before this request; a majority is asked. Of what is
+            followed it says where to begin. Default: StreamTopicConsistency.LOCAL.
         redirect (StreamTopicRedirect | Unset): true: answer 307 with the address of the broker
             that leads all that the request is about, if there is one. Default:
             StreamTopicRedirect.FALSE.
@@ -259,7 +259,7 @@ async def asyncio_detailed(
     """Read records as they arrive, one JSON object a line
 
      NDJSON of `Record`. A blank line comes every 15 seconds in which no record did: skip it. A stream
-    that fails after it began ends with a line `{"problem": …}`.
+    that fails after it began sends a line `{"problem": …}` and breaks the connection.
 
     Args:
         topic (str): The name of a topic. Example: orders.
@@ -270,11 +270,11 @@ async def asyncio_detailed(
         follow (StreamTopicFollow | Unset): false: end at what is readable now, and begin at the
             earliest record unless `from` says otherwise. Default: StreamTopicFollow.TRUE.
         partition (int | Unset): Only this partition.
-        consistency (StreamTopicConsistency | Unset): local: what the broker that is asked knows
-            to be committed, or the leader, if it knows that it is later than MaxLag. leader: what the
-            partition’s leader knows. linearizable: not older than any answer that anybody got before
-            this request; a majority is asked. Of what is followed it says where to begin. Default:
-            StreamTopicConsistency.LOCAL.
+        consistency (StreamTopicConsistency | Unset): local: what this broker knows to be
+            committed, including every write that it has acknowledged; a broker that lags by more than
+            MaxLag asks the leader. leader: what the partition’s leader knows. linearizable: not older
+            than any answer that anybody got before this request; a majority is asked. Of what is
+            followed it says where to begin. Default: StreamTopicConsistency.LOCAL.
         redirect (StreamTopicRedirect | Unset): true: answer 307 with the address of the broker
             that leads all that the request is about, if there is one. Default:
             StreamTopicRedirect.FALSE.
@@ -319,7 +319,7 @@ async def asyncio(
     """Read records as they arrive, one JSON object a line
 
      NDJSON of `Record`. A blank line comes every 15 seconds in which no record did: skip it. A stream
-    that fails after it began ends with a line `{"problem": …}`.
+    that fails after it began sends a line `{"problem": …}` and breaks the connection.
 
     Args:
         topic (str): The name of a topic. Example: orders.
@@ -330,11 +330,11 @@ async def asyncio(
         follow (StreamTopicFollow | Unset): false: end at what is readable now, and begin at the
             earliest record unless `from` says otherwise. Default: StreamTopicFollow.TRUE.
         partition (int | Unset): Only this partition.
-        consistency (StreamTopicConsistency | Unset): local: what the broker that is asked knows
-            to be committed, or the leader, if it knows that it is later than MaxLag. leader: what the
-            partition’s leader knows. linearizable: not older than any answer that anybody got before
-            this request; a majority is asked. Of what is followed it says where to begin. Default:
-            StreamTopicConsistency.LOCAL.
+        consistency (StreamTopicConsistency | Unset): local: what this broker knows to be
+            committed, including every write that it has acknowledged; a broker that lags by more than
+            MaxLag asks the leader. leader: what the partition’s leader knows. linearizable: not older
+            than any answer that anybody got before this request; a majority is asked. Of what is
+            followed it says where to begin. Default: StreamTopicConsistency.LOCAL.
         redirect (StreamTopicRedirect | Unset): true: answer 307 with the address of the broker
             that leads all that the request is about, if there is one. Default:
             StreamTopicRedirect.FALSE.

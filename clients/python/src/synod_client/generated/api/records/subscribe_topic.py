@@ -20,6 +20,7 @@ def _get_kwargs(
     consistency: SubscribeTopicConsistency | Unset = SubscribeTopicConsistency.LOCAL,
     redirect: SubscribeTopicRedirect | Unset = SubscribeTopicRedirect.FALSE,
     batch: int | Unset = UNSET,
+    max_bytes: int | Unset = UNSET,
     values: SubscribeTopicValues | Unset = UNSET,
     read_after: str | Unset = UNSET,
 ) -> dict[str, Any]:
@@ -46,6 +47,8 @@ def _get_kwargs(
     params["redirect"] = json_redirect
 
     params["batch"] = batch
+
+    params["maxBytes"] = max_bytes
 
     json_values: str | Unset = UNSET
     if not isinstance(values, Unset):
@@ -143,6 +146,7 @@ def sync_detailed(
     consistency: SubscribeTopicConsistency | Unset = SubscribeTopicConsistency.LOCAL,
     redirect: SubscribeTopicRedirect | Unset = SubscribeTopicRedirect.FALSE,
     batch: int | Unset = UNSET,
+    max_bytes: int | Unset = UNSET,
     values: SubscribeTopicValues | Unset = UNSET,
     read_after: str | Unset = UNSET,
 ) -> Response[Any | Problem]:
@@ -159,15 +163,18 @@ def sync_detailed(
             time:RFC3339 (the first appended at or after) or cursor:… (where another read of the topic
             ended). Example: earliest.
         partition (int | Unset): Only this partition.
-        consistency (SubscribeTopicConsistency | Unset): local: what the broker that is asked
-            knows to be committed, or the leader, if it knows that it is later than MaxLag. leader:
-            what the partition’s leader knows. linearizable: not older than any answer that anybody
-            got before this request; a majority is asked. Of what is followed it says where to begin.
-            Default: SubscribeTopicConsistency.LOCAL.
+        consistency (SubscribeTopicConsistency | Unset): local: what this broker knows to be
+            committed, including every write that it has acknowledged; a broker that lags by more than
+            MaxLag asks the leader. leader: what the partition’s leader knows. linearizable: not older
+            than any answer that anybody got before this request; a majority is asked. Of what is
+            followed it says where to begin. Default: SubscribeTopicConsistency.LOCAL.
         redirect (SubscribeTopicRedirect | Unset): true: answer 307 with the address of the broker
             that leads all that the request is about, if there is one. Default:
             SubscribeTopicRedirect.FALSE.
         batch (int | Unset): Frames are arrays of up to so many records.
+        max_bytes (int | Unset): The largest frame to send. A record that does not fit comes as a
+            reference: its position, `omitted: true`, the `size` of its value, and the `href` to fetch
+            it from.
         values (SubscribeTopicValues | Unset): only: frames are the values alone.
         read_after (str | Unset): Records that the answer must know of, as receipts tell them:
             partition@offset, with commas. Whatever was written is so read on any broker. Example:
@@ -188,6 +195,7 @@ def sync_detailed(
         consistency=consistency,
         redirect=redirect,
         batch=batch,
+        max_bytes=max_bytes,
         values=values,
         read_after=read_after,
     )
@@ -208,6 +216,7 @@ def sync(
     consistency: SubscribeTopicConsistency | Unset = SubscribeTopicConsistency.LOCAL,
     redirect: SubscribeTopicRedirect | Unset = SubscribeTopicRedirect.FALSE,
     batch: int | Unset = UNSET,
+    max_bytes: int | Unset = UNSET,
     values: SubscribeTopicValues | Unset = UNSET,
     read_after: str | Unset = UNSET,
 ) -> Any | Problem | None:
@@ -224,15 +233,18 @@ def sync(
             time:RFC3339 (the first appended at or after) or cursor:… (where another read of the topic
             ended). Example: earliest.
         partition (int | Unset): Only this partition.
-        consistency (SubscribeTopicConsistency | Unset): local: what the broker that is asked
-            knows to be committed, or the leader, if it knows that it is later than MaxLag. leader:
-            what the partition’s leader knows. linearizable: not older than any answer that anybody
-            got before this request; a majority is asked. Of what is followed it says where to begin.
-            Default: SubscribeTopicConsistency.LOCAL.
+        consistency (SubscribeTopicConsistency | Unset): local: what this broker knows to be
+            committed, including every write that it has acknowledged; a broker that lags by more than
+            MaxLag asks the leader. leader: what the partition’s leader knows. linearizable: not older
+            than any answer that anybody got before this request; a majority is asked. Of what is
+            followed it says where to begin. Default: SubscribeTopicConsistency.LOCAL.
         redirect (SubscribeTopicRedirect | Unset): true: answer 307 with the address of the broker
             that leads all that the request is about, if there is one. Default:
             SubscribeTopicRedirect.FALSE.
         batch (int | Unset): Frames are arrays of up to so many records.
+        max_bytes (int | Unset): The largest frame to send. A record that does not fit comes as a
+            reference: its position, `omitted: true`, the `size` of its value, and the `href` to fetch
+            it from.
         values (SubscribeTopicValues | Unset): only: frames are the values alone.
         read_after (str | Unset): Records that the answer must know of, as receipts tell them:
             partition@offset, with commas. Whatever was written is so read on any broker. Example:
@@ -254,6 +266,7 @@ def sync(
         consistency=consistency,
         redirect=redirect,
         batch=batch,
+        max_bytes=max_bytes,
         values=values,
         read_after=read_after,
     ).parsed
@@ -268,6 +281,7 @@ async def asyncio_detailed(
     consistency: SubscribeTopicConsistency | Unset = SubscribeTopicConsistency.LOCAL,
     redirect: SubscribeTopicRedirect | Unset = SubscribeTopicRedirect.FALSE,
     batch: int | Unset = UNSET,
+    max_bytes: int | Unset = UNSET,
     values: SubscribeTopicValues | Unset = UNSET,
     read_after: str | Unset = UNSET,
 ) -> Response[Any | Problem]:
@@ -284,15 +298,18 @@ async def asyncio_detailed(
             time:RFC3339 (the first appended at or after) or cursor:… (where another read of the topic
             ended). Example: earliest.
         partition (int | Unset): Only this partition.
-        consistency (SubscribeTopicConsistency | Unset): local: what the broker that is asked
-            knows to be committed, or the leader, if it knows that it is later than MaxLag. leader:
-            what the partition’s leader knows. linearizable: not older than any answer that anybody
-            got before this request; a majority is asked. Of what is followed it says where to begin.
-            Default: SubscribeTopicConsistency.LOCAL.
+        consistency (SubscribeTopicConsistency | Unset): local: what this broker knows to be
+            committed, including every write that it has acknowledged; a broker that lags by more than
+            MaxLag asks the leader. leader: what the partition’s leader knows. linearizable: not older
+            than any answer that anybody got before this request; a majority is asked. Of what is
+            followed it says where to begin. Default: SubscribeTopicConsistency.LOCAL.
         redirect (SubscribeTopicRedirect | Unset): true: answer 307 with the address of the broker
             that leads all that the request is about, if there is one. Default:
             SubscribeTopicRedirect.FALSE.
         batch (int | Unset): Frames are arrays of up to so many records.
+        max_bytes (int | Unset): The largest frame to send. A record that does not fit comes as a
+            reference: its position, `omitted: true`, the `size` of its value, and the `href` to fetch
+            it from.
         values (SubscribeTopicValues | Unset): only: frames are the values alone.
         read_after (str | Unset): Records that the answer must know of, as receipts tell them:
             partition@offset, with commas. Whatever was written is so read on any broker. Example:
@@ -313,6 +330,7 @@ async def asyncio_detailed(
         consistency=consistency,
         redirect=redirect,
         batch=batch,
+        max_bytes=max_bytes,
         values=values,
         read_after=read_after,
     )
@@ -331,6 +349,7 @@ async def asyncio(
     consistency: SubscribeTopicConsistency | Unset = SubscribeTopicConsistency.LOCAL,
     redirect: SubscribeTopicRedirect | Unset = SubscribeTopicRedirect.FALSE,
     batch: int | Unset = UNSET,
+    max_bytes: int | Unset = UNSET,
     values: SubscribeTopicValues | Unset = UNSET,
     read_after: str | Unset = UNSET,
 ) -> Any | Problem | None:
@@ -347,15 +366,18 @@ async def asyncio(
             time:RFC3339 (the first appended at or after) or cursor:… (where another read of the topic
             ended). Example: earliest.
         partition (int | Unset): Only this partition.
-        consistency (SubscribeTopicConsistency | Unset): local: what the broker that is asked
-            knows to be committed, or the leader, if it knows that it is later than MaxLag. leader:
-            what the partition’s leader knows. linearizable: not older than any answer that anybody
-            got before this request; a majority is asked. Of what is followed it says where to begin.
-            Default: SubscribeTopicConsistency.LOCAL.
+        consistency (SubscribeTopicConsistency | Unset): local: what this broker knows to be
+            committed, including every write that it has acknowledged; a broker that lags by more than
+            MaxLag asks the leader. leader: what the partition’s leader knows. linearizable: not older
+            than any answer that anybody got before this request; a majority is asked. Of what is
+            followed it says where to begin. Default: SubscribeTopicConsistency.LOCAL.
         redirect (SubscribeTopicRedirect | Unset): true: answer 307 with the address of the broker
             that leads all that the request is about, if there is one. Default:
             SubscribeTopicRedirect.FALSE.
         batch (int | Unset): Frames are arrays of up to so many records.
+        max_bytes (int | Unset): The largest frame to send. A record that does not fit comes as a
+            reference: its position, `omitted: true`, the `size` of its value, and the `href` to fetch
+            it from.
         values (SubscribeTopicValues | Unset): only: frames are the values alone.
         read_after (str | Unset): Records that the answer must know of, as receipts tell them:
             partition@offset, with commas. Whatever was written is so read on any broker. Example:
@@ -378,6 +400,7 @@ async def asyncio(
             consistency=consistency,
             redirect=redirect,
             batch=batch,
+            max_bytes=max_bytes,
             values=values,
             read_after=read_after,
         )

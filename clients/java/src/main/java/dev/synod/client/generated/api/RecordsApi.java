@@ -1,6 +1,6 @@
 /*
  * Synod
- * A replicated, durable message log. Produce with POST, read with GET or subscribe over WebSocket. Any broker takes any request. Failures are `application/problem+json`; `code` says what went wrong, `hint` what to try next, and /problems/{code} on any broker what it means. This document is at /docs for people to read.
+ * A replicated, durable message log. Produce with POST, read with GET or subscribe over WebSocket. Any broker takes any request. Failures are `application/problem+json`; `code` says what went wrong, `hint` what to try next, and /problems/{code} on any broker what it means. This document is at /docs for people to read. In request bodies, an optional field that is null counts as left out, unless its description gives null a meaning.
  *
  * The version of the OpenAPI document: 1.0.0
  * 
@@ -83,10 +83,11 @@ public class RecordsApi {
      * @param topic The name of a topic. (required)
      * @param from An offset (one partition only), 0@17,1@12 (partition@next offset; the others from the earliest), earliest, latest, -N (the last N of each partition), time:RFC3339 (the first appended at or after) or cursor:… (where another read of the topic ended). (optional)
      * @param partition Only this partition. (optional)
-     * @param consistency local: what the broker that is asked knows to be committed, or the leader, if it knows that it is later than MaxLag. leader: what the partition’s leader knows. linearizable: not older than any answer that anybody got before this request; a majority is asked. Of what is followed it says where to begin. (optional, default to local)
+     * @param consistency local: what this broker knows to be committed, including every write that it has acknowledged; a broker that lags by more than MaxLag asks the leader. leader: what the partition’s leader knows. linearizable: not older than any answer that anybody got before this request; a majority is asked. Of what is followed it says where to begin. (optional, default to local)
      * @param redirect true: answer 307 with the address of the broker that leads all that the request is about, if there is one. (optional, default to false)
+     * @param lastEventId The same as the header Last-Event-ID, as EventSource polyfills send it. The header wins. (optional)
      * @param readAfter Records that the answer must know of, as receipts tell them: partition@offset, with commas. Whatever was written is so read on any broker. (optional)
-     * @param lastEventId The id of the last event that was seen; counts instead of &#x60;from&#x60;. (optional)
+     * @param lastEventId2 The id of the last event that was seen; counts instead of &#x60;from&#x60;. (optional)
      * @param _callback Callback for upload/download progress
      * @return Call to execute
      * @throws ApiException If fail to serialize the request body object
@@ -106,7 +107,7 @@ public class RecordsApi {
         <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
-    public okhttp3.Call followEventsCall(@javax.annotation.Nonnull String topic, @javax.annotation.Nullable String from, @javax.annotation.Nullable Long partition, @javax.annotation.Nullable String consistency, @javax.annotation.Nullable String redirect, @javax.annotation.Nullable String readAfter, @javax.annotation.Nullable String lastEventId, final ApiCallback _callback) throws ApiException {
+    public okhttp3.Call followEventsCall(@javax.annotation.Nonnull String topic, @javax.annotation.Nullable String from, @javax.annotation.Nullable Long partition, @javax.annotation.Nullable String consistency, @javax.annotation.Nullable String redirect, @javax.annotation.Nullable String lastEventId, @javax.annotation.Nullable String readAfter, @javax.annotation.Nullable String lastEventId2, final ApiCallback _callback) throws ApiException {
         String basePath = null;
         // Operation Servers
         String[] localBasePaths = new String[] {  };
@@ -148,6 +149,10 @@ public class RecordsApi {
             localVarQueryParams.addAll(localVarApiClient.parameterToPair("redirect", redirect));
         }
 
+        if (lastEventId != null) {
+            localVarQueryParams.addAll(localVarApiClient.parameterToPair("lastEventId", lastEventId));
+        }
+
         final String[] localVarAccepts = {
             "text/event-stream",
             "application/problem+json"
@@ -169,8 +174,8 @@ public class RecordsApi {
         }
 
 
-        if (lastEventId != null) {
-            localVarHeaderParams.put("last-event-id", localVarApiClient.parameterToString(lastEventId));
+        if (lastEventId2 != null) {
+            localVarHeaderParams.put("last-event-id", localVarApiClient.parameterToString(lastEventId2));
         }
 
 
@@ -179,26 +184,27 @@ public class RecordsApi {
     }
 
     @SuppressWarnings("rawtypes")
-    private okhttp3.Call followEventsValidateBeforeCall(@javax.annotation.Nonnull String topic, @javax.annotation.Nullable String from, @javax.annotation.Nullable Long partition, @javax.annotation.Nullable String consistency, @javax.annotation.Nullable String redirect, @javax.annotation.Nullable String readAfter, @javax.annotation.Nullable String lastEventId, final ApiCallback _callback) throws ApiException {
+    private okhttp3.Call followEventsValidateBeforeCall(@javax.annotation.Nonnull String topic, @javax.annotation.Nullable String from, @javax.annotation.Nullable Long partition, @javax.annotation.Nullable String consistency, @javax.annotation.Nullable String redirect, @javax.annotation.Nullable String lastEventId, @javax.annotation.Nullable String readAfter, @javax.annotation.Nullable String lastEventId2, final ApiCallback _callback) throws ApiException {
         // verify the required parameter 'topic' is set
         if (topic == null) {
             throw new ApiException("Missing the required parameter 'topic' when calling followEvents(Async)");
         }
 
-        return followEventsCall(topic, from, partition, consistency, redirect, readAfter, lastEventId, _callback);
+        return followEventsCall(topic, from, partition, consistency, redirect, lastEventId, readAfter, lastEventId2, _callback);
 
     }
 
     /**
      * Read records as they arrive, as server-sent events
-     * For EventSource: each event is one &#x60;Record&#x60; as JSON, its id the cursor after it. Nothing is skipped or repeated when the browser connects again. A comment comes every 15 seconds. A failure ends it with an event &#x60;problem&#x60;; one that passes does so from the beginning, with status 200, if &#x60;Accept&#x60; names &#x60;text/event-stream&#x60;: any other status would end an EventSource for good.
+     * For EventSource: each event is one &#x60;Record&#x60; as JSON, its id the cursor after it. Nothing is skipped or repeated when the browser connects again. A comment comes every 15 seconds. If the records at the cursor are gone, an event &#x60;reset&#x60; gives the &#x60;reason&#x60; and, after a trim, how many were &#x60;lost&#x60;; the first record that is left follows. A failure ends the stream with an event &#x60;problem&#x60;. If &#x60;Accept&#x60; names &#x60;text/event-stream&#x60;, a transient failure or a missing topic is reported that way from the start, with status 200: any other status would stop an EventSource for good.
      * @param topic The name of a topic. (required)
      * @param from An offset (one partition only), 0@17,1@12 (partition@next offset; the others from the earliest), earliest, latest, -N (the last N of each partition), time:RFC3339 (the first appended at or after) or cursor:… (where another read of the topic ended). (optional)
      * @param partition Only this partition. (optional)
-     * @param consistency local: what the broker that is asked knows to be committed, or the leader, if it knows that it is later than MaxLag. leader: what the partition’s leader knows. linearizable: not older than any answer that anybody got before this request; a majority is asked. Of what is followed it says where to begin. (optional, default to local)
+     * @param consistency local: what this broker knows to be committed, including every write that it has acknowledged; a broker that lags by more than MaxLag asks the leader. leader: what the partition’s leader knows. linearizable: not older than any answer that anybody got before this request; a majority is asked. Of what is followed it says where to begin. (optional, default to local)
      * @param redirect true: answer 307 with the address of the broker that leads all that the request is about, if there is one. (optional, default to false)
+     * @param lastEventId The same as the header Last-Event-ID, as EventSource polyfills send it. The header wins. (optional)
      * @param readAfter Records that the answer must know of, as receipts tell them: partition@offset, with commas. Whatever was written is so read on any broker. (optional)
-     * @param lastEventId The id of the last event that was seen; counts instead of &#x60;from&#x60;. (optional)
+     * @param lastEventId2 The id of the last event that was seen; counts instead of &#x60;from&#x60;. (optional)
      * @return String
      * @throws ApiException If fail to call the API, e.g. server error or cannot deserialize the response body
      * @http.response.details
@@ -217,21 +223,22 @@ public class RecordsApi {
         <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
-    public String followEvents(@javax.annotation.Nonnull String topic, @javax.annotation.Nullable String from, @javax.annotation.Nullable Long partition, @javax.annotation.Nullable String consistency, @javax.annotation.Nullable String redirect, @javax.annotation.Nullable String readAfter, @javax.annotation.Nullable String lastEventId) throws ApiException {
-        ApiResponse<String> localVarResp = followEventsWithHttpInfo(topic, from, partition, consistency, redirect, readAfter, lastEventId);
+    public String followEvents(@javax.annotation.Nonnull String topic, @javax.annotation.Nullable String from, @javax.annotation.Nullable Long partition, @javax.annotation.Nullable String consistency, @javax.annotation.Nullable String redirect, @javax.annotation.Nullable String lastEventId, @javax.annotation.Nullable String readAfter, @javax.annotation.Nullable String lastEventId2) throws ApiException {
+        ApiResponse<String> localVarResp = followEventsWithHttpInfo(topic, from, partition, consistency, redirect, lastEventId, readAfter, lastEventId2);
         return localVarResp.getData();
     }
 
     /**
      * Read records as they arrive, as server-sent events
-     * For EventSource: each event is one &#x60;Record&#x60; as JSON, its id the cursor after it. Nothing is skipped or repeated when the browser connects again. A comment comes every 15 seconds. A failure ends it with an event &#x60;problem&#x60;; one that passes does so from the beginning, with status 200, if &#x60;Accept&#x60; names &#x60;text/event-stream&#x60;: any other status would end an EventSource for good.
+     * For EventSource: each event is one &#x60;Record&#x60; as JSON, its id the cursor after it. Nothing is skipped or repeated when the browser connects again. A comment comes every 15 seconds. If the records at the cursor are gone, an event &#x60;reset&#x60; gives the &#x60;reason&#x60; and, after a trim, how many were &#x60;lost&#x60;; the first record that is left follows. A failure ends the stream with an event &#x60;problem&#x60;. If &#x60;Accept&#x60; names &#x60;text/event-stream&#x60;, a transient failure or a missing topic is reported that way from the start, with status 200: any other status would stop an EventSource for good.
      * @param topic The name of a topic. (required)
      * @param from An offset (one partition only), 0@17,1@12 (partition@next offset; the others from the earliest), earliest, latest, -N (the last N of each partition), time:RFC3339 (the first appended at or after) or cursor:… (where another read of the topic ended). (optional)
      * @param partition Only this partition. (optional)
-     * @param consistency local: what the broker that is asked knows to be committed, or the leader, if it knows that it is later than MaxLag. leader: what the partition’s leader knows. linearizable: not older than any answer that anybody got before this request; a majority is asked. Of what is followed it says where to begin. (optional, default to local)
+     * @param consistency local: what this broker knows to be committed, including every write that it has acknowledged; a broker that lags by more than MaxLag asks the leader. leader: what the partition’s leader knows. linearizable: not older than any answer that anybody got before this request; a majority is asked. Of what is followed it says where to begin. (optional, default to local)
      * @param redirect true: answer 307 with the address of the broker that leads all that the request is about, if there is one. (optional, default to false)
+     * @param lastEventId The same as the header Last-Event-ID, as EventSource polyfills send it. The header wins. (optional)
      * @param readAfter Records that the answer must know of, as receipts tell them: partition@offset, with commas. Whatever was written is so read on any broker. (optional)
-     * @param lastEventId The id of the last event that was seen; counts instead of &#x60;from&#x60;. (optional)
+     * @param lastEventId2 The id of the last event that was seen; counts instead of &#x60;from&#x60;. (optional)
      * @return ApiResponse&lt;String&gt;
      * @throws ApiException If fail to call the API, e.g. server error or cannot deserialize the response body
      * @http.response.details
@@ -250,22 +257,23 @@ public class RecordsApi {
         <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
-    public ApiResponse<String> followEventsWithHttpInfo(@javax.annotation.Nonnull String topic, @javax.annotation.Nullable String from, @javax.annotation.Nullable Long partition, @javax.annotation.Nullable String consistency, @javax.annotation.Nullable String redirect, @javax.annotation.Nullable String readAfter, @javax.annotation.Nullable String lastEventId) throws ApiException {
-        okhttp3.Call localVarCall = followEventsValidateBeforeCall(topic, from, partition, consistency, redirect, readAfter, lastEventId, null);
+    public ApiResponse<String> followEventsWithHttpInfo(@javax.annotation.Nonnull String topic, @javax.annotation.Nullable String from, @javax.annotation.Nullable Long partition, @javax.annotation.Nullable String consistency, @javax.annotation.Nullable String redirect, @javax.annotation.Nullable String lastEventId, @javax.annotation.Nullable String readAfter, @javax.annotation.Nullable String lastEventId2) throws ApiException {
+        okhttp3.Call localVarCall = followEventsValidateBeforeCall(topic, from, partition, consistency, redirect, lastEventId, readAfter, lastEventId2, null);
         Type localVarReturnType = new TypeToken<String>(){}.getType();
         return localVarApiClient.execute(localVarCall, localVarReturnType);
     }
 
     /**
      * Read records as they arrive, as server-sent events (asynchronously)
-     * For EventSource: each event is one &#x60;Record&#x60; as JSON, its id the cursor after it. Nothing is skipped or repeated when the browser connects again. A comment comes every 15 seconds. A failure ends it with an event &#x60;problem&#x60;; one that passes does so from the beginning, with status 200, if &#x60;Accept&#x60; names &#x60;text/event-stream&#x60;: any other status would end an EventSource for good.
+     * For EventSource: each event is one &#x60;Record&#x60; as JSON, its id the cursor after it. Nothing is skipped or repeated when the browser connects again. A comment comes every 15 seconds. If the records at the cursor are gone, an event &#x60;reset&#x60; gives the &#x60;reason&#x60; and, after a trim, how many were &#x60;lost&#x60;; the first record that is left follows. A failure ends the stream with an event &#x60;problem&#x60;. If &#x60;Accept&#x60; names &#x60;text/event-stream&#x60;, a transient failure or a missing topic is reported that way from the start, with status 200: any other status would stop an EventSource for good.
      * @param topic The name of a topic. (required)
      * @param from An offset (one partition only), 0@17,1@12 (partition@next offset; the others from the earliest), earliest, latest, -N (the last N of each partition), time:RFC3339 (the first appended at or after) or cursor:… (where another read of the topic ended). (optional)
      * @param partition Only this partition. (optional)
-     * @param consistency local: what the broker that is asked knows to be committed, or the leader, if it knows that it is later than MaxLag. leader: what the partition’s leader knows. linearizable: not older than any answer that anybody got before this request; a majority is asked. Of what is followed it says where to begin. (optional, default to local)
+     * @param consistency local: what this broker knows to be committed, including every write that it has acknowledged; a broker that lags by more than MaxLag asks the leader. leader: what the partition’s leader knows. linearizable: not older than any answer that anybody got before this request; a majority is asked. Of what is followed it says where to begin. (optional, default to local)
      * @param redirect true: answer 307 with the address of the broker that leads all that the request is about, if there is one. (optional, default to false)
+     * @param lastEventId The same as the header Last-Event-ID, as EventSource polyfills send it. The header wins. (optional)
      * @param readAfter Records that the answer must know of, as receipts tell them: partition@offset, with commas. Whatever was written is so read on any broker. (optional)
-     * @param lastEventId The id of the last event that was seen; counts instead of &#x60;from&#x60;. (optional)
+     * @param lastEventId2 The id of the last event that was seen; counts instead of &#x60;from&#x60;. (optional)
      * @param _callback The callback to be executed when the API call finishes
      * @return The request call
      * @throws ApiException If fail to process the API call, e.g. serializing the request body object
@@ -285,9 +293,9 @@ public class RecordsApi {
         <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
-    public okhttp3.Call followEventsAsync(@javax.annotation.Nonnull String topic, @javax.annotation.Nullable String from, @javax.annotation.Nullable Long partition, @javax.annotation.Nullable String consistency, @javax.annotation.Nullable String redirect, @javax.annotation.Nullable String readAfter, @javax.annotation.Nullable String lastEventId, final ApiCallback<String> _callback) throws ApiException {
+    public okhttp3.Call followEventsAsync(@javax.annotation.Nonnull String topic, @javax.annotation.Nullable String from, @javax.annotation.Nullable Long partition, @javax.annotation.Nullable String consistency, @javax.annotation.Nullable String redirect, @javax.annotation.Nullable String lastEventId, @javax.annotation.Nullable String readAfter, @javax.annotation.Nullable String lastEventId2, final ApiCallback<String> _callback) throws ApiException {
 
-        okhttp3.Call localVarCall = followEventsValidateBeforeCall(topic, from, partition, consistency, redirect, readAfter, lastEventId, _callback);
+        okhttp3.Call localVarCall = followEventsValidateBeforeCall(topic, from, partition, consistency, redirect, lastEventId, readAfter, lastEventId2, _callback);
         Type localVarReturnType = new TypeToken<String>(){}.getType();
         localVarApiClient.executeAsync(localVarCall, localVarReturnType, _callback);
         return localVarCall;
@@ -298,7 +306,8 @@ public class RecordsApi {
      * @param body Records as lines of JSON, each a RecordInput. (required)
      * @param acks all: wait for every replica that is in sync, too. (optional, default to majority)
      * @param redirect true: answer 307 with the address of the broker that leads all that the request is about, if there is one. (optional, default to false)
-     * @param idempotencyKey Makes sending the same request again safe while the partition remembers the key, unless the topic gets more partitions in between. (optional)
+     * @param receipts false: answer only at the end, with the last line or with a problem and its status. For clients and proxies that cannot read while they send. (optional, default to true)
+     * @param idempotencyKey Makes sending the same request again safe for 10 minutes (the topic’s dedupWindowMs), unless the topic gets more partitions in between. The key of an ingest has no time limit: a partition remembers its last 10,000 producers and ingest keys. (optional)
      * @param producerId With Producer-Epoch and Producer-Seq: the same for a sequence of records. (optional)
      * @param producerEpoch A higher one fences lower ones off. (optional)
      * @param producerSeq Counts the producer’s records in one partition, from 0. (optional)
@@ -312,16 +321,22 @@ public class RecordsApi {
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
         <tr><td> 200 </td><td> Receipts as lines of JSON, and a last line. </td><td>  * Request-Id - Names this request in the broker’s log. <br>  * Synod-Broker - The broker that answered. <br>  </td></tr>
         <tr><td> 307 </td><td> Another broker leads all that the request is about. </td><td>  * Request-Id - Names this request in the broker’s log. <br>  * Synod-Broker - The broker that answered. <br>  * Location - The same request there. <br>  </td></tr>
-        <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
-        <tr><td> 404 </td><td> &#x60;topic-not-found&#x60; </td><td>  -  </td></tr>
+        <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;malformed-json&#x60;, &#x60;unknown-field&#x60;, &#x60;invalid-field&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;producer-fenced&#x60; </td><td>  -  </td></tr>
+        <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;partition-not-found&#x60; </td><td>  -  </td></tr>
+        <tr><td> 409 </td><td> &#x60;sequence-gap&#x60;, &#x60;topic-closed&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60; </td><td>  -  </td></tr>
+        <tr><td> 412 </td><td> &#x60;offset-mismatch&#x60; </td><td>  -  </td></tr>
+        <tr><td> 413 </td><td> &#x60;record-too-large&#x60; </td><td>  -  </td></tr>
         <tr><td> 415 </td><td> &#x60;unsupported-media-type&#x60; </td><td>  -  </td></tr>
-        <tr><td> 503 </td><td> &#x60;no-leader&#x60;, &#x60;no-quorum&#x60; </td><td>  -  </td></tr>
+        <tr><td> 422 </td><td> &#x60;idempotency-key-reused&#x60; </td><td>  -  </td></tr>
+        <tr><td> 503 </td><td> &#x60;no-leader&#x60;, &#x60;no-quorum&#x60;, &#x60;not-enough-in-sync&#x60;, &#x60;partial-append&#x60; </td><td>  -  </td></tr>
+        <tr><td> 504 </td><td> &#x60;outcome-unknown&#x60; </td><td>  -  </td></tr>
+        <tr><td> 507 </td><td> &#x60;topic-full&#x60;, &#x60;disk-full&#x60; </td><td>  -  </td></tr>
         <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
-    public okhttp3.Call ingestRecordsCall(@javax.annotation.Nonnull String topic, @javax.annotation.Nonnull String body, @javax.annotation.Nullable String acks, @javax.annotation.Nullable String redirect, @javax.annotation.Nullable String idempotencyKey, @javax.annotation.Nullable String producerId, @javax.annotation.Nullable Long producerEpoch, @javax.annotation.Nullable Long producerSeq, @javax.annotation.Nullable Long expectedOffset, final ApiCallback _callback) throws ApiException {
+    public okhttp3.Call ingestRecordsCall(@javax.annotation.Nonnull String topic, @javax.annotation.Nonnull String body, @javax.annotation.Nullable String acks, @javax.annotation.Nullable String redirect, @javax.annotation.Nullable String receipts, @javax.annotation.Nullable String idempotencyKey, @javax.annotation.Nullable String producerId, @javax.annotation.Nullable Long producerEpoch, @javax.annotation.Nullable Long producerSeq, @javax.annotation.Nullable Long expectedOffset, final ApiCallback _callback) throws ApiException {
         String basePath = null;
         // Operation Servers
         String[] localBasePaths = new String[] {  };
@@ -353,6 +368,10 @@ public class RecordsApi {
 
         if (redirect != null) {
             localVarQueryParams.addAll(localVarApiClient.parameterToPair("redirect", redirect));
+        }
+
+        if (receipts != null) {
+            localVarQueryParams.addAll(localVarApiClient.parameterToPair("receipts", receipts));
         }
 
         final String[] localVarAccepts = {
@@ -402,7 +421,7 @@ public class RecordsApi {
     }
 
     @SuppressWarnings("rawtypes")
-    private okhttp3.Call ingestRecordsValidateBeforeCall(@javax.annotation.Nonnull String topic, @javax.annotation.Nonnull String body, @javax.annotation.Nullable String acks, @javax.annotation.Nullable String redirect, @javax.annotation.Nullable String idempotencyKey, @javax.annotation.Nullable String producerId, @javax.annotation.Nullable Long producerEpoch, @javax.annotation.Nullable Long producerSeq, @javax.annotation.Nullable Long expectedOffset, final ApiCallback _callback) throws ApiException {
+    private okhttp3.Call ingestRecordsValidateBeforeCall(@javax.annotation.Nonnull String topic, @javax.annotation.Nonnull String body, @javax.annotation.Nullable String acks, @javax.annotation.Nullable String redirect, @javax.annotation.Nullable String receipts, @javax.annotation.Nullable String idempotencyKey, @javax.annotation.Nullable String producerId, @javax.annotation.Nullable Long producerEpoch, @javax.annotation.Nullable Long producerSeq, @javax.annotation.Nullable Long expectedOffset, final ApiCallback _callback) throws ApiException {
         // verify the required parameter 'topic' is set
         if (topic == null) {
             throw new ApiException("Missing the required parameter 'topic' when calling ingestRecords(Async)");
@@ -413,18 +432,19 @@ public class RecordsApi {
             throw new ApiException("Missing the required parameter 'body' when calling ingestRecords(Async)");
         }
 
-        return ingestRecordsCall(topic, body, acks, redirect, idempotencyKey, producerId, producerEpoch, producerSeq, expectedOffset, _callback);
+        return ingestRecordsCall(topic, body, acks, redirect, receipts, idempotencyKey, producerId, producerEpoch, producerSeq, expectedOffset, _callback);
 
     }
 
     /**
      * Append records without an end, one a line
-     * Each line of the body is a record as in a batch; blank lines are skipped. Each line of the answer is the receipt of the record whose turn it is, sent when a majority has it on disk. The last line is &#x60;{\&quot;end\&quot;:true,\&quot;accepted\&quot;:n}&#x60; or &#x60;{\&quot;problem\&quot;:{…}}&#x60; with &#x60;accepted&#x60;, the number of receipts, and &#x60;line&#x60;, the first line without one. Read the receipts while you send: when neither side takes what the other has to say, the broker stops reading. Producer-Seq and Expected-Offset count on over the lines, which then go to one partition. With an Idempotency-Key the whole may be sent again from its first line: lines that are stored are answered with their receipts, further ones are stored, and a line that is another one than before ends it with &#x60;idempotency-key-reused&#x60;.
+     * Each line of the body is a record as in a batch; blank lines are skipped. Each line of the answer is the receipt of the record whose turn it is, sent when a majority has it on disk. The last line is &#x60;{\&quot;end\&quot;:true,\&quot;accepted\&quot;:n}&#x60; or &#x60;{\&quot;problem\&quot;:{…}}&#x60; with &#x60;accepted&#x60;, the number of receipts, and &#x60;line&#x60;, the first line without one; after a problem the connection breaks. A problem before the first receipt is the whole response, with its own status. Read the receipts while you send: when neither side takes what the other has to say, the broker stops reading. Producer-Seq and Expected-Offset count on over the lines, which then go to one partition. With an Idempotency-Key the whole may be sent again from its first line: lines that are stored are answered with their receipts, further ones are stored, and a line that is another one than before ends it with &#x60;idempotency-key-reused&#x60;.
      * @param topic The name of a topic. (required)
      * @param body Records as lines of JSON, each a RecordInput. (required)
      * @param acks all: wait for every replica that is in sync, too. (optional, default to majority)
      * @param redirect true: answer 307 with the address of the broker that leads all that the request is about, if there is one. (optional, default to false)
-     * @param idempotencyKey Makes sending the same request again safe while the partition remembers the key, unless the topic gets more partitions in between. (optional)
+     * @param receipts false: answer only at the end, with the last line or with a problem and its status. For clients and proxies that cannot read while they send. (optional, default to true)
+     * @param idempotencyKey Makes sending the same request again safe for 10 minutes (the topic’s dedupWindowMs), unless the topic gets more partitions in between. The key of an ingest has no time limit: a partition remembers its last 10,000 producers and ingest keys. (optional)
      * @param producerId With Producer-Epoch and Producer-Seq: the same for a sequence of records. (optional)
      * @param producerEpoch A higher one fences lower ones off. (optional)
      * @param producerSeq Counts the producer’s records in one partition, from 0. (optional)
@@ -437,28 +457,35 @@ public class RecordsApi {
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
         <tr><td> 200 </td><td> Receipts as lines of JSON, and a last line. </td><td>  * Request-Id - Names this request in the broker’s log. <br>  * Synod-Broker - The broker that answered. <br>  </td></tr>
         <tr><td> 307 </td><td> Another broker leads all that the request is about. </td><td>  * Request-Id - Names this request in the broker’s log. <br>  * Synod-Broker - The broker that answered. <br>  * Location - The same request there. <br>  </td></tr>
-        <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
-        <tr><td> 404 </td><td> &#x60;topic-not-found&#x60; </td><td>  -  </td></tr>
+        <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;malformed-json&#x60;, &#x60;unknown-field&#x60;, &#x60;invalid-field&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;producer-fenced&#x60; </td><td>  -  </td></tr>
+        <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;partition-not-found&#x60; </td><td>  -  </td></tr>
+        <tr><td> 409 </td><td> &#x60;sequence-gap&#x60;, &#x60;topic-closed&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60; </td><td>  -  </td></tr>
+        <tr><td> 412 </td><td> &#x60;offset-mismatch&#x60; </td><td>  -  </td></tr>
+        <tr><td> 413 </td><td> &#x60;record-too-large&#x60; </td><td>  -  </td></tr>
         <tr><td> 415 </td><td> &#x60;unsupported-media-type&#x60; </td><td>  -  </td></tr>
-        <tr><td> 503 </td><td> &#x60;no-leader&#x60;, &#x60;no-quorum&#x60; </td><td>  -  </td></tr>
+        <tr><td> 422 </td><td> &#x60;idempotency-key-reused&#x60; </td><td>  -  </td></tr>
+        <tr><td> 503 </td><td> &#x60;no-leader&#x60;, &#x60;no-quorum&#x60;, &#x60;not-enough-in-sync&#x60;, &#x60;partial-append&#x60; </td><td>  -  </td></tr>
+        <tr><td> 504 </td><td> &#x60;outcome-unknown&#x60; </td><td>  -  </td></tr>
+        <tr><td> 507 </td><td> &#x60;topic-full&#x60;, &#x60;disk-full&#x60; </td><td>  -  </td></tr>
         <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
-    public String ingestRecords(@javax.annotation.Nonnull String topic, @javax.annotation.Nonnull String body, @javax.annotation.Nullable String acks, @javax.annotation.Nullable String redirect, @javax.annotation.Nullable String idempotencyKey, @javax.annotation.Nullable String producerId, @javax.annotation.Nullable Long producerEpoch, @javax.annotation.Nullable Long producerSeq, @javax.annotation.Nullable Long expectedOffset) throws ApiException {
-        ApiResponse<String> localVarResp = ingestRecordsWithHttpInfo(topic, body, acks, redirect, idempotencyKey, producerId, producerEpoch, producerSeq, expectedOffset);
+    public String ingestRecords(@javax.annotation.Nonnull String topic, @javax.annotation.Nonnull String body, @javax.annotation.Nullable String acks, @javax.annotation.Nullable String redirect, @javax.annotation.Nullable String receipts, @javax.annotation.Nullable String idempotencyKey, @javax.annotation.Nullable String producerId, @javax.annotation.Nullable Long producerEpoch, @javax.annotation.Nullable Long producerSeq, @javax.annotation.Nullable Long expectedOffset) throws ApiException {
+        ApiResponse<String> localVarResp = ingestRecordsWithHttpInfo(topic, body, acks, redirect, receipts, idempotencyKey, producerId, producerEpoch, producerSeq, expectedOffset);
         return localVarResp.getData();
     }
 
     /**
      * Append records without an end, one a line
-     * Each line of the body is a record as in a batch; blank lines are skipped. Each line of the answer is the receipt of the record whose turn it is, sent when a majority has it on disk. The last line is &#x60;{\&quot;end\&quot;:true,\&quot;accepted\&quot;:n}&#x60; or &#x60;{\&quot;problem\&quot;:{…}}&#x60; with &#x60;accepted&#x60;, the number of receipts, and &#x60;line&#x60;, the first line without one. Read the receipts while you send: when neither side takes what the other has to say, the broker stops reading. Producer-Seq and Expected-Offset count on over the lines, which then go to one partition. With an Idempotency-Key the whole may be sent again from its first line: lines that are stored are answered with their receipts, further ones are stored, and a line that is another one than before ends it with &#x60;idempotency-key-reused&#x60;.
+     * Each line of the body is a record as in a batch; blank lines are skipped. Each line of the answer is the receipt of the record whose turn it is, sent when a majority has it on disk. The last line is &#x60;{\&quot;end\&quot;:true,\&quot;accepted\&quot;:n}&#x60; or &#x60;{\&quot;problem\&quot;:{…}}&#x60; with &#x60;accepted&#x60;, the number of receipts, and &#x60;line&#x60;, the first line without one; after a problem the connection breaks. A problem before the first receipt is the whole response, with its own status. Read the receipts while you send: when neither side takes what the other has to say, the broker stops reading. Producer-Seq and Expected-Offset count on over the lines, which then go to one partition. With an Idempotency-Key the whole may be sent again from its first line: lines that are stored are answered with their receipts, further ones are stored, and a line that is another one than before ends it with &#x60;idempotency-key-reused&#x60;.
      * @param topic The name of a topic. (required)
      * @param body Records as lines of JSON, each a RecordInput. (required)
      * @param acks all: wait for every replica that is in sync, too. (optional, default to majority)
      * @param redirect true: answer 307 with the address of the broker that leads all that the request is about, if there is one. (optional, default to false)
-     * @param idempotencyKey Makes sending the same request again safe while the partition remembers the key, unless the topic gets more partitions in between. (optional)
+     * @param receipts false: answer only at the end, with the last line or with a problem and its status. For clients and proxies that cannot read while they send. (optional, default to true)
+     * @param idempotencyKey Makes sending the same request again safe for 10 minutes (the topic’s dedupWindowMs), unless the topic gets more partitions in between. The key of an ingest has no time limit: a partition remembers its last 10,000 producers and ingest keys. (optional)
      * @param producerId With Producer-Epoch and Producer-Seq: the same for a sequence of records. (optional)
      * @param producerEpoch A higher one fences lower ones off. (optional)
      * @param producerSeq Counts the producer’s records in one partition, from 0. (optional)
@@ -471,29 +498,36 @@ public class RecordsApi {
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
         <tr><td> 200 </td><td> Receipts as lines of JSON, and a last line. </td><td>  * Request-Id - Names this request in the broker’s log. <br>  * Synod-Broker - The broker that answered. <br>  </td></tr>
         <tr><td> 307 </td><td> Another broker leads all that the request is about. </td><td>  * Request-Id - Names this request in the broker’s log. <br>  * Synod-Broker - The broker that answered. <br>  * Location - The same request there. <br>  </td></tr>
-        <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
-        <tr><td> 404 </td><td> &#x60;topic-not-found&#x60; </td><td>  -  </td></tr>
+        <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;malformed-json&#x60;, &#x60;unknown-field&#x60;, &#x60;invalid-field&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;producer-fenced&#x60; </td><td>  -  </td></tr>
+        <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;partition-not-found&#x60; </td><td>  -  </td></tr>
+        <tr><td> 409 </td><td> &#x60;sequence-gap&#x60;, &#x60;topic-closed&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60; </td><td>  -  </td></tr>
+        <tr><td> 412 </td><td> &#x60;offset-mismatch&#x60; </td><td>  -  </td></tr>
+        <tr><td> 413 </td><td> &#x60;record-too-large&#x60; </td><td>  -  </td></tr>
         <tr><td> 415 </td><td> &#x60;unsupported-media-type&#x60; </td><td>  -  </td></tr>
-        <tr><td> 503 </td><td> &#x60;no-leader&#x60;, &#x60;no-quorum&#x60; </td><td>  -  </td></tr>
+        <tr><td> 422 </td><td> &#x60;idempotency-key-reused&#x60; </td><td>  -  </td></tr>
+        <tr><td> 503 </td><td> &#x60;no-leader&#x60;, &#x60;no-quorum&#x60;, &#x60;not-enough-in-sync&#x60;, &#x60;partial-append&#x60; </td><td>  -  </td></tr>
+        <tr><td> 504 </td><td> &#x60;outcome-unknown&#x60; </td><td>  -  </td></tr>
+        <tr><td> 507 </td><td> &#x60;topic-full&#x60;, &#x60;disk-full&#x60; </td><td>  -  </td></tr>
         <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
-    public ApiResponse<String> ingestRecordsWithHttpInfo(@javax.annotation.Nonnull String topic, @javax.annotation.Nonnull String body, @javax.annotation.Nullable String acks, @javax.annotation.Nullable String redirect, @javax.annotation.Nullable String idempotencyKey, @javax.annotation.Nullable String producerId, @javax.annotation.Nullable Long producerEpoch, @javax.annotation.Nullable Long producerSeq, @javax.annotation.Nullable Long expectedOffset) throws ApiException {
-        okhttp3.Call localVarCall = ingestRecordsValidateBeforeCall(topic, body, acks, redirect, idempotencyKey, producerId, producerEpoch, producerSeq, expectedOffset, null);
+    public ApiResponse<String> ingestRecordsWithHttpInfo(@javax.annotation.Nonnull String topic, @javax.annotation.Nonnull String body, @javax.annotation.Nullable String acks, @javax.annotation.Nullable String redirect, @javax.annotation.Nullable String receipts, @javax.annotation.Nullable String idempotencyKey, @javax.annotation.Nullable String producerId, @javax.annotation.Nullable Long producerEpoch, @javax.annotation.Nullable Long producerSeq, @javax.annotation.Nullable Long expectedOffset) throws ApiException {
+        okhttp3.Call localVarCall = ingestRecordsValidateBeforeCall(topic, body, acks, redirect, receipts, idempotencyKey, producerId, producerEpoch, producerSeq, expectedOffset, null);
         Type localVarReturnType = new TypeToken<String>(){}.getType();
         return localVarApiClient.execute(localVarCall, localVarReturnType);
     }
 
     /**
      * Append records without an end, one a line (asynchronously)
-     * Each line of the body is a record as in a batch; blank lines are skipped. Each line of the answer is the receipt of the record whose turn it is, sent when a majority has it on disk. The last line is &#x60;{\&quot;end\&quot;:true,\&quot;accepted\&quot;:n}&#x60; or &#x60;{\&quot;problem\&quot;:{…}}&#x60; with &#x60;accepted&#x60;, the number of receipts, and &#x60;line&#x60;, the first line without one. Read the receipts while you send: when neither side takes what the other has to say, the broker stops reading. Producer-Seq and Expected-Offset count on over the lines, which then go to one partition. With an Idempotency-Key the whole may be sent again from its first line: lines that are stored are answered with their receipts, further ones are stored, and a line that is another one than before ends it with &#x60;idempotency-key-reused&#x60;.
+     * Each line of the body is a record as in a batch; blank lines are skipped. Each line of the answer is the receipt of the record whose turn it is, sent when a majority has it on disk. The last line is &#x60;{\&quot;end\&quot;:true,\&quot;accepted\&quot;:n}&#x60; or &#x60;{\&quot;problem\&quot;:{…}}&#x60; with &#x60;accepted&#x60;, the number of receipts, and &#x60;line&#x60;, the first line without one; after a problem the connection breaks. A problem before the first receipt is the whole response, with its own status. Read the receipts while you send: when neither side takes what the other has to say, the broker stops reading. Producer-Seq and Expected-Offset count on over the lines, which then go to one partition. With an Idempotency-Key the whole may be sent again from its first line: lines that are stored are answered with their receipts, further ones are stored, and a line that is another one than before ends it with &#x60;idempotency-key-reused&#x60;.
      * @param topic The name of a topic. (required)
      * @param body Records as lines of JSON, each a RecordInput. (required)
      * @param acks all: wait for every replica that is in sync, too. (optional, default to majority)
      * @param redirect true: answer 307 with the address of the broker that leads all that the request is about, if there is one. (optional, default to false)
-     * @param idempotencyKey Makes sending the same request again safe while the partition remembers the key, unless the topic gets more partitions in between. (optional)
+     * @param receipts false: answer only at the end, with the last line or with a problem and its status. For clients and proxies that cannot read while they send. (optional, default to true)
+     * @param idempotencyKey Makes sending the same request again safe for 10 minutes (the topic’s dedupWindowMs), unless the topic gets more partitions in between. The key of an ingest has no time limit: a partition remembers its last 10,000 producers and ingest keys. (optional)
      * @param producerId With Producer-Epoch and Producer-Seq: the same for a sequence of records. (optional)
      * @param producerEpoch A higher one fences lower ones off. (optional)
      * @param producerSeq Counts the producer’s records in one partition, from 0. (optional)
@@ -507,18 +541,24 @@ public class RecordsApi {
         <tr><td> Status Code </td><td> Description </td><td> Response Headers </td></tr>
         <tr><td> 200 </td><td> Receipts as lines of JSON, and a last line. </td><td>  * Request-Id - Names this request in the broker’s log. <br>  * Synod-Broker - The broker that answered. <br>  </td></tr>
         <tr><td> 307 </td><td> Another broker leads all that the request is about. </td><td>  * Request-Id - Names this request in the broker’s log. <br>  * Synod-Broker - The broker that answered. <br>  * Location - The same request there. <br>  </td></tr>
-        <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
-        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
-        <tr><td> 404 </td><td> &#x60;topic-not-found&#x60; </td><td>  -  </td></tr>
+        <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;malformed-json&#x60;, &#x60;unknown-field&#x60;, &#x60;invalid-field&#x60; </td><td>  -  </td></tr>
+        <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;producer-fenced&#x60; </td><td>  -  </td></tr>
+        <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;partition-not-found&#x60; </td><td>  -  </td></tr>
+        <tr><td> 409 </td><td> &#x60;sequence-gap&#x60;, &#x60;topic-closed&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60; </td><td>  -  </td></tr>
+        <tr><td> 412 </td><td> &#x60;offset-mismatch&#x60; </td><td>  -  </td></tr>
+        <tr><td> 413 </td><td> &#x60;record-too-large&#x60; </td><td>  -  </td></tr>
         <tr><td> 415 </td><td> &#x60;unsupported-media-type&#x60; </td><td>  -  </td></tr>
-        <tr><td> 503 </td><td> &#x60;no-leader&#x60;, &#x60;no-quorum&#x60; </td><td>  -  </td></tr>
+        <tr><td> 422 </td><td> &#x60;idempotency-key-reused&#x60; </td><td>  -  </td></tr>
+        <tr><td> 503 </td><td> &#x60;no-leader&#x60;, &#x60;no-quorum&#x60;, &#x60;not-enough-in-sync&#x60;, &#x60;partial-append&#x60; </td><td>  -  </td></tr>
+        <tr><td> 504 </td><td> &#x60;outcome-unknown&#x60; </td><td>  -  </td></tr>
+        <tr><td> 507 </td><td> &#x60;topic-full&#x60;, &#x60;disk-full&#x60; </td><td>  -  </td></tr>
         <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
-    public okhttp3.Call ingestRecordsAsync(@javax.annotation.Nonnull String topic, @javax.annotation.Nonnull String body, @javax.annotation.Nullable String acks, @javax.annotation.Nullable String redirect, @javax.annotation.Nullable String idempotencyKey, @javax.annotation.Nullable String producerId, @javax.annotation.Nullable Long producerEpoch, @javax.annotation.Nullable Long producerSeq, @javax.annotation.Nullable Long expectedOffset, final ApiCallback<String> _callback) throws ApiException {
+    public okhttp3.Call ingestRecordsAsync(@javax.annotation.Nonnull String topic, @javax.annotation.Nonnull String body, @javax.annotation.Nullable String acks, @javax.annotation.Nullable String redirect, @javax.annotation.Nullable String receipts, @javax.annotation.Nullable String idempotencyKey, @javax.annotation.Nullable String producerId, @javax.annotation.Nullable Long producerEpoch, @javax.annotation.Nullable Long producerSeq, @javax.annotation.Nullable Long expectedOffset, final ApiCallback<String> _callback) throws ApiException {
 
-        okhttp3.Call localVarCall = ingestRecordsValidateBeforeCall(topic, body, acks, redirect, idempotencyKey, producerId, producerEpoch, producerSeq, expectedOffset, _callback);
+        okhttp3.Call localVarCall = ingestRecordsValidateBeforeCall(topic, body, acks, redirect, receipts, idempotencyKey, producerId, producerEpoch, producerSeq, expectedOffset, _callback);
         Type localVarReturnType = new TypeToken<String>(){}.getType();
         localVarApiClient.executeAsync(localVarCall, localVarReturnType, _callback);
         return localVarCall;
@@ -666,7 +706,7 @@ public class RecordsApi {
      * @param batch  (required)
      * @param acks all: wait for every replica that is in sync, too. (optional, default to majority)
      * @param redirect true: answer 307 with the address of the broker that leads all that the request is about, if there is one. (optional, default to false)
-     * @param idempotencyKey Makes sending the same request again safe while the partition remembers the key, unless the topic gets more partitions in between. (optional)
+     * @param idempotencyKey Makes sending the same request again safe for 10 minutes (the topic’s dedupWindowMs), unless the topic gets more partitions in between. The key of an ingest has no time limit: a partition remembers its last 10,000 producers and ingest keys. (optional)
      * @param producerId With Producer-Epoch and Producer-Seq: the same for a sequence of records. (optional)
      * @param producerEpoch A higher one fences lower ones off. (optional)
      * @param producerSeq Counts the producer’s records in one partition, from 0. (optional)
@@ -799,7 +839,7 @@ public class RecordsApi {
      * @param batch  (required)
      * @param acks all: wait for every replica that is in sync, too. (optional, default to majority)
      * @param redirect true: answer 307 with the address of the broker that leads all that the request is about, if there is one. (optional, default to false)
-     * @param idempotencyKey Makes sending the same request again safe while the partition remembers the key, unless the topic gets more partitions in between. (optional)
+     * @param idempotencyKey Makes sending the same request again safe for 10 minutes (the topic’s dedupWindowMs), unless the topic gets more partitions in between. The key of an ingest has no time limit: a partition remembers its last 10,000 producers and ingest keys. (optional)
      * @param producerId With Producer-Epoch and Producer-Seq: the same for a sequence of records. (optional)
      * @param producerEpoch A higher one fences lower ones off. (optional)
      * @param producerSeq Counts the producer’s records in one partition, from 0. (optional)
@@ -840,7 +880,7 @@ public class RecordsApi {
      * @param batch  (required)
      * @param acks all: wait for every replica that is in sync, too. (optional, default to majority)
      * @param redirect true: answer 307 with the address of the broker that leads all that the request is about, if there is one. (optional, default to false)
-     * @param idempotencyKey Makes sending the same request again safe while the partition remembers the key, unless the topic gets more partitions in between. (optional)
+     * @param idempotencyKey Makes sending the same request again safe for 10 minutes (the topic’s dedupWindowMs), unless the topic gets more partitions in between. The key of an ingest has no time limit: a partition remembers its last 10,000 producers and ingest keys. (optional)
      * @param producerId With Producer-Epoch and Producer-Seq: the same for a sequence of records. (optional)
      * @param producerEpoch A higher one fences lower ones off. (optional)
      * @param producerSeq Counts the producer’s records in one partition, from 0. (optional)
@@ -882,7 +922,7 @@ public class RecordsApi {
      * @param batch  (required)
      * @param acks all: wait for every replica that is in sync, too. (optional, default to majority)
      * @param redirect true: answer 307 with the address of the broker that leads all that the request is about, if there is one. (optional, default to false)
-     * @param idempotencyKey Makes sending the same request again safe while the partition remembers the key, unless the topic gets more partitions in between. (optional)
+     * @param idempotencyKey Makes sending the same request again safe for 10 minutes (the topic’s dedupWindowMs), unless the topic gets more partitions in between. The key of an ingest has no time limit: a partition remembers its last 10,000 producers and ingest keys. (optional)
      * @param producerId With Producer-Epoch and Producer-Seq: the same for a sequence of records. (optional)
      * @param producerEpoch A higher one fences lower ones off. (optional)
      * @param producerSeq Counts the producer’s records in one partition, from 0. (optional)
@@ -927,7 +967,7 @@ public class RecordsApi {
      * @param partition The partition; if left out, the key or the turn decides. (optional)
      * @param acks all: wait for every replica that is in sync, too. (optional, default to majority)
      * @param redirect true: answer 307 with the address of the broker that leads all that the request is about, if there is one. (optional, default to false)
-     * @param idempotencyKey Makes sending the same request again safe while the partition remembers the key, unless the topic gets more partitions in between. (optional)
+     * @param idempotencyKey Makes sending the same request again safe for 10 minutes (the topic’s dedupWindowMs), unless the topic gets more partitions in between. The key of an ingest has no time limit: a partition remembers its last 10,000 producers and ingest keys. (optional)
      * @param producerId With Producer-Epoch and Producer-Seq: the same for a sequence of records. (optional)
      * @param producerEpoch A higher one fences lower ones off. (optional)
      * @param producerSeq Counts the producer’s records in one partition, from 0. (optional)
@@ -943,7 +983,7 @@ public class RecordsApi {
         <tr><td> 200 </td><td> Stored already, by an earlier try. </td><td>  * Request-Id - Names this request in the broker’s log. <br>  * Synod-Broker - The broker that answered. <br>  * Synod-Leader - The broker that leads the partition. <br>  * Idempotency-Replayed - true: an earlier request with this key was stored. <br>  </td></tr>
         <tr><td> 201 </td><td> Stored. </td><td>  * Request-Id - Names this request in the broker’s log. <br>  * Synod-Broker - The broker that answered. <br>  * Synod-Leader - The broker that leads the partition. <br>  </td></tr>
         <tr><td> 307 </td><td> Another broker leads all that the request is about. </td><td>  * Request-Id - Names this request in the broker’s log. <br>  * Synod-Broker - The broker that answered. <br>  * Location - The same request there. <br>  </td></tr>
-        <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
+        <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;malformed-json&#x60; </td><td>  -  </td></tr>
         <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;producer-fenced&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;partition-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 409 </td><td> &#x60;sequence-gap&#x60;, &#x60;topic-closed&#x60; </td><td>  -  </td></tr>
@@ -1069,14 +1109,14 @@ public class RecordsApi {
 
     /**
      * Append one record: the body is the value
-     * Any bytes of any content type; the type is kept with the record. Further headers &#x60;Record-Header-&lt;name&gt;&#x60; are kept as the record’s headers. Answered when a majority has the record on disk.
+     * Any bytes of any content type; the type is kept with the record. A body with a JSON type must be valid JSON. A JSON object or array without a type is stored as JSON too. Further headers &#x60;Record-Header-&lt;name&gt;&#x60; are kept as the record’s headers. Answered when a majority has the record on disk.
      * @param topic The name of a topic. (required)
      * @param body The value. (required)
      * @param key Records of one key are in one partition, in order, as long as the topic has as many partitions. (optional)
      * @param partition The partition; if left out, the key or the turn decides. (optional)
      * @param acks all: wait for every replica that is in sync, too. (optional, default to majority)
      * @param redirect true: answer 307 with the address of the broker that leads all that the request is about, if there is one. (optional, default to false)
-     * @param idempotencyKey Makes sending the same request again safe while the partition remembers the key, unless the topic gets more partitions in between. (optional)
+     * @param idempotencyKey Makes sending the same request again safe for 10 minutes (the topic’s dedupWindowMs), unless the topic gets more partitions in between. The key of an ingest has no time limit: a partition remembers its last 10,000 producers and ingest keys. (optional)
      * @param producerId With Producer-Epoch and Producer-Seq: the same for a sequence of records. (optional)
      * @param producerEpoch A higher one fences lower ones off. (optional)
      * @param producerSeq Counts the producer’s records in one partition, from 0. (optional)
@@ -1091,7 +1131,7 @@ public class RecordsApi {
         <tr><td> 200 </td><td> Stored already, by an earlier try. </td><td>  * Request-Id - Names this request in the broker’s log. <br>  * Synod-Broker - The broker that answered. <br>  * Synod-Leader - The broker that leads the partition. <br>  * Idempotency-Replayed - true: an earlier request with this key was stored. <br>  </td></tr>
         <tr><td> 201 </td><td> Stored. </td><td>  * Request-Id - Names this request in the broker’s log. <br>  * Synod-Broker - The broker that answered. <br>  * Synod-Leader - The broker that leads the partition. <br>  </td></tr>
         <tr><td> 307 </td><td> Another broker leads all that the request is about. </td><td>  * Request-Id - Names this request in the broker’s log. <br>  * Synod-Broker - The broker that answered. <br>  * Location - The same request there. <br>  </td></tr>
-        <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
+        <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;malformed-json&#x60; </td><td>  -  </td></tr>
         <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;producer-fenced&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;partition-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 409 </td><td> &#x60;sequence-gap&#x60;, &#x60;topic-closed&#x60; </td><td>  -  </td></tr>
@@ -1113,14 +1153,14 @@ public class RecordsApi {
 
     /**
      * Append one record: the body is the value
-     * Any bytes of any content type; the type is kept with the record. Further headers &#x60;Record-Header-&lt;name&gt;&#x60; are kept as the record’s headers. Answered when a majority has the record on disk.
+     * Any bytes of any content type; the type is kept with the record. A body with a JSON type must be valid JSON. A JSON object or array without a type is stored as JSON too. Further headers &#x60;Record-Header-&lt;name&gt;&#x60; are kept as the record’s headers. Answered when a majority has the record on disk.
      * @param topic The name of a topic. (required)
      * @param body The value. (required)
      * @param key Records of one key are in one partition, in order, as long as the topic has as many partitions. (optional)
      * @param partition The partition; if left out, the key or the turn decides. (optional)
      * @param acks all: wait for every replica that is in sync, too. (optional, default to majority)
      * @param redirect true: answer 307 with the address of the broker that leads all that the request is about, if there is one. (optional, default to false)
-     * @param idempotencyKey Makes sending the same request again safe while the partition remembers the key, unless the topic gets more partitions in between. (optional)
+     * @param idempotencyKey Makes sending the same request again safe for 10 minutes (the topic’s dedupWindowMs), unless the topic gets more partitions in between. The key of an ingest has no time limit: a partition remembers its last 10,000 producers and ingest keys. (optional)
      * @param producerId With Producer-Epoch and Producer-Seq: the same for a sequence of records. (optional)
      * @param producerEpoch A higher one fences lower ones off. (optional)
      * @param producerSeq Counts the producer’s records in one partition, from 0. (optional)
@@ -1135,7 +1175,7 @@ public class RecordsApi {
         <tr><td> 200 </td><td> Stored already, by an earlier try. </td><td>  * Request-Id - Names this request in the broker’s log. <br>  * Synod-Broker - The broker that answered. <br>  * Synod-Leader - The broker that leads the partition. <br>  * Idempotency-Replayed - true: an earlier request with this key was stored. <br>  </td></tr>
         <tr><td> 201 </td><td> Stored. </td><td>  * Request-Id - Names this request in the broker’s log. <br>  * Synod-Broker - The broker that answered. <br>  * Synod-Leader - The broker that leads the partition. <br>  </td></tr>
         <tr><td> 307 </td><td> Another broker leads all that the request is about. </td><td>  * Request-Id - Names this request in the broker’s log. <br>  * Synod-Broker - The broker that answered. <br>  * Location - The same request there. <br>  </td></tr>
-        <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
+        <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;malformed-json&#x60; </td><td>  -  </td></tr>
         <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;producer-fenced&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;partition-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 409 </td><td> &#x60;sequence-gap&#x60;, &#x60;topic-closed&#x60; </td><td>  -  </td></tr>
@@ -1158,14 +1198,14 @@ public class RecordsApi {
 
     /**
      * Append one record: the body is the value (asynchronously)
-     * Any bytes of any content type; the type is kept with the record. Further headers &#x60;Record-Header-&lt;name&gt;&#x60; are kept as the record’s headers. Answered when a majority has the record on disk.
+     * Any bytes of any content type; the type is kept with the record. A body with a JSON type must be valid JSON. A JSON object or array without a type is stored as JSON too. Further headers &#x60;Record-Header-&lt;name&gt;&#x60; are kept as the record’s headers. Answered when a majority has the record on disk.
      * @param topic The name of a topic. (required)
      * @param body The value. (required)
      * @param key Records of one key are in one partition, in order, as long as the topic has as many partitions. (optional)
      * @param partition The partition; if left out, the key or the turn decides. (optional)
      * @param acks all: wait for every replica that is in sync, too. (optional, default to majority)
      * @param redirect true: answer 307 with the address of the broker that leads all that the request is about, if there is one. (optional, default to false)
-     * @param idempotencyKey Makes sending the same request again safe while the partition remembers the key, unless the topic gets more partitions in between. (optional)
+     * @param idempotencyKey Makes sending the same request again safe for 10 minutes (the topic’s dedupWindowMs), unless the topic gets more partitions in between. The key of an ingest has no time limit: a partition remembers its last 10,000 producers and ingest keys. (optional)
      * @param producerId With Producer-Epoch and Producer-Seq: the same for a sequence of records. (optional)
      * @param producerEpoch A higher one fences lower ones off. (optional)
      * @param producerSeq Counts the producer’s records in one partition, from 0. (optional)
@@ -1181,7 +1221,7 @@ public class RecordsApi {
         <tr><td> 200 </td><td> Stored already, by an earlier try. </td><td>  * Request-Id - Names this request in the broker’s log. <br>  * Synod-Broker - The broker that answered. <br>  * Synod-Leader - The broker that leads the partition. <br>  * Idempotency-Replayed - true: an earlier request with this key was stored. <br>  </td></tr>
         <tr><td> 201 </td><td> Stored. </td><td>  * Request-Id - Names this request in the broker’s log. <br>  * Synod-Broker - The broker that answered. <br>  * Synod-Leader - The broker that leads the partition. <br>  </td></tr>
         <tr><td> 307 </td><td> Another broker leads all that the request is about. </td><td>  * Request-Id - Names this request in the broker’s log. <br>  * Synod-Broker - The broker that answered. <br>  * Location - The same request there. <br>  </td></tr>
-        <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60; </td><td>  -  </td></tr>
+        <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;malformed-json&#x60; </td><td>  -  </td></tr>
         <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60;, &#x60;producer-fenced&#x60; </td><td>  -  </td></tr>
         <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;partition-not-found&#x60; </td><td>  -  </td></tr>
         <tr><td> 409 </td><td> &#x60;sequence-gap&#x60;, &#x60;topic-closed&#x60; </td><td>  -  </td></tr>
@@ -1208,8 +1248,8 @@ public class RecordsApi {
      * @param topic The name of a topic. (required)
      * @param partition The number of a partition. (required)
      * @param from An offset (one partition only), 0@17,1@12 (partition@next offset; the others from the earliest), earliest, latest, -N (the last N of each partition), time:RFC3339 (the first appended at or after) or cursor:… (where another read of the topic ended). (optional)
-     * @param until Where to end, in the forms of &#x60;from&#x60;: the page stops before that record. If both ends are offsets and the page is whole, it never changes: it has an ETag, may be cached for ever, and leaves out the high watermark. (optional)
-     * @param consistency local: what the broker that is asked knows to be committed, or the leader, if it knows that it is later than MaxLag. leader: what the partition’s leader knows. linearizable: not older than any answer that anybody got before this request; a majority is asked. Of what is followed it says where to begin. (optional, default to local)
+     * @param until Where to end, in the forms of &#x60;from&#x60;: the page stops before that record. If both ends are offsets and the page is whole, it has an ETag and leaves out the high watermark. If one end is a cursor, which names the topic’s id, it is also &#x60;immutable&#x60;. (optional)
+     * @param consistency local: what this broker knows to be committed, including every write that it has acknowledged; a broker that lags by more than MaxLag asks the leader. leader: what the partition’s leader knows. linearizable: not older than any answer that anybody got before this request; a majority is asked. Of what is followed it says where to begin. (optional, default to local)
      * @param redirect true: answer 307 with the address of the broker that leads all that the request is about, if there is one. (optional, default to false)
      * @param limit How many records at most. (optional, default to 100)
      * @param maxBytes How many bytes of records at most, but at least one record. (optional, default to 1048576)
@@ -1343,8 +1383,8 @@ public class RecordsApi {
      * @param topic The name of a topic. (required)
      * @param partition The number of a partition. (required)
      * @param from An offset (one partition only), 0@17,1@12 (partition@next offset; the others from the earliest), earliest, latest, -N (the last N of each partition), time:RFC3339 (the first appended at or after) or cursor:… (where another read of the topic ended). (optional)
-     * @param until Where to end, in the forms of &#x60;from&#x60;: the page stops before that record. If both ends are offsets and the page is whole, it never changes: it has an ETag, may be cached for ever, and leaves out the high watermark. (optional)
-     * @param consistency local: what the broker that is asked knows to be committed, or the leader, if it knows that it is later than MaxLag. leader: what the partition’s leader knows. linearizable: not older than any answer that anybody got before this request; a majority is asked. Of what is followed it says where to begin. (optional, default to local)
+     * @param until Where to end, in the forms of &#x60;from&#x60;: the page stops before that record. If both ends are offsets and the page is whole, it has an ETag and leaves out the high watermark. If one end is a cursor, which names the topic’s id, it is also &#x60;immutable&#x60;. (optional)
+     * @param consistency local: what this broker knows to be committed, including every write that it has acknowledged; a broker that lags by more than MaxLag asks the leader. leader: what the partition’s leader knows. linearizable: not older than any answer that anybody got before this request; a majority is asked. Of what is followed it says where to begin. (optional, default to local)
      * @param redirect true: answer 307 with the address of the broker that leads all that the request is about, if there is one. (optional, default to false)
      * @param limit How many records at most. (optional, default to 100)
      * @param maxBytes How many bytes of records at most, but at least one record. (optional, default to 1048576)
@@ -1381,8 +1421,8 @@ public class RecordsApi {
      * @param topic The name of a topic. (required)
      * @param partition The number of a partition. (required)
      * @param from An offset (one partition only), 0@17,1@12 (partition@next offset; the others from the earliest), earliest, latest, -N (the last N of each partition), time:RFC3339 (the first appended at or after) or cursor:… (where another read of the topic ended). (optional)
-     * @param until Where to end, in the forms of &#x60;from&#x60;: the page stops before that record. If both ends are offsets and the page is whole, it never changes: it has an ETag, may be cached for ever, and leaves out the high watermark. (optional)
-     * @param consistency local: what the broker that is asked knows to be committed, or the leader, if it knows that it is later than MaxLag. leader: what the partition’s leader knows. linearizable: not older than any answer that anybody got before this request; a majority is asked. Of what is followed it says where to begin. (optional, default to local)
+     * @param until Where to end, in the forms of &#x60;from&#x60;: the page stops before that record. If both ends are offsets and the page is whole, it has an ETag and leaves out the high watermark. If one end is a cursor, which names the topic’s id, it is also &#x60;immutable&#x60;. (optional)
+     * @param consistency local: what this broker knows to be committed, including every write that it has acknowledged; a broker that lags by more than MaxLag asks the leader. leader: what the partition’s leader knows. linearizable: not older than any answer that anybody got before this request; a majority is asked. Of what is followed it says where to begin. (optional, default to local)
      * @param redirect true: answer 307 with the address of the broker that leads all that the request is about, if there is one. (optional, default to false)
      * @param limit How many records at most. (optional, default to 100)
      * @param maxBytes How many bytes of records at most, but at least one record. (optional, default to 1048576)
@@ -1420,8 +1460,8 @@ public class RecordsApi {
      * @param topic The name of a topic. (required)
      * @param partition The number of a partition. (required)
      * @param from An offset (one partition only), 0@17,1@12 (partition@next offset; the others from the earliest), earliest, latest, -N (the last N of each partition), time:RFC3339 (the first appended at or after) or cursor:… (where another read of the topic ended). (optional)
-     * @param until Where to end, in the forms of &#x60;from&#x60;: the page stops before that record. If both ends are offsets and the page is whole, it never changes: it has an ETag, may be cached for ever, and leaves out the high watermark. (optional)
-     * @param consistency local: what the broker that is asked knows to be committed, or the leader, if it knows that it is later than MaxLag. leader: what the partition’s leader knows. linearizable: not older than any answer that anybody got before this request; a majority is asked. Of what is followed it says where to begin. (optional, default to local)
+     * @param until Where to end, in the forms of &#x60;from&#x60;: the page stops before that record. If both ends are offsets and the page is whole, it has an ETag and leaves out the high watermark. If one end is a cursor, which names the topic’s id, it is also &#x60;immutable&#x60;. (optional)
+     * @param consistency local: what this broker knows to be committed, including every write that it has acknowledged; a broker that lags by more than MaxLag asks the leader. leader: what the partition’s leader knows. linearizable: not older than any answer that anybody got before this request; a majority is asked. Of what is followed it says where to begin. (optional, default to local)
      * @param redirect true: answer 307 with the address of the broker that leads all that the request is about, if there is one. (optional, default to false)
      * @param limit How many records at most. (optional, default to 100)
      * @param maxBytes How many bytes of records at most, but at least one record. (optional, default to 1048576)
@@ -1460,7 +1500,7 @@ public class RecordsApi {
      * @param topic The name of a topic. (required)
      * @param partition The number of a partition. (required)
      * @param offset The number of a record. (required)
-     * @param consistency local: what the broker that is asked knows to be committed, or the leader, if it knows that it is later than MaxLag. leader: what the partition’s leader knows. linearizable: not older than any answer that anybody got before this request; a majority is asked. Of what is followed it says where to begin. (optional, default to local)
+     * @param consistency local: what this broker knows to be committed, including every write that it has acknowledged; a broker that lags by more than MaxLag asks the leader. leader: what the partition’s leader knows. linearizable: not older than any answer that anybody got before this request; a majority is asked. Of what is followed it says where to begin. (optional, default to local)
      * @param redirect true: answer 307 with the address of the broker that leads all that the request is about, if there is one. (optional, default to false)
      * @param readAfter Records that the answer must know of, as receipts tell them: partition@offset, with commas. Whatever was written is so read on any broker. (optional)
      * @param ifNoneMatch The ETag of an answer that is held already. (optional)
@@ -1578,7 +1618,7 @@ public class RecordsApi {
      * @param topic The name of a topic. (required)
      * @param partition The number of a partition. (required)
      * @param offset The number of a record. (required)
-     * @param consistency local: what the broker that is asked knows to be committed, or the leader, if it knows that it is later than MaxLag. leader: what the partition’s leader knows. linearizable: not older than any answer that anybody got before this request; a majority is asked. Of what is followed it says where to begin. (optional, default to local)
+     * @param consistency local: what this broker knows to be committed, including every write that it has acknowledged; a broker that lags by more than MaxLag asks the leader. leader: what the partition’s leader knows. linearizable: not older than any answer that anybody got before this request; a majority is asked. Of what is followed it says where to begin. (optional, default to local)
      * @param redirect true: answer 307 with the address of the broker that leads all that the request is about, if there is one. (optional, default to false)
      * @param readAfter Records that the answer must know of, as receipts tell them: partition@offset, with commas. Whatever was written is so read on any broker. (optional)
      * @param ifNoneMatch The ETag of an answer that is held already. (optional)
@@ -1613,7 +1653,7 @@ public class RecordsApi {
      * @param topic The name of a topic. (required)
      * @param partition The number of a partition. (required)
      * @param offset The number of a record. (required)
-     * @param consistency local: what the broker that is asked knows to be committed, or the leader, if it knows that it is later than MaxLag. leader: what the partition’s leader knows. linearizable: not older than any answer that anybody got before this request; a majority is asked. Of what is followed it says where to begin. (optional, default to local)
+     * @param consistency local: what this broker knows to be committed, including every write that it has acknowledged; a broker that lags by more than MaxLag asks the leader. leader: what the partition’s leader knows. linearizable: not older than any answer that anybody got before this request; a majority is asked. Of what is followed it says where to begin. (optional, default to local)
      * @param redirect true: answer 307 with the address of the broker that leads all that the request is about, if there is one. (optional, default to false)
      * @param readAfter Records that the answer must know of, as receipts tell them: partition@offset, with commas. Whatever was written is so read on any broker. (optional)
      * @param ifNoneMatch The ETag of an answer that is held already. (optional)
@@ -1649,7 +1689,7 @@ public class RecordsApi {
      * @param topic The name of a topic. (required)
      * @param partition The number of a partition. (required)
      * @param offset The number of a record. (required)
-     * @param consistency local: what the broker that is asked knows to be committed, or the leader, if it knows that it is later than MaxLag. leader: what the partition’s leader knows. linearizable: not older than any answer that anybody got before this request; a majority is asked. Of what is followed it says where to begin. (optional, default to local)
+     * @param consistency local: what this broker knows to be committed, including every write that it has acknowledged; a broker that lags by more than MaxLag asks the leader. leader: what the partition’s leader knows. linearizable: not older than any answer that anybody got before this request; a majority is asked. Of what is followed it says where to begin. (optional, default to local)
      * @param redirect true: answer 307 with the address of the broker that leads all that the request is about, if there is one. (optional, default to false)
      * @param readAfter Records that the answer must know of, as receipts tell them: partition@offset, with commas. Whatever was written is so read on any broker. (optional)
      * @param ifNoneMatch The ETag of an answer that is held already. (optional)
@@ -1686,7 +1726,7 @@ public class RecordsApi {
      * @param topic The name of a topic. (required)
      * @param from An offset (one partition only), 0@17,1@12 (partition@next offset; the others from the earliest), earliest, latest, -N (the last N of each partition), time:RFC3339 (the first appended at or after) or cursor:… (where another read of the topic ended). (optional)
      * @param cursor The cursor of the page before, instead of &#x60;from&#x60;. (optional)
-     * @param consistency local: what the broker that is asked knows to be committed, or the leader, if it knows that it is later than MaxLag. leader: what the partition’s leader knows. linearizable: not older than any answer that anybody got before this request; a majority is asked. Of what is followed it says where to begin. (optional, default to local)
+     * @param consistency local: what this broker knows to be committed, including every write that it has acknowledged; a broker that lags by more than MaxLag asks the leader. leader: what the partition’s leader knows. linearizable: not older than any answer that anybody got before this request; a majority is asked. Of what is followed it says where to begin. (optional, default to local)
      * @param redirect true: answer 307 with the address of the broker that leads all that the request is about, if there is one. (optional, default to false)
      * @param limit How many records at most. (optional, default to 100)
      * @param maxBytes How many bytes of records at most, but at least one record. (optional, default to 1048576)
@@ -1807,7 +1847,7 @@ public class RecordsApi {
      * @param topic The name of a topic. (required)
      * @param from An offset (one partition only), 0@17,1@12 (partition@next offset; the others from the earliest), earliest, latest, -N (the last N of each partition), time:RFC3339 (the first appended at or after) or cursor:… (where another read of the topic ended). (optional)
      * @param cursor The cursor of the page before, instead of &#x60;from&#x60;. (optional)
-     * @param consistency local: what the broker that is asked knows to be committed, or the leader, if it knows that it is later than MaxLag. leader: what the partition’s leader knows. linearizable: not older than any answer that anybody got before this request; a majority is asked. Of what is followed it says where to begin. (optional, default to local)
+     * @param consistency local: what this broker knows to be committed, including every write that it has acknowledged; a broker that lags by more than MaxLag asks the leader. leader: what the partition’s leader knows. linearizable: not older than any answer that anybody got before this request; a majority is asked. Of what is followed it says where to begin. (optional, default to local)
      * @param redirect true: answer 307 with the address of the broker that leads all that the request is about, if there is one. (optional, default to false)
      * @param limit How many records at most. (optional, default to 100)
      * @param maxBytes How many bytes of records at most, but at least one record. (optional, default to 1048576)
@@ -1842,7 +1882,7 @@ public class RecordsApi {
      * @param topic The name of a topic. (required)
      * @param from An offset (one partition only), 0@17,1@12 (partition@next offset; the others from the earliest), earliest, latest, -N (the last N of each partition), time:RFC3339 (the first appended at or after) or cursor:… (where another read of the topic ended). (optional)
      * @param cursor The cursor of the page before, instead of &#x60;from&#x60;. (optional)
-     * @param consistency local: what the broker that is asked knows to be committed, or the leader, if it knows that it is later than MaxLag. leader: what the partition’s leader knows. linearizable: not older than any answer that anybody got before this request; a majority is asked. Of what is followed it says where to begin. (optional, default to local)
+     * @param consistency local: what this broker knows to be committed, including every write that it has acknowledged; a broker that lags by more than MaxLag asks the leader. leader: what the partition’s leader knows. linearizable: not older than any answer that anybody got before this request; a majority is asked. Of what is followed it says where to begin. (optional, default to local)
      * @param redirect true: answer 307 with the address of the broker that leads all that the request is about, if there is one. (optional, default to false)
      * @param limit How many records at most. (optional, default to 100)
      * @param maxBytes How many bytes of records at most, but at least one record. (optional, default to 1048576)
@@ -1878,7 +1918,7 @@ public class RecordsApi {
      * @param topic The name of a topic. (required)
      * @param from An offset (one partition only), 0@17,1@12 (partition@next offset; the others from the earliest), earliest, latest, -N (the last N of each partition), time:RFC3339 (the first appended at or after) or cursor:… (where another read of the topic ended). (optional)
      * @param cursor The cursor of the page before, instead of &#x60;from&#x60;. (optional)
-     * @param consistency local: what the broker that is asked knows to be committed, or the leader, if it knows that it is later than MaxLag. leader: what the partition’s leader knows. linearizable: not older than any answer that anybody got before this request; a majority is asked. Of what is followed it says where to begin. (optional, default to local)
+     * @param consistency local: what this broker knows to be committed, including every write that it has acknowledged; a broker that lags by more than MaxLag asks the leader. leader: what the partition’s leader knows. linearizable: not older than any answer that anybody got before this request; a majority is asked. Of what is followed it says where to begin. (optional, default to local)
      * @param redirect true: answer 307 with the address of the broker that leads all that the request is about, if there is one. (optional, default to false)
      * @param limit How many records at most. (optional, default to 100)
      * @param maxBytes How many bytes of records at most, but at least one record. (optional, default to 1048576)
@@ -1916,7 +1956,7 @@ public class RecordsApi {
      * @param from An offset (one partition only), 0@17,1@12 (partition@next offset; the others from the earliest), earliest, latest, -N (the last N of each partition), time:RFC3339 (the first appended at or after) or cursor:… (where another read of the topic ended). (optional)
      * @param follow false: end at what is readable now, and begin at the earliest record unless &#x60;from&#x60; says otherwise. (optional, default to true)
      * @param partition Only this partition. (optional)
-     * @param consistency local: what the broker that is asked knows to be committed, or the leader, if it knows that it is later than MaxLag. leader: what the partition’s leader knows. linearizable: not older than any answer that anybody got before this request; a majority is asked. Of what is followed it says where to begin. (optional, default to local)
+     * @param consistency local: what this broker knows to be committed, including every write that it has acknowledged; a broker that lags by more than MaxLag asks the leader. leader: what the partition’s leader knows. linearizable: not older than any answer that anybody got before this request; a majority is asked. Of what is followed it says where to begin. (optional, default to local)
      * @param redirect true: answer 307 with the address of the broker that leads all that the request is about, if there is one. (optional, default to false)
      * @param readAfter Records that the answer must know of, as receipts tell them: partition@offset, with commas. Whatever was written is so read on any broker. (optional)
      * @param _callback Callback for upload/download progress
@@ -2022,12 +2062,12 @@ public class RecordsApi {
 
     /**
      * Read records as they arrive, one JSON object a line
-     * NDJSON of &#x60;Record&#x60;. A blank line comes every 15 seconds in which no record did: skip it. A stream that fails after it began ends with a line &#x60;{\&quot;problem\&quot;: …}&#x60;.
+     * NDJSON of &#x60;Record&#x60;. A blank line comes every 15 seconds in which no record did: skip it. A stream that fails after it began sends a line &#x60;{\&quot;problem\&quot;: …}&#x60; and breaks the connection.
      * @param topic The name of a topic. (required)
      * @param from An offset (one partition only), 0@17,1@12 (partition@next offset; the others from the earliest), earliest, latest, -N (the last N of each partition), time:RFC3339 (the first appended at or after) or cursor:… (where another read of the topic ended). (optional)
      * @param follow false: end at what is readable now, and begin at the earliest record unless &#x60;from&#x60; says otherwise. (optional, default to true)
      * @param partition Only this partition. (optional)
-     * @param consistency local: what the broker that is asked knows to be committed, or the leader, if it knows that it is later than MaxLag. leader: what the partition’s leader knows. linearizable: not older than any answer that anybody got before this request; a majority is asked. Of what is followed it says where to begin. (optional, default to local)
+     * @param consistency local: what this broker knows to be committed, including every write that it has acknowledged; a broker that lags by more than MaxLag asks the leader. leader: what the partition’s leader knows. linearizable: not older than any answer that anybody got before this request; a majority is asked. Of what is followed it says where to begin. (optional, default to local)
      * @param redirect true: answer 307 with the address of the broker that leads all that the request is about, if there is one. (optional, default to false)
      * @param readAfter Records that the answer must know of, as receipts tell them: partition@offset, with commas. Whatever was written is so read on any broker. (optional)
      * @return String
@@ -2055,12 +2095,12 @@ public class RecordsApi {
 
     /**
      * Read records as they arrive, one JSON object a line
-     * NDJSON of &#x60;Record&#x60;. A blank line comes every 15 seconds in which no record did: skip it. A stream that fails after it began ends with a line &#x60;{\&quot;problem\&quot;: …}&#x60;.
+     * NDJSON of &#x60;Record&#x60;. A blank line comes every 15 seconds in which no record did: skip it. A stream that fails after it began sends a line &#x60;{\&quot;problem\&quot;: …}&#x60; and breaks the connection.
      * @param topic The name of a topic. (required)
      * @param from An offset (one partition only), 0@17,1@12 (partition@next offset; the others from the earliest), earliest, latest, -N (the last N of each partition), time:RFC3339 (the first appended at or after) or cursor:… (where another read of the topic ended). (optional)
      * @param follow false: end at what is readable now, and begin at the earliest record unless &#x60;from&#x60; says otherwise. (optional, default to true)
      * @param partition Only this partition. (optional)
-     * @param consistency local: what the broker that is asked knows to be committed, or the leader, if it knows that it is later than MaxLag. leader: what the partition’s leader knows. linearizable: not older than any answer that anybody got before this request; a majority is asked. Of what is followed it says where to begin. (optional, default to local)
+     * @param consistency local: what this broker knows to be committed, including every write that it has acknowledged; a broker that lags by more than MaxLag asks the leader. leader: what the partition’s leader knows. linearizable: not older than any answer that anybody got before this request; a majority is asked. Of what is followed it says where to begin. (optional, default to local)
      * @param redirect true: answer 307 with the address of the broker that leads all that the request is about, if there is one. (optional, default to false)
      * @param readAfter Records that the answer must know of, as receipts tell them: partition@offset, with commas. Whatever was written is so read on any broker. (optional)
      * @return ApiResponse&lt;String&gt;
@@ -2089,12 +2129,12 @@ public class RecordsApi {
 
     /**
      * Read records as they arrive, one JSON object a line (asynchronously)
-     * NDJSON of &#x60;Record&#x60;. A blank line comes every 15 seconds in which no record did: skip it. A stream that fails after it began ends with a line &#x60;{\&quot;problem\&quot;: …}&#x60;.
+     * NDJSON of &#x60;Record&#x60;. A blank line comes every 15 seconds in which no record did: skip it. A stream that fails after it began sends a line &#x60;{\&quot;problem\&quot;: …}&#x60; and breaks the connection.
      * @param topic The name of a topic. (required)
      * @param from An offset (one partition only), 0@17,1@12 (partition@next offset; the others from the earliest), earliest, latest, -N (the last N of each partition), time:RFC3339 (the first appended at or after) or cursor:… (where another read of the topic ended). (optional)
      * @param follow false: end at what is readable now, and begin at the earliest record unless &#x60;from&#x60; says otherwise. (optional, default to true)
      * @param partition Only this partition. (optional)
-     * @param consistency local: what the broker that is asked knows to be committed, or the leader, if it knows that it is later than MaxLag. leader: what the partition’s leader knows. linearizable: not older than any answer that anybody got before this request; a majority is asked. Of what is followed it says where to begin. (optional, default to local)
+     * @param consistency local: what this broker knows to be committed, including every write that it has acknowledged; a broker that lags by more than MaxLag asks the leader. leader: what the partition’s leader knows. linearizable: not older than any answer that anybody got before this request; a majority is asked. Of what is followed it says where to begin. (optional, default to local)
      * @param redirect true: answer 307 with the address of the broker that leads all that the request is about, if there is one. (optional, default to false)
      * @param readAfter Records that the answer must know of, as receipts tell them: partition@offset, with commas. Whatever was written is so read on any broker. (optional)
      * @param _callback The callback to be executed when the API call finishes
@@ -2128,9 +2168,10 @@ public class RecordsApi {
      * @param topic The name of a topic. (required)
      * @param from An offset (one partition only), 0@17,1@12 (partition@next offset; the others from the earliest), earliest, latest, -N (the last N of each partition), time:RFC3339 (the first appended at or after) or cursor:… (where another read of the topic ended). (optional)
      * @param partition Only this partition. (optional)
-     * @param consistency local: what the broker that is asked knows to be committed, or the leader, if it knows that it is later than MaxLag. leader: what the partition’s leader knows. linearizable: not older than any answer that anybody got before this request; a majority is asked. Of what is followed it says where to begin. (optional, default to local)
+     * @param consistency local: what this broker knows to be committed, including every write that it has acknowledged; a broker that lags by more than MaxLag asks the leader. leader: what the partition’s leader knows. linearizable: not older than any answer that anybody got before this request; a majority is asked. Of what is followed it says where to begin. (optional, default to local)
      * @param redirect true: answer 307 with the address of the broker that leads all that the request is about, if there is one. (optional, default to false)
      * @param batch Frames are arrays of up to so many records. (optional)
+     * @param maxBytes The largest frame to send. A record that does not fit comes as a reference: its position, &#x60;omitted: true&#x60;, the &#x60;size&#x60; of its value, and the &#x60;href&#x60; to fetch it from. (optional)
      * @param values only: frames are the values alone. (optional)
      * @param readAfter Records that the answer must know of, as receipts tell them: partition@offset, with commas. Whatever was written is so read on any broker. (optional)
      * @param _callback Callback for upload/download progress
@@ -2153,7 +2194,7 @@ public class RecordsApi {
         <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
-    public okhttp3.Call subscribeTopicCall(@javax.annotation.Nonnull String topic, @javax.annotation.Nullable String from, @javax.annotation.Nullable Long partition, @javax.annotation.Nullable String consistency, @javax.annotation.Nullable String redirect, @javax.annotation.Nullable Long batch, @javax.annotation.Nullable String values, @javax.annotation.Nullable String readAfter, final ApiCallback _callback) throws ApiException {
+    public okhttp3.Call subscribeTopicCall(@javax.annotation.Nonnull String topic, @javax.annotation.Nullable String from, @javax.annotation.Nullable Long partition, @javax.annotation.Nullable String consistency, @javax.annotation.Nullable String redirect, @javax.annotation.Nullable Long batch, @javax.annotation.Nullable Long maxBytes, @javax.annotation.Nullable String values, @javax.annotation.Nullable String readAfter, final ApiCallback _callback) throws ApiException {
         String basePath = null;
         // Operation Servers
         String[] localBasePaths = new String[] {  };
@@ -2199,6 +2240,10 @@ public class RecordsApi {
             localVarQueryParams.addAll(localVarApiClient.parameterToPair("batch", batch));
         }
 
+        if (maxBytes != null) {
+            localVarQueryParams.addAll(localVarApiClient.parameterToPair("maxBytes", maxBytes));
+        }
+
         if (values != null) {
             localVarQueryParams.addAll(localVarApiClient.parameterToPair("values", values));
         }
@@ -2228,13 +2273,13 @@ public class RecordsApi {
     }
 
     @SuppressWarnings("rawtypes")
-    private okhttp3.Call subscribeTopicValidateBeforeCall(@javax.annotation.Nonnull String topic, @javax.annotation.Nullable String from, @javax.annotation.Nullable Long partition, @javax.annotation.Nullable String consistency, @javax.annotation.Nullable String redirect, @javax.annotation.Nullable Long batch, @javax.annotation.Nullable String values, @javax.annotation.Nullable String readAfter, final ApiCallback _callback) throws ApiException {
+    private okhttp3.Call subscribeTopicValidateBeforeCall(@javax.annotation.Nonnull String topic, @javax.annotation.Nullable String from, @javax.annotation.Nullable Long partition, @javax.annotation.Nullable String consistency, @javax.annotation.Nullable String redirect, @javax.annotation.Nullable Long batch, @javax.annotation.Nullable Long maxBytes, @javax.annotation.Nullable String values, @javax.annotation.Nullable String readAfter, final ApiCallback _callback) throws ApiException {
         // verify the required parameter 'topic' is set
         if (topic == null) {
             throw new ApiException("Missing the required parameter 'topic' when calling subscribeTopic(Async)");
         }
 
-        return subscribeTopicCall(topic, from, partition, consistency, redirect, batch, values, readAfter, _callback);
+        return subscribeTopicCall(topic, from, partition, consistency, redirect, batch, maxBytes, values, readAfter, _callback);
 
     }
 
@@ -2244,9 +2289,10 @@ public class RecordsApi {
      * @param topic The name of a topic. (required)
      * @param from An offset (one partition only), 0@17,1@12 (partition@next offset; the others from the earliest), earliest, latest, -N (the last N of each partition), time:RFC3339 (the first appended at or after) or cursor:… (where another read of the topic ended). (optional)
      * @param partition Only this partition. (optional)
-     * @param consistency local: what the broker that is asked knows to be committed, or the leader, if it knows that it is later than MaxLag. leader: what the partition’s leader knows. linearizable: not older than any answer that anybody got before this request; a majority is asked. Of what is followed it says where to begin. (optional, default to local)
+     * @param consistency local: what this broker knows to be committed, including every write that it has acknowledged; a broker that lags by more than MaxLag asks the leader. leader: what the partition’s leader knows. linearizable: not older than any answer that anybody got before this request; a majority is asked. Of what is followed it says where to begin. (optional, default to local)
      * @param redirect true: answer 307 with the address of the broker that leads all that the request is about, if there is one. (optional, default to false)
      * @param batch Frames are arrays of up to so many records. (optional)
+     * @param maxBytes The largest frame to send. A record that does not fit comes as a reference: its position, &#x60;omitted: true&#x60;, the &#x60;size&#x60; of its value, and the &#x60;href&#x60; to fetch it from. (optional)
      * @param values only: frames are the values alone. (optional)
      * @param readAfter Records that the answer must know of, as receipts tell them: partition@offset, with commas. Whatever was written is so read on any broker. (optional)
      * @return Problem
@@ -2268,8 +2314,8 @@ public class RecordsApi {
         <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
-    public Problem subscribeTopic(@javax.annotation.Nonnull String topic, @javax.annotation.Nullable String from, @javax.annotation.Nullable Long partition, @javax.annotation.Nullable String consistency, @javax.annotation.Nullable String redirect, @javax.annotation.Nullable Long batch, @javax.annotation.Nullable String values, @javax.annotation.Nullable String readAfter) throws ApiException {
-        ApiResponse<Problem> localVarResp = subscribeTopicWithHttpInfo(topic, from, partition, consistency, redirect, batch, values, readAfter);
+    public Problem subscribeTopic(@javax.annotation.Nonnull String topic, @javax.annotation.Nullable String from, @javax.annotation.Nullable Long partition, @javax.annotation.Nullable String consistency, @javax.annotation.Nullable String redirect, @javax.annotation.Nullable Long batch, @javax.annotation.Nullable Long maxBytes, @javax.annotation.Nullable String values, @javax.annotation.Nullable String readAfter) throws ApiException {
+        ApiResponse<Problem> localVarResp = subscribeTopicWithHttpInfo(topic, from, partition, consistency, redirect, batch, maxBytes, values, readAfter);
         return localVarResp.getData();
     }
 
@@ -2279,9 +2325,10 @@ public class RecordsApi {
      * @param topic The name of a topic. (required)
      * @param from An offset (one partition only), 0@17,1@12 (partition@next offset; the others from the earliest), earliest, latest, -N (the last N of each partition), time:RFC3339 (the first appended at or after) or cursor:… (where another read of the topic ended). (optional)
      * @param partition Only this partition. (optional)
-     * @param consistency local: what the broker that is asked knows to be committed, or the leader, if it knows that it is later than MaxLag. leader: what the partition’s leader knows. linearizable: not older than any answer that anybody got before this request; a majority is asked. Of what is followed it says where to begin. (optional, default to local)
+     * @param consistency local: what this broker knows to be committed, including every write that it has acknowledged; a broker that lags by more than MaxLag asks the leader. leader: what the partition’s leader knows. linearizable: not older than any answer that anybody got before this request; a majority is asked. Of what is followed it says where to begin. (optional, default to local)
      * @param redirect true: answer 307 with the address of the broker that leads all that the request is about, if there is one. (optional, default to false)
      * @param batch Frames are arrays of up to so many records. (optional)
+     * @param maxBytes The largest frame to send. A record that does not fit comes as a reference: its position, &#x60;omitted: true&#x60;, the &#x60;size&#x60; of its value, and the &#x60;href&#x60; to fetch it from. (optional)
      * @param values only: frames are the values alone. (optional)
      * @param readAfter Records that the answer must know of, as receipts tell them: partition@offset, with commas. Whatever was written is so read on any broker. (optional)
      * @return ApiResponse&lt;Problem&gt;
@@ -2303,8 +2350,8 @@ public class RecordsApi {
         <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
-    public ApiResponse<Problem> subscribeTopicWithHttpInfo(@javax.annotation.Nonnull String topic, @javax.annotation.Nullable String from, @javax.annotation.Nullable Long partition, @javax.annotation.Nullable String consistency, @javax.annotation.Nullable String redirect, @javax.annotation.Nullable Long batch, @javax.annotation.Nullable String values, @javax.annotation.Nullable String readAfter) throws ApiException {
-        okhttp3.Call localVarCall = subscribeTopicValidateBeforeCall(topic, from, partition, consistency, redirect, batch, values, readAfter, null);
+    public ApiResponse<Problem> subscribeTopicWithHttpInfo(@javax.annotation.Nonnull String topic, @javax.annotation.Nullable String from, @javax.annotation.Nullable Long partition, @javax.annotation.Nullable String consistency, @javax.annotation.Nullable String redirect, @javax.annotation.Nullable Long batch, @javax.annotation.Nullable Long maxBytes, @javax.annotation.Nullable String values, @javax.annotation.Nullable String readAfter) throws ApiException {
+        okhttp3.Call localVarCall = subscribeTopicValidateBeforeCall(topic, from, partition, consistency, redirect, batch, maxBytes, values, readAfter, null);
         Type localVarReturnType = new TypeToken<Problem>(){}.getType();
         return localVarApiClient.execute(localVarCall, localVarReturnType);
     }
@@ -2315,9 +2362,10 @@ public class RecordsApi {
      * @param topic The name of a topic. (required)
      * @param from An offset (one partition only), 0@17,1@12 (partition@next offset; the others from the earliest), earliest, latest, -N (the last N of each partition), time:RFC3339 (the first appended at or after) or cursor:… (where another read of the topic ended). (optional)
      * @param partition Only this partition. (optional)
-     * @param consistency local: what the broker that is asked knows to be committed, or the leader, if it knows that it is later than MaxLag. leader: what the partition’s leader knows. linearizable: not older than any answer that anybody got before this request; a majority is asked. Of what is followed it says where to begin. (optional, default to local)
+     * @param consistency local: what this broker knows to be committed, including every write that it has acknowledged; a broker that lags by more than MaxLag asks the leader. leader: what the partition’s leader knows. linearizable: not older than any answer that anybody got before this request; a majority is asked. Of what is followed it says where to begin. (optional, default to local)
      * @param redirect true: answer 307 with the address of the broker that leads all that the request is about, if there is one. (optional, default to false)
      * @param batch Frames are arrays of up to so many records. (optional)
+     * @param maxBytes The largest frame to send. A record that does not fit comes as a reference: its position, &#x60;omitted: true&#x60;, the &#x60;size&#x60; of its value, and the &#x60;href&#x60; to fetch it from. (optional)
      * @param values only: frames are the values alone. (optional)
      * @param readAfter Records that the answer must know of, as receipts tell them: partition@offset, with commas. Whatever was written is so read on any broker. (optional)
      * @param _callback The callback to be executed when the API call finishes
@@ -2340,9 +2388,9 @@ public class RecordsApi {
         <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
-    public okhttp3.Call subscribeTopicAsync(@javax.annotation.Nonnull String topic, @javax.annotation.Nullable String from, @javax.annotation.Nullable Long partition, @javax.annotation.Nullable String consistency, @javax.annotation.Nullable String redirect, @javax.annotation.Nullable Long batch, @javax.annotation.Nullable String values, @javax.annotation.Nullable String readAfter, final ApiCallback<Problem> _callback) throws ApiException {
+    public okhttp3.Call subscribeTopicAsync(@javax.annotation.Nonnull String topic, @javax.annotation.Nullable String from, @javax.annotation.Nullable Long partition, @javax.annotation.Nullable String consistency, @javax.annotation.Nullable String redirect, @javax.annotation.Nullable Long batch, @javax.annotation.Nullable Long maxBytes, @javax.annotation.Nullable String values, @javax.annotation.Nullable String readAfter, final ApiCallback<Problem> _callback) throws ApiException {
 
-        okhttp3.Call localVarCall = subscribeTopicValidateBeforeCall(topic, from, partition, consistency, redirect, batch, values, readAfter, _callback);
+        okhttp3.Call localVarCall = subscribeTopicValidateBeforeCall(topic, from, partition, consistency, redirect, batch, maxBytes, values, readAfter, _callback);
         Type localVarReturnType = new TypeToken<Problem>(){}.getType();
         localVarApiClient.executeAsync(localVarCall, localVarReturnType, _callback);
         return localVarCall;

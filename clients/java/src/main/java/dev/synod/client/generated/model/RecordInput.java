@@ -1,6 +1,6 @@
 /*
  * Synod
- * A replicated, durable message log. Produce with POST, read with GET or subscribe over WebSocket. Any broker takes any request. Failures are `application/problem+json`; `code` says what went wrong, `hint` what to try next, and /problems/{code} on any broker what it means. This document is at /docs for people to read.
+ * A replicated, durable message log. Produce with POST, read with GET or subscribe over WebSocket. Any broker takes any request. Failures are `application/problem+json`; `code` says what went wrong, `hint` what to try next, and /problems/{code} on any broker what it means. This document is at /docs for people to read. In request bodies, an optional field that is null counts as left out, unless its description gives null a meaning.
  *
  * The version of the OpenAPI document: 1.0.0
  * 
@@ -50,7 +50,7 @@ import java.util.Set;
 import dev.synod.client.generated.JSON;
 
 /**
- * At most one of value, text and base64; with none of them it is a tombstone.
+ * At most one of value, text and base64; with none of them it is a tombstone. A field that is null counts as left out, except for &#x60;value&#x60; when neither text nor base64 is given.
  */
 @javax.annotation.Generated(value = "org.openapitools.codegen.languages.JavaClientCodegen", comments = "Generator version: 7.25.0")
 public class RecordInput {

@@ -1,6 +1,6 @@
 /*
  * Synod
- * A replicated, durable message log. Produce with POST, read with GET or subscribe over WebSocket. Any broker takes any request. Failures are `application/problem+json`; `code` says what went wrong, `hint` what to try next, and /problems/{code} on any broker what it means. This document is at /docs for people to read.
+ * A replicated, durable message log. Produce with POST, read with GET or subscribe over WebSocket. Any broker takes any request. Failures are `application/problem+json`; `code` says what went wrong, `hint` what to try next, and /problems/{code} on any broker what it means. This document is at /docs for people to read. In request bodies, an optional field that is null counts as left out, unless its description gives null a meaning.
  *
  * The version of the OpenAPI document: 1.0.0
  * 
@@ -61,6 +61,11 @@ public class WelcomeFrameLimits {
   @javax.annotation.Nonnull
   private Long frameBytes;
 
+  public static final String SERIALIZED_NAME_SERVER_FRAME_BYTES = "serverFrameBytes";
+  @SerializedName(SERIALIZED_NAME_SERVER_FRAME_BYTES)
+  @javax.annotation.Nonnull
+  private Long serverFrameBytes;
+
   public static final String SERIALIZED_NAME_RECORD_BYTES = "recordBytes";
   @SerializedName(SERIALIZED_NAME_RECORD_BYTES)
   @javax.annotation.Nonnull
@@ -96,7 +101,7 @@ public class WelcomeFrameLimits {
   }
 
   /**
-   * A frame of the client.
+   * The largest frame that the client may send.
    * minimum: 0
    * maximum: 9007199254740991
    * @return frameBytes
@@ -108,6 +113,27 @@ public class WelcomeFrameLimits {
 
   public void setFrameBytes(@javax.annotation.Nonnull Long frameBytes) {
     this.frameBytes = frameBytes;
+  }
+
+
+  public WelcomeFrameLimits serverFrameBytes(@javax.annotation.Nonnull Long serverFrameBytes) {
+    this.serverFrameBytes = serverFrameBytes;
+    return this;
+  }
+
+  /**
+   * The largest frame that the broker sends. The client has to accept this size.
+   * minimum: 0
+   * maximum: 9007199254740991
+   * @return serverFrameBytes
+   */
+  @javax.annotation.Nonnull
+  public Long getServerFrameBytes() {
+    return serverFrameBytes;
+  }
+
+  public void setServerFrameBytes(@javax.annotation.Nonnull Long serverFrameBytes) {
+    this.serverFrameBytes = serverFrameBytes;
   }
 
 
@@ -188,13 +214,14 @@ public class WelcomeFrameLimits {
     WelcomeFrameLimits welcomeFrameLimits = (WelcomeFrameLimits) o;
     return Objects.equals(this.subscriptions, welcomeFrameLimits.subscriptions) &&
         Objects.equals(this.frameBytes, welcomeFrameLimits.frameBytes) &&
+        Objects.equals(this.serverFrameBytes, welcomeFrameLimits.serverFrameBytes) &&
         Objects.equals(this.recordBytes, welcomeFrameLimits.recordBytes)&&
         Objects.equals(this.additionalProperties, welcomeFrameLimits.additionalProperties);
   }
 
   @Override
   public int hashCode() {
-    return Objects.hash(subscriptions, frameBytes, recordBytes, additionalProperties);
+    return Objects.hash(subscriptions, frameBytes, serverFrameBytes, recordBytes, additionalProperties);
   }
 
   @Override
@@ -203,6 +230,7 @@ public class WelcomeFrameLimits {
     sb.append("class WelcomeFrameLimits {\n");
     sb.append("    subscriptions: ").append(toIndentedString(subscriptions)).append("\n");
     sb.append("    frameBytes: ").append(toIndentedString(frameBytes)).append("\n");
+    sb.append("    serverFrameBytes: ").append(toIndentedString(serverFrameBytes)).append("\n");
     sb.append("    recordBytes: ").append(toIndentedString(recordBytes)).append("\n");
     sb.append("    additionalProperties: ").append(toIndentedString(additionalProperties)).append("\n");
     sb.append("}");
@@ -223,10 +251,10 @@ public class WelcomeFrameLimits {
 
   static {
     // a set of all properties/fields (JSON key names)
-    openapiFields = new HashSet<String>(Arrays.asList("subscriptions", "frameBytes", "recordBytes"));
+    openapiFields = new HashSet<String>(Arrays.asList("subscriptions", "frameBytes", "serverFrameBytes", "recordBytes"));
 
     // a set of required properties/fields (JSON key names)
-    openapiRequiredFields = new HashSet<String>(Arrays.asList("subscriptions", "frameBytes", "recordBytes"));
+    openapiRequiredFields = new HashSet<String>(Arrays.asList("subscriptions", "frameBytes", "serverFrameBytes", "recordBytes"));
   }
 
   /**
