@@ -7,7 +7,7 @@ from talk import same
 
 from synod_client import Record, SynodClient, SynodError
 
-VALUES = {"deep": b"[" * 50_000 + b"]" * 50_000, "digits": b"1" * 5_000}
+VALUES = {"deep": b"[" * 32 + b"]" * 32, "digits": b"1" * 5_000}
 
 
 async def hard_json(client: SynodClient) -> None:

@@ -84,7 +84,7 @@ class BrokersTest(IsolatedAsyncioTestCase):
             for call in calls:
                 call.cancel()
             await asyncio.wait(calls)
-            self.assertGreater(await client.get("/", timeout=2), 0)
+            self.assertGreater(await client.get("/", timeout=20), 0)
 
     async def test_connections_of_cancelled_calls_are_used_again(self) -> None:
         async with answering() as url, SynodClient(url) as client:

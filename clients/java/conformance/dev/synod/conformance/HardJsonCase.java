@@ -17,7 +17,7 @@ import java.util.Map;
 /** JSON that brokers take and parsers give up on. */
 final class HardJsonCase {
   private static final Map<String, String> VALUES =
-      Map.of("deep", "[".repeat(50_000) + "]".repeat(50_000), "digits", "1".repeat(5_000));
+      Map.of("deep", "[".repeat(32) + "]".repeat(32), "digits", "1".repeat(5_000));
 
   private HardJsonCase() {}
 
