@@ -2923,7 +2923,7 @@ export interface operations {
                     "application/problem+json": components["schemas"]["Problem"];
                 };
             };
-            /** @description `record-too-large` */
+            /** @description `record-too-large`, `batch-too-large` */
             413: {
                 headers: {
                     [name: string]: unknown;

@@ -327,7 +327,7 @@ public class RecordsApi {
         <tr><td> 409 </td><td> &#x60;sequence-gap&#x60;, &#x60;topic-closed&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60; </td><td>  -  </td></tr>
         <tr><td> 412 </td><td> &#x60;offset-mismatch&#x60; </td><td>  -  </td></tr>
-        <tr><td> 413 </td><td> &#x60;record-too-large&#x60; </td><td>  -  </td></tr>
+        <tr><td> 413 </td><td> &#x60;record-too-large&#x60;, &#x60;batch-too-large&#x60; </td><td>  -  </td></tr>
         <tr><td> 415 </td><td> &#x60;unsupported-media-type&#x60; </td><td>  -  </td></tr>
         <tr><td> 422 </td><td> &#x60;idempotency-key-reused&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;no-leader&#x60;, &#x60;no-quorum&#x60;, &#x60;not-enough-in-sync&#x60;, &#x60;partial-append&#x60; </td><td>  -  </td></tr>
@@ -463,7 +463,7 @@ public class RecordsApi {
         <tr><td> 409 </td><td> &#x60;sequence-gap&#x60;, &#x60;topic-closed&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60; </td><td>  -  </td></tr>
         <tr><td> 412 </td><td> &#x60;offset-mismatch&#x60; </td><td>  -  </td></tr>
-        <tr><td> 413 </td><td> &#x60;record-too-large&#x60; </td><td>  -  </td></tr>
+        <tr><td> 413 </td><td> &#x60;record-too-large&#x60;, &#x60;batch-too-large&#x60; </td><td>  -  </td></tr>
         <tr><td> 415 </td><td> &#x60;unsupported-media-type&#x60; </td><td>  -  </td></tr>
         <tr><td> 422 </td><td> &#x60;idempotency-key-reused&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;no-leader&#x60;, &#x60;no-quorum&#x60;, &#x60;not-enough-in-sync&#x60;, &#x60;partial-append&#x60; </td><td>  -  </td></tr>
@@ -504,7 +504,7 @@ public class RecordsApi {
         <tr><td> 409 </td><td> &#x60;sequence-gap&#x60;, &#x60;topic-closed&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60; </td><td>  -  </td></tr>
         <tr><td> 412 </td><td> &#x60;offset-mismatch&#x60; </td><td>  -  </td></tr>
-        <tr><td> 413 </td><td> &#x60;record-too-large&#x60; </td><td>  -  </td></tr>
+        <tr><td> 413 </td><td> &#x60;record-too-large&#x60;, &#x60;batch-too-large&#x60; </td><td>  -  </td></tr>
         <tr><td> 415 </td><td> &#x60;unsupported-media-type&#x60; </td><td>  -  </td></tr>
         <tr><td> 422 </td><td> &#x60;idempotency-key-reused&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;no-leader&#x60;, &#x60;no-quorum&#x60;, &#x60;not-enough-in-sync&#x60;, &#x60;partial-append&#x60; </td><td>  -  </td></tr>
@@ -547,7 +547,7 @@ public class RecordsApi {
         <tr><td> 409 </td><td> &#x60;sequence-gap&#x60;, &#x60;topic-closed&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60; </td><td>  -  </td></tr>
         <tr><td> 412 </td><td> &#x60;offset-mismatch&#x60; </td><td>  -  </td></tr>
-        <tr><td> 413 </td><td> &#x60;record-too-large&#x60; </td><td>  -  </td></tr>
+        <tr><td> 413 </td><td> &#x60;record-too-large&#x60;, &#x60;batch-too-large&#x60; </td><td>  -  </td></tr>
         <tr><td> 415 </td><td> &#x60;unsupported-media-type&#x60; </td><td>  -  </td></tr>
         <tr><td> 422 </td><td> &#x60;idempotency-key-reused&#x60; </td><td>  -  </td></tr>
         <tr><td> 503 </td><td> &#x60;no-leader&#x60;, &#x60;no-quorum&#x60;, &#x60;not-enough-in-sync&#x60;, &#x60;partial-append&#x60; </td><td>  -  </td></tr>
