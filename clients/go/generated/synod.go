@@ -17,6 +17,27 @@ import (
 	"github.com/oapi-codegen/runtime"
 )
 
+// Defines values for BrokerDisk.
+const (
+	BrokerDiskFull    BrokerDisk = "full"
+	BrokerDiskOk      BrokerDisk = "ok"
+	BrokerDiskStalled BrokerDisk = "stalled"
+)
+
+// Valid indicates whether the value is a known member of the BrokerDisk enum.
+func (e BrokerDisk) Valid() bool {
+	switch e {
+	case BrokerDiskFull:
+		return true
+	case BrokerDiskOk:
+		return true
+	case BrokerDiskStalled:
+		return true
+	default:
+		return false
+	}
+}
+
 // Defines values for BrokerMembership.
 const (
 	BrokerMembershipActive   BrokerMembership = "active"
@@ -217,16 +238,16 @@ func (e ErrorCode) Valid() bool {
 
 // Defines values for HealthStatus.
 const (
-	Ok          HealthStatus = "ok"
-	Unavailable HealthStatus = "unavailable"
+	HealthStatusOk          HealthStatus = "ok"
+	HealthStatusUnavailable HealthStatus = "unavailable"
 )
 
 // Valid indicates whether the value is a known member of the HealthStatus enum.
 func (e HealthStatus) Valid() bool {
 	switch e {
-	case Ok:
+	case HealthStatusOk:
 		return true
-	case Unavailable:
+	case HealthStatusUnavailable:
 		return true
 	default:
 		return false
@@ -854,6 +875,9 @@ type BatchReceipt struct {
 
 // Broker defines model for Broker.
 type Broker struct {
+	// Disk Whether its disk accepts writes. Left out for a dead broker.
+	Disk *BrokerDisk `json:"disk,omitempty"`
+
 	// DiskFreeBytes Only known of the broker that answers.
 	DiskFreeBytes *int64 `json:"diskFreeBytes,omitempty"`
 
@@ -895,6 +919,9 @@ type Broker struct {
 	Version string `json:"version"`
 }
 
+// BrokerDisk Whether its disk accepts writes. Left out for a dead broker.
+type BrokerDisk string
+
 // BrokerMembership A broker that is drained gets no new replicas.
 type BrokerMembership string
 
@@ -935,6 +962,9 @@ type ErrorCode string
 
 // Health defines model for Health.
 type Health struct {
+	// ClockWarning From `/readyz`: what is, or recently was, wrong with the broker’s clock.
+	ClockWarning *string `json:"clockWarning,omitempty"`
+
 	// Reason Why not.
 	Reason *string      `json:"reason,omitempty"`
 	Status HealthStatus `json:"status"`

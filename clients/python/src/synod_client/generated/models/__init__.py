@@ -13,6 +13,7 @@ from .binary_record_input_form import BinaryRecordInputForm
 from .binary_record_input_headers import BinaryRecordInputHeaders
 from .binary_records_frame import BinaryRecordsFrame
 from .broker import Broker
+from .broker_disk import BrokerDisk
 from .broker_lag import BrokerLag
 from .broker_list import BrokerList
 from .broker_membership import BrokerMembership
@@ -137,6 +138,7 @@ __all__ = (
     "BinaryRecordInputHeaders",
     "BinaryRecordsFrame",
     "Broker",
+    "BrokerDisk",
     "BrokerLag",
     "BrokerList",
     "BrokerMembership",

@@ -6,6 +6,7 @@ from typing import TYPE_CHECKING, Any, Self, TypeVar
 from attrs import define as _attrs_define
 from attrs import field as _attrs_field
 
+from ..models.broker_disk import BrokerDisk
 from ..models.broker_membership import BrokerMembership
 from ..models.broker_state import BrokerState
 from ..types import UNSET, Unset
@@ -30,6 +31,7 @@ class Broker:
             one.
         url (str): Where clients reach it.
         version (str):
+        disk (BrokerDisk | Unset): Whether its disk accepts writes. Left out for a dead broker.
         disk_free_bytes (int | Unset): Only known of the broker that answers.
         lag (BrokerLag | Unset): How far its replica that is furthest behind is behind, of the partitions that the
             broker that answers leads. Left out when it leads none that this one holds.
@@ -45,6 +47,7 @@ class Broker:
     state: BrokerState
     url: str
     version: str
+    disk: BrokerDisk | Unset = UNSET
     disk_free_bytes: int | Unset = UNSET
     lag: BrokerLag | Unset = UNSET
     pending_store: str | Unset = UNSET
@@ -67,6 +70,10 @@ class Broker:
         url = self.url
 
         version = self.version
+
+        disk: str | Unset = UNSET
+        if not isinstance(self.disk, Unset):
+            disk = self.disk.value
 
         disk_free_bytes = self.disk_free_bytes
 
@@ -92,6 +99,8 @@ class Broker:
                 "version": version,
             }
         )
+        if disk is not UNSET:
+            field_dict["disk"] = disk
         if disk_free_bytes is not UNSET:
             field_dict["diskFreeBytes"] = disk_free_bytes
         if lag is not UNSET:
@@ -124,6 +133,13 @@ class Broker:
 
         version = d.pop("version")
 
+        _disk = d.pop("disk", UNSET)
+        disk: BrokerDisk | Unset
+        if isinstance(_disk, Unset):
+            disk = UNSET
+        else:
+            disk = BrokerDisk(_disk)
+
         disk_free_bytes = d.pop("diskFreeBytes", UNSET)
 
         _lag = d.pop("lag", UNSET)
@@ -146,6 +162,7 @@ class Broker:
             state=state,
             url=url,
             version=version,
+            disk=disk,
             disk_free_bytes=disk_free_bytes,
             lag=lag,
             pending_store=pending_store,

@@ -17,15 +17,19 @@ class Health:
     """
     Attributes:
         status (HealthStatus):
+        clock_warning (str | Unset): From `/readyz`: what is, or recently was, wrong with the broker’s clock.
         reason (str | Unset): Why not.
     """
 
     status: HealthStatus
+    clock_warning: str | Unset = UNSET
     reason: str | Unset = UNSET
     additional_properties: dict[str, Any] = _attrs_field(init=False, factory=dict)
 
     def to_dict(self) -> dict[str, Any]:
         status = self.status.value
+
+        clock_warning = self.clock_warning
 
         reason = self.reason
 
@@ -36,6 +40,8 @@ class Health:
                 "status": status,
             }
         )
+        if clock_warning is not UNSET:
+            field_dict["clockWarning"] = clock_warning
         if reason is not UNSET:
             field_dict["reason"] = reason
 
@@ -46,10 +52,13 @@ class Health:
         d = dict(src_dict)
         status = HealthStatus(d.pop("status"))
 
+        clock_warning = d.pop("clockWarning", UNSET)
+
         reason = d.pop("reason", UNSET)
 
         health = cls(
             status=status,
+            clock_warning=clock_warning,
             reason=reason,
         )
 

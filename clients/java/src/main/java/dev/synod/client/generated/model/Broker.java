@@ -219,6 +219,67 @@ public class Broker {
   @javax.annotation.Nullable
   private Long diskFreeBytes;
 
+  /**
+   * Whether its disk accepts writes. Left out for a dead broker.
+   */
+  @JsonAdapter(DiskEnum.Adapter.class)
+  public enum DiskEnum {
+    OK("ok"),
+    
+    FULL("full"),
+    
+    STALLED("stalled"),
+    
+    UNKNOWN_DEFAULT_OPEN_API("unknown_default_open_api");
+
+    private String value;
+
+    DiskEnum(String value) {
+      this.value = value;
+    }
+
+    public String getValue() {
+      return value;
+    }
+
+    @Override
+    public String toString() {
+      return String.valueOf(value);
+    }
+
+    public static DiskEnum fromValue(String value) {
+      for (DiskEnum b : DiskEnum.values()) {
+        if (b.value.equals(value)) {
+          return b;
+        }
+      }
+      return UNKNOWN_DEFAULT_OPEN_API;
+    }
+
+    public static class Adapter extends TypeAdapter<DiskEnum> {
+      @Override
+      public void write(final JsonWriter jsonWriter, final DiskEnum enumeration) throws IOException {
+        jsonWriter.value(enumeration.getValue());
+      }
+
+      @Override
+      public DiskEnum read(final JsonReader jsonReader) throws IOException {
+        String value =  jsonReader.nextString();
+        return DiskEnum.fromValue(value);
+      }
+    }
+
+    public static void validateJsonElement(JsonElement jsonElement) throws IOException {
+      String value = jsonElement.getAsString();
+      DiskEnum.fromValue(value);
+    }
+  }
+
+  public static final String SERIALIZED_NAME_DISK = "disk";
+  @SerializedName(SERIALIZED_NAME_DISK)
+  @javax.annotation.Nullable
+  private DiskEnum disk;
+
   public static final String SERIALIZED_NAME_LAG = "lag";
   @SerializedName(SERIALIZED_NAME_LAG)
   @javax.annotation.Nullable
@@ -442,6 +503,25 @@ public class Broker {
   }
 
 
+  public Broker disk(@javax.annotation.Nullable DiskEnum disk) {
+    this.disk = disk;
+    return this;
+  }
+
+  /**
+   * Whether its disk accepts writes. Left out for a dead broker.
+   * @return disk
+   */
+  @javax.annotation.Nullable
+  public DiskEnum getDisk() {
+    return disk;
+  }
+
+  public void setDisk(@javax.annotation.Nullable DiskEnum disk) {
+    this.disk = disk;
+  }
+
+
   public Broker lag(@javax.annotation.Nullable BrokerLag lag) {
     this.lag = lag;
     return this;
@@ -526,13 +606,14 @@ public class Broker {
         Objects.equals(this.leaderCount, broker.leaderCount) &&
         Objects.equals(this.replicaCount, broker.replicaCount) &&
         Objects.equals(this.diskFreeBytes, broker.diskFreeBytes) &&
+        Objects.equals(this.disk, broker.disk) &&
         Objects.equals(this.lag, broker.lag)&&
         Objects.equals(this.additionalProperties, broker.additionalProperties);
   }
 
   @Override
   public int hashCode() {
-    return Objects.hash(id, url, state, reason, pendingStore, membership, version, failureDomain, leaderCount, replicaCount, diskFreeBytes, lag, additionalProperties);
+    return Objects.hash(id, url, state, reason, pendingStore, membership, version, failureDomain, leaderCount, replicaCount, diskFreeBytes, disk, lag, additionalProperties);
   }
 
   @Override
@@ -550,6 +631,7 @@ public class Broker {
     sb.append("    leaderCount: ").append(toIndentedString(leaderCount)).append("\n");
     sb.append("    replicaCount: ").append(toIndentedString(replicaCount)).append("\n");
     sb.append("    diskFreeBytes: ").append(toIndentedString(diskFreeBytes)).append("\n");
+    sb.append("    disk: ").append(toIndentedString(disk)).append("\n");
     sb.append("    lag: ").append(toIndentedString(lag)).append("\n");
     sb.append("    additionalProperties: ").append(toIndentedString(additionalProperties)).append("\n");
     sb.append("}");
@@ -570,7 +652,7 @@ public class Broker {
 
   static {
     // a set of all properties/fields (JSON key names)
-    openapiFields = new HashSet<String>(Arrays.asList("id", "url", "state", "reason", "pendingStore", "membership", "version", "failureDomain", "leaderCount", "replicaCount", "diskFreeBytes", "lag"));
+    openapiFields = new HashSet<String>(Arrays.asList("id", "url", "state", "reason", "pendingStore", "membership", "version", "failureDomain", "leaderCount", "replicaCount", "diskFreeBytes", "disk", "lag"));
 
     // a set of required properties/fields (JSON key names)
     openapiRequiredFields = new HashSet<String>(Arrays.asList("id", "url", "state", "membership", "version", "failureDomain", "leaderCount", "replicaCount"));
@@ -623,6 +705,13 @@ public class Broker {
       }
       if (!jsonObj.get("failureDomain").isJsonPrimitive()) {
         throw new IllegalArgumentException(String.format(java.util.Locale.ROOT, "Expected the field `failureDomain` to be a primitive type in the JSON string but got `%s`", jsonObj.get("failureDomain").toString()));
+      }
+      if ((jsonObj.get("disk") != null && !jsonObj.get("disk").isJsonNull()) && !jsonObj.get("disk").isJsonPrimitive()) {
+        throw new IllegalArgumentException(String.format(java.util.Locale.ROOT, "Expected the field `disk` to be a primitive type in the JSON string but got `%s`", jsonObj.get("disk").toString()));
+      }
+      // validate the optional field `disk`
+      if (jsonObj.get("disk") != null && !jsonObj.get("disk").isJsonNull()) {
+        DiskEnum.validateJsonElement(jsonObj.get("disk"));
       }
       // validate the optional field `lag`
       if (jsonObj.get("lag") != null && !jsonObj.get("lag").isJsonNull()) {

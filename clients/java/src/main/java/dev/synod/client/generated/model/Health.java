@@ -115,6 +115,11 @@ public class Health {
   @javax.annotation.Nullable
   private String reason;
 
+  public static final String SERIALIZED_NAME_CLOCK_WARNING = "clockWarning";
+  @SerializedName(SERIALIZED_NAME_CLOCK_WARNING)
+  @javax.annotation.Nullable
+  private String clockWarning;
+
   public Health() {
   }
 
@@ -153,6 +158,25 @@ public class Health {
 
   public void setReason(@javax.annotation.Nullable String reason) {
     this.reason = reason;
+  }
+
+
+  public Health clockWarning(@javax.annotation.Nullable String clockWarning) {
+    this.clockWarning = clockWarning;
+    return this;
+  }
+
+  /**
+   * From &#x60;/readyz&#x60;: what is, or recently was, wrong with the broker’s clock.
+   * @return clockWarning
+   */
+  @javax.annotation.Nullable
+  public String getClockWarning() {
+    return clockWarning;
+  }
+
+  public void setClockWarning(@javax.annotation.Nullable String clockWarning) {
+    this.clockWarning = clockWarning;
   }
 
   /**
@@ -211,13 +235,14 @@ public class Health {
     }
     Health health = (Health) o;
     return Objects.equals(this.status, health.status) &&
-        Objects.equals(this.reason, health.reason)&&
+        Objects.equals(this.reason, health.reason) &&
+        Objects.equals(this.clockWarning, health.clockWarning)&&
         Objects.equals(this.additionalProperties, health.additionalProperties);
   }
 
   @Override
   public int hashCode() {
-    return Objects.hash(status, reason, additionalProperties);
+    return Objects.hash(status, reason, clockWarning, additionalProperties);
   }
 
   @Override
@@ -226,6 +251,7 @@ public class Health {
     sb.append("class Health {\n");
     sb.append("    status: ").append(toIndentedString(status)).append("\n");
     sb.append("    reason: ").append(toIndentedString(reason)).append("\n");
+    sb.append("    clockWarning: ").append(toIndentedString(clockWarning)).append("\n");
     sb.append("    additionalProperties: ").append(toIndentedString(additionalProperties)).append("\n");
     sb.append("}");
     return sb.toString();
@@ -245,7 +271,7 @@ public class Health {
 
   static {
     // a set of all properties/fields (JSON key names)
-    openapiFields = new HashSet<String>(Arrays.asList("status", "reason"));
+    openapiFields = new HashSet<String>(Arrays.asList("status", "reason", "clockWarning"));
 
     // a set of required properties/fields (JSON key names)
     openapiRequiredFields = new HashSet<String>(Arrays.asList("status"));
@@ -278,6 +304,9 @@ public class Health {
       StatusEnum.validateJsonElement(jsonObj.get("status"));
       if ((jsonObj.get("reason") != null && !jsonObj.get("reason").isJsonNull()) && !jsonObj.get("reason").isJsonPrimitive()) {
         throw new IllegalArgumentException(String.format(java.util.Locale.ROOT, "Expected the field `reason` to be a primitive type in the JSON string but got `%s`", jsonObj.get("reason").toString()));
+      }
+      if ((jsonObj.get("clockWarning") != null && !jsonObj.get("clockWarning").isJsonNull()) && !jsonObj.get("clockWarning").isJsonPrimitive()) {
+        throw new IllegalArgumentException(String.format(java.util.Locale.ROOT, "Expected the field `clockWarning` to be a primitive type in the JSON string but got `%s`", jsonObj.get("clockWarning").toString()));
       }
   }
 
