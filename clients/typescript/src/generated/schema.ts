@@ -1704,6 +1704,11 @@ export interface components {
              * @description Only known of the broker that answers.
              */
             diskFreeBytes?: number;
+            /**
+             * @description Whether its disk accepts writes. Left out for a dead broker.
+             * @enum {string}
+             */
+            disk?: "ok" | "full" | "stalled";
             /** @description How far its replica that is furthest behind is behind, of the partitions that the broker that answers leads. Left out when it leads none that this one holds. */
             lag?: {
                 /**
@@ -1727,6 +1732,8 @@ export interface components {
             status: "ok" | "unavailable";
             /** @description Why not. */
             reason?: string;
+            /** @description From `/readyz`: what is, or recently was, wrong with the broker’s clock. */
+            clockWarning?: string;
         };
     };
     responses: never;
