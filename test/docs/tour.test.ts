@@ -29,3 +29,11 @@ test('the snippets of README.md work as they stand there', { skip: without }, as
   await followClientReadmes(reader)
   await reader.stop()
 })
+
+test('no recipe creates a topic that the README or the tour has already made with other settings', () => {
+  const created = readFileSync('docs/recipes.md', 'utf8').match(/(?<=create_topic\(")[^"]+/g) ?? []
+  assert.ok(created.length > 0)
+  const earlier = ['README.md', 'docs/tour.md'].map((page) => readFileSync(page, 'utf8')).join()
+  for (const topic of created)
+    assert.doesNotMatch(earlier, new RegExp(`(topics/|create |produce )${topic}\\b`))
+})

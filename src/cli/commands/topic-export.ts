@@ -72,7 +72,7 @@ export async function exportTopic(name: string, options: ExportOptions, output: 
   const ranges = progress?.ranges ?? (await rangesOf(topic, options, output))
   const target = await openTarget(file, { topic, ranges, progress }, output)
   try {
-    const count = await copy(name, ranges, target, options)
+    const count = await copy(name, ranges, target, options, output)
     // Each partition is read by name and offset, which mean other records once the topic is created again.
     if ((await findTopic()).id !== topic.id)
       throw new CommandError(EXIT.refused, `${name} was deleted and created again during the export.`, {
@@ -137,6 +137,7 @@ async function copy(
   ranges: readonly ExportRange[],
   target: ExportTarget,
   options: ExportOptions,
+  output: Output,
 ): Promise<number> {
   const left = [...ranges]
   const total = left.reduce((sum, { nextOffset, untilOffset }) => sum + untilOffset - nextOffset, 0)
@@ -145,7 +146,7 @@ async function copy(
   let unnotedBytes = 0
   try {
     for (const [index, range] of left.entries()) {
-      for await (const lines of recordsOf(name, range, options)) {
+      for await (const lines of recordsOf(name, range, options, output)) {
         await target.write(lines)
         count += lines.length
         unnotedBytes += lines.reduce((sum, line) => sum + line.length, 0)
@@ -176,8 +177,10 @@ async function* recordsOf(
   name: string,
   { partition, nextOffset, untilOffset }: ExportRange,
   options: ExportOptions,
+  output: Output,
 ): AsyncGenerator<readonly string[]> {
   let next = nextOffset
+  let hasWarned = false
   let heardAtMs = performance.now()
   for (let pauseMs = 100; next < untilOffset; pauseMs = Math.min(pauseMs * 2, PAUSE_MS_MAX)) {
     const abort = new AbortController()
@@ -197,6 +200,10 @@ async function* recordsOf(
     } catch (error) {
       if (!isPassing(error)) throw error
       failure = error
+      if (error instanceof NoAnswerError && !error.mayBeHeard && !hasWarned) {
+        output.note(`${error.message} Trying again for up to ${options.retrySeconds} s.`)
+        hasWarned = true
+      }
     } finally {
       abort.abort()
     }
