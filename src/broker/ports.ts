@@ -74,16 +74,7 @@ export function gatewayPorts(options: {
       trim: (topic, partition, beforeOffset) => log.trim(topic, partition, beforeOffset),
       paxos: async (topic, partition) => paxosState(await services().inspector.partition(topic, partition)),
     },
-    operations: {
-      list: (limit) => services().operations.list(limit),
-      find: async (id) => services().operations.find(id),
-      moveReplicas: async (topic, partition, target) =>
-        services().operations.moveReplicas(topic, partition, target),
-      drain: async (broker) => services().operations.drain(broker),
-      remove: async (broker, isForced) => services().operations.remove(broker, isForced),
-      activate: async (broker) => services().operations.activate(broker),
-      cancel: async (id) => services().operations.cancel(id),
-    },
+    operations: operationsPort(services),
     cluster: {
       broker: options.self,
       get clusterId() {
@@ -94,6 +85,19 @@ export function gatewayPorts(options: {
       describe: async () => services().status.describe(),
       health: options.health,
     },
+  }
+}
+
+function operationsPort(services: () => Services): Ports['operations'] {
+  return {
+    list: (limit) => services().operations.list(limit),
+    find: async (id) => services().operations.find(id),
+    moveReplicas: async (topic, partition, target) =>
+      services().operations.moveReplicas(topic, partition, target),
+    drain: async (broker) => services().operations.drain(broker),
+    remove: async (broker, isForced) => services().operations.remove(broker, isForced),
+    activate: async (broker) => services().operations.activate(broker),
+    cancel: async (id) => services().operations.cancel(id),
   }
 }
 
