@@ -9,7 +9,8 @@ import {
 import { place, type BrokerLoad } from '../src/controller/placement.ts'
 import { encodeMessageFrame } from '../src/transport/frames.ts'
 import { brokerId, groupId, topicId, type BrokerId } from '../src/types/ids.ts'
-import { DEFAULT_TOPIC_CONFIG, type PartitionPlacement } from '../src/types/topic.ts'
+import type { PartitionPlacement } from '../src/types/topic.ts'
+import { DEFAULT_TOPIC_CONFIG } from '../src/types/topic-settings.ts'
 import { VirtualCluster } from '../test/paxos/virtual-cluster.ts'
 
 const REPLICATION_FACTOR = 3

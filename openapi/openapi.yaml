@@ -1077,7 +1077,7 @@ components:
             - "null"
           minimum: 1000
           maximum: 9007199254740991
-          description: "Age after which records are trimmed; null: never."
+          description: "The age at which records are trimmed. null: never."
           format: int64
         retentionBytes:
           type:
@@ -1085,37 +1085,37 @@ components:
             - "null"
           minimum: 1048576
           maximum: 9007199254740991
-          description: "Size of a partition after which its oldest records are trimmed; null: never."
+          description: "The size of a partition at which its oldest records are trimmed. null: never."
           format: int64
         cleanup:
           type: string
           enum:
             - delete
             - none
-          description: "none: neither age nor size trims anything, only a call of trimPartition does."
+          description: "`none` turns retention off: only an explicit trim removes records."
         onFull:
           type: string
           enum:
             - trim
             - reject
-          description: "What a partition of retentionBytes does: lets its oldest records go, or refuses new ones with `topic-full`."
+          description: Whether a partition that has reached retentionBytes trims its oldest records, or rejects new ones with `topic-full`.
         recordBytesMax:
           type: integer
           minimum: 1
           maximum: 1048576
-          description: Key, value and headers of one record.
+          description: "The largest record: key, value and headers together."
           format: int64
         maxLagMs:
           type: integer
           minimum: 100
           maximum: 3600000
-          description: The largest delay of a replica that counts as in sync.
+          description: "MaxLag: the longest delay at which a replica still counts as in sync."
           format: int64
         maxLagSlots:
           type: integer
           minimum: 1
           maximum: 1000000
-          description: The same bound in entries of the log.
+          description: The most log entries that an in-sync replica may lack.
           format: int64
         minInSync:
           type:
@@ -1123,19 +1123,19 @@ components:
             - "null"
           minimum: 1
           maximum: 7
-          description: "Replicas that must be in sync to accept a produce; null: a majority."
+          description: "How many replicas must be in sync to accept a record. null: a majority of the replicas."
           format: int64
         dedupWindowMs:
           type: integer
           minimum: 1000
           maximum: 604800000
-          description: How long an idempotency key is remembered.
+          description: How long an idempotency key is remembered. Cannot be changed once the topic exists.
           format: int64
         dedupWindowCount:
           type: integer
           minimum: 1
           maximum: 500000
-          description: How many idempotency keys a partition remembers.
+          description: How many idempotency keys a partition remembers. Cannot be changed once the topic exists.
           format: int64
         closed:
           type: boolean
@@ -1251,7 +1251,7 @@ components:
             - "null"
           minimum: 1000
           maximum: 9007199254740991
-          description: "Age after which records are trimmed; null: never."
+          description: "The age at which records are trimmed. null: never."
           format: int64
         retentionBytes:
           type:
@@ -1259,37 +1259,37 @@ components:
             - "null"
           minimum: 1048576
           maximum: 9007199254740991
-          description: "Size of a partition after which its oldest records are trimmed; null: never."
+          description: "The size of a partition at which its oldest records are trimmed. null: never."
           format: int64
         cleanup:
           type: string
           enum:
             - delete
             - none
-          description: "none: neither age nor size trims anything, only a call of trimPartition does."
+          description: "`none` turns retention off: only an explicit trim removes records."
         onFull:
           type: string
           enum:
             - trim
             - reject
-          description: "What a partition of retentionBytes does: lets its oldest records go, or refuses new ones with `topic-full`."
+          description: Whether a partition that has reached retentionBytes trims its oldest records, or rejects new ones with `topic-full`.
         recordBytesMax:
           type: integer
           minimum: 1
           maximum: 1048576
-          description: Key, value and headers of one record.
+          description: "The largest record: key, value and headers together."
           format: int64
         maxLagMs:
           type: integer
           minimum: 100
           maximum: 3600000
-          description: The largest delay of a replica that counts as in sync.
+          description: "MaxLag: the longest delay at which a replica still counts as in sync."
           format: int64
         maxLagSlots:
           type: integer
           minimum: 1
           maximum: 1000000
-          description: The same bound in entries of the log.
+          description: The most log entries that an in-sync replica may lack.
           format: int64
         minInSync:
           type:
@@ -1297,19 +1297,19 @@ components:
             - "null"
           minimum: 1
           maximum: 7
-          description: "Replicas that must be in sync to accept a produce; null: a majority."
+          description: "How many replicas must be in sync to accept a record. null: a majority of the replicas."
           format: int64
         dedupWindowMs:
           type: integer
           minimum: 1000
           maximum: 604800000
-          description: How long an idempotency key is remembered.
+          description: How long an idempotency key is remembered. Cannot be changed once the topic exists.
           format: int64
         dedupWindowCount:
           type: integer
           minimum: 1
           maximum: 500000
-          description: How many idempotency keys a partition remembers.
+          description: How many idempotency keys a partition remembers. Cannot be changed once the topic exists.
           format: int64
         closed:
           type: boolean

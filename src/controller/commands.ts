@@ -2,9 +2,15 @@ import { Buffer } from 'node:buffer'
 import { z } from 'zod'
 import type { BrokerId } from '../types/ids.ts'
 import { invariant } from '../types/invariant.ts'
-import type { BrokerInfo, TopicConfig } from '../types/topic.ts'
+import type { BrokerInfo } from '../types/topic.ts'
+import {
+  DEFAULT_TOPIC_CONFIG,
+  mapSettings,
+  type SettingName,
+  type TopicConfig,
+} from '../types/topic-settings.ts'
 import { OPERATION_COMMANDS, type OperationCommand } from './operation-schema.ts'
-import { isTopicName, type ConfigChange } from './topic-config.ts'
+import { isTopicName, mergeConfig, type ConfigChange } from './topic-config.ts'
 
 /** Bounds of the metadata. */
 export const COMMAND_BYTES_MAX = 256 * 1024
@@ -91,19 +97,17 @@ const replicaList = z
   .max(PARTITIONS_PER_TOPIC_MAX)
 
 /** Types only: bounds and cross checks give a reason, so they are the metadata's own. */
-const config = z.strictObject({
-  retentionMs: whole.nullable(),
-  retentionBytes: whole.nullable(),
-  recordBytesMax: whole,
-  maxLagMs: whole,
-  maxLagSlots: whole,
-  minInSync: whole.nullable(),
-  dedupWindowMs: whole,
-  dedupWindowCount: whole,
-  cleanup: z.enum(['delete', 'none']),
-  onFull: z.enum(['trim', 'reject']),
-  closed: z.boolean(),
-})
+const configChange = z
+  .strictObject(
+    mapSettings<{ [Name in SettingName]: z.ZodType<TopicConfig[Name]> }>((setting) => {
+      if (setting.kind === 'flag') return z.boolean()
+      if (setting.kind === 'word') return z.enum(setting.words)
+      return setting.nullMeans === undefined ? whole : whole.nullable()
+    }),
+  )
+  .partial()
+/** A command that is older than a setting lacks it. */
+const config = configChange.transform((given) => mergeConfig(DEFAULT_TOPIC_CONFIG, given))
 
 const store = z.string().regex(/^[0-9a-f]{32}$/)
 
@@ -131,7 +135,7 @@ const command: z.ZodType<Command> = z.discriminatedUnion('kind', [
     asked: z.strictObject({
       partitions: whole.optional(),
       replicationFactor: whole.optional(),
-      config: config.partial(),
+      config: configChange,
     }),
   }),
   z.strictObject({
@@ -139,7 +143,7 @@ const command: z.ZodType<Command> = z.discriminatedUnion('kind', [
     name: topicName,
     requestId,
     ifRevision: whole.optional(),
-    config: config.partial().optional(),
+    config: configChange.optional(),
     addPartitions: z.strictObject({ after: whole, replicas: replicaList }).optional(),
   }),
   z.strictObject({
@@ -158,10 +162,16 @@ export function encodeCommand(value: Command): Uint8Array {
   return body
 }
 
-/** The command of a body, or what is wrong with it. Bodies come from the network. */
+/** What zod reports for an unknown kind of command, an unknown field, and an unknown word. */
+const UNKNOWN_CODES = ['invalid_union', 'unrecognized_keys', 'invalid_value']
+
+/**
+ * The command of a body, or what is wrong with it. Bodies come from the network. `unknown` names the part that this version does not
+ * know, if a newer version may have written the command.
+ */
 export function decodeCommand(
   body: Uint8Array,
-): { readonly command: Command } | { readonly problem: string } {
+): { readonly command: Command } | { readonly problem: string; readonly unknown?: string } {
   if (body.length > COMMAND_BYTES_MAX) return { problem: `A command of ${body.length} bytes is too long.` }
   let parsed: unknown
   try {
@@ -172,5 +182,21 @@ export function decodeCommand(
   const checked = command.safeParse(parsed)
   if (checked.success) return { command: checked.data }
   const issue = checked.error.issues[0]
-  return { problem: `A command does not have its shape at '${issue?.path.join('.') ?? ''}'.` }
+  const problem = `A command does not have its shape at '${issue?.path.join('.') ?? ''}'.`
+  const kind = (parsed as { kind?: unknown } | null)?.kind
+  const novel = checked.error.issues.find(({ code }) => UNKNOWN_CODES.includes(code))
+  if (typeof kind !== 'string' || novel === undefined) return { problem }
+  const path = novel.code === 'unrecognized_keys' ? [...novel.path, novel.keys[0]] : novel.path
+  return { problem, unknown: [kind, ...path.filter((part) => part !== 'kind')].join('.') }
+}
+
+/** Stops a broker that meets a command of a newer version. If it skipped the command, it would give later topics other ids than its peers. */
+export class UnknownCommandError extends Error {
+  override readonly name = 'UnknownCommandError'
+
+  constructor(unknown: string) {
+    super(
+      `The cluster's metadata uses '${unknown}', which this version of Synod does not know: upgrade this broker.`,
+    )
+  }
 }

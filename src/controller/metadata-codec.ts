@@ -2,13 +2,8 @@ import { Buffer } from 'node:buffer'
 import { brokerId, groupId, storeId, topicId } from '../types/ids.ts'
 import type { Replica } from '../types/ids.ts'
 import { invariant } from '../types/invariant.ts'
-import {
-  DEFAULT_TOPIC_CONFIG,
-  type BrokerInfo,
-  type Member,
-  type PartitionPlacement,
-  type Topic,
-} from '../types/topic.ts'
+import type { BrokerInfo, Member, PartitionPlacement, Topic } from '../types/topic.ts'
+import { DEFAULT_TOPIC_CONFIG } from '../types/topic-settings.ts'
 import type { Row } from '../partition/state-machine.ts'
 import type { FormerRequest } from './former-requests.ts'
 import { operationNumber, readOperation, type OperationEntry } from './operation-table.ts'

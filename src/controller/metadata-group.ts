@@ -1,3 +1,4 @@
+import { SynodError } from '../errors.ts'
 import { CONTROLLER_GROUP, type BrokerId, type Replica as ReplicaId } from '../types/ids.ts'
 import {
   DEFAULT_TUNING,
@@ -7,7 +8,7 @@ import {
   type ReplicaHost,
   type StartOfGroup,
 } from '../partition/group.ts'
-import { encodeCommand, type Command } from './commands.ts'
+import { decodeCommand, encodeCommand, type Command } from './commands.ts'
 import { Metadata } from './metadata.ts'
 import type { MetadataApplied, MetadataEvent, MetadataOutcome } from './outcomes.ts'
 import { WaitingRoom } from './waiting-room.ts'
@@ -68,10 +69,14 @@ export class MetadataGroup {
     command: Command,
     timeoutMs: number,
   ): Promise<{ readonly outcome: MetadataOutcome; readonly slot: number }> {
+    const body = encodeCommand(command)
+    // A newer broker may forward a command that this version cannot read. In the log, it would stop every broker of this version.
+    const read = decodeCommand(body)
+    if ('problem' in read) throw new SynodError('malformed-request', read.problem)
     const { result, slot } = await this.replica.propose({
       kind: ENTRY_KIND.DATA,
       recordCount: 0,
-      body: encodeCommand(command),
+      body,
       timeoutMs,
     })
     return { outcome: result.outcome, slot }

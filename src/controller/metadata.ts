@@ -18,7 +18,7 @@ import {
   type Row,
   type StateMachine,
 } from '../partition/state-machine.ts'
-import { decodeCommand } from './commands.ts'
+import { decodeCommand, UnknownCommandError } from './commands.ts'
 import type { Command, RegisterBroker, ReplaceStore } from './commands.ts'
 import {
   brokerRow,
@@ -183,11 +183,13 @@ export class Metadata implements StateMachine<MetadataApplied> {
     return this.#formerRequests.get(requestId)
   }
 
+  /** Errors: UnknownCommandError, before anything changes. */
   apply(entry: Entry): MetadataApplied {
     invariant(entry.slot === this.#appliedSlot + 1, 'Slots are applied one after the other.', entry.slot)
+    const read = entry.kind === ENTRY_KIND.DATA ? decodeCommand(entry.body) : undefined
+    if (read !== undefined && 'unknown' in read) throw new UnknownCommandError(read.unknown)
     this.#appliedSlot = entry.slot
-    if (entry.kind !== ENTRY_KIND.DATA) return without({ kind: 'control' })
-    const read = decodeCommand(entry.body)
+    if (read === undefined) return without({ kind: 'control' })
     if ('problem' in read)
       return refused({ code: 'malformed-request', detail: read.problem, hint: undefined })
     return this.#run(read.command)

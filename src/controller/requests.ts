@@ -1,5 +1,6 @@
 import type { BrokerId, TopicId } from '../types/ids.ts'
-import type { BrokerInfo, TopicConfig } from '../types/topic.ts'
+import type { BrokerInfo } from '../types/topic.ts'
+import type { TopicConfig } from '../types/topic-settings.ts'
 import type { OperationWish } from './operation-schema.ts'
 
 /** What any broker asks of the controller, whichever broker that is at the moment. Travels as JSON. */

@@ -1,5 +1,6 @@
 import type { BrokerId, TopicId } from '../types/ids.ts'
-import type { BrokerInfo, Topic, TopicConfig } from '../types/topic.ts'
+import type { BrokerInfo, Topic } from '../types/topic.ts'
+import type { TopicConfig } from '../types/topic-settings.ts'
 import { SynodError } from '../errors.ts'
 import type { ControllerCalls } from './controller-calls.ts'
 import type { MetadataGroup } from './metadata-group.ts'

@@ -1,6 +1,7 @@
 import type { BrokerId } from '../types/ids.ts'
 import type { Operation } from '../types/operation.ts'
-import type { Member, Topic, TopicConfig } from '../types/topic.ts'
+import type { Member, Topic } from '../types/topic.ts'
+import type { TopicConfig } from '../types/topic-settings.ts'
 import type { CommittedBatch, Idempotency, RecordDraft } from '../types/record.ts'
 
 /**

@@ -1,7 +1,7 @@
 import type { GroupId, Replica as ReplicaId } from '../types/ids.ts'
 import { slot } from '../types/ids.ts'
 import type { CommittedBatch } from '../types/record.ts'
-import type { TopicConfig } from '../types/topic.ts'
+import type { TopicConfig } from '../types/topic-settings.ts'
 import type { SynodError } from '../errors.ts'
 import type { PaxosTuning } from '../paxos/options.ts'
 import { DEFAULT_TUNING } from '../paxos/options.ts'

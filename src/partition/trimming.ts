@@ -1,7 +1,7 @@
 import { SynodError } from '../errors.ts'
 import { ENTRY_KIND } from '../paxos/state.ts'
 import { encodeTrim, type Trim } from '../paxos/trim-body.ts'
-import type { TopicConfig } from '../types/topic.ts'
+import type { TopicConfig } from '../types/topic-settings.ts'
 import { CheckpointAges, type RecordTime } from './checkpoint-ages.ts'
 import type { LoopClock } from './loop.ts'
 import type { AppliedBatch, RecordMachine } from './record-machine.ts'

@@ -1,39 +1,7 @@
 import type { BrokerId, GroupId, Replica, TopicId } from './ids.ts'
+import type { TopicConfig } from './topic-settings.ts'
 
-/** Every setting of a topic, with all values present. Units end a name. */
-export interface TopicConfig {
-  /** Age and size, of each partition, after which the oldest records are trimmed; null: never. */
-  readonly retentionMs: number | null
-  readonly retentionBytes: number | null
-  /** `none`: neither age nor size trims anything, only an operator does. */
-  readonly cleanup: 'delete' | 'none'
-  /** What a partition of `retentionBytes` does: lets its oldest records go, or takes no more. */
-  readonly onFull: 'trim' | 'reject'
-  readonly recordBytesMax: number
-  /** MaxLag, the largest delay of an in-sync replica, and its bound in slots (consensus 1.10). */
-  readonly maxLagMs: number
-  readonly maxLagSlots: number
-  /** In-sync voters needed to accept a produce; null: a majority. */
-  readonly minInSync: number | null
-  readonly dedupWindowMs: number
-  readonly dedupWindowCount: number
-  /** A closed topic takes no more records. */
-  readonly closed: boolean
-}
-
-export const DEFAULT_TOPIC_CONFIG: TopicConfig = {
-  retentionMs: null,
-  retentionBytes: null,
-  cleanup: 'delete',
-  onFull: 'trim',
-  recordBytesMax: 1024 * 1024,
-  maxLagMs: 10_000,
-  maxLagSlots: 1_000,
-  minInSync: null,
-  dedupWindowMs: 600_000,
-  dedupWindowCount: 100_000,
-  closed: false,
-}
+export const TOPIC_NAME = /^[A-Za-z0-9][A-Za-z0-9._-]{0,248}$/
 
 export interface PartitionPlacement {
   readonly partition: number

@@ -1,12 +1,7 @@
 import fc from 'fast-check'
 import { brokerId, groupId, storeId, type BrokerId } from '../../src/types/ids.ts'
-import {
-  DEFAULT_TOPIC_CONFIG,
-  type BrokerInfo,
-  type Member,
-  type PartitionPlacement,
-  type TopicConfig,
-} from '../../src/types/topic.ts'
+import type { BrokerInfo, Member, PartitionPlacement } from '../../src/types/topic.ts'
+import { DEFAULT_TOPIC_CONFIG, type TopicConfig } from '../../src/types/topic-settings.ts'
 import { ENTRY_KIND, type Entry } from '../../src/paxos/state.ts'
 import { encodeCommand } from '../../src/controller/commands.ts'
 import type { AlterTopic, AskedTopic, Command, CreateTopic } from '../../src/controller/commands.ts'

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
 import { InvariantError } from '../../src/types/invariant.ts'
-import { DEFAULT_TOPIC_CONFIG } from '../../src/types/topic.ts'
+import { DEFAULT_TOPIC_CONFIG } from '../../src/types/topic-settings.ts'
 import {
   COMMAND_BYTES_MAX,
   decodeCommand,
@@ -41,7 +41,6 @@ test('what is no command is told, never thrown', () => {
     { ...good, partitions: [[0]] },
     { ...good, partitions: [[1, 2, 3, 4, 5, 6, 7, 8]] },
     { ...good, config: { ...DEFAULT_TOPIC_CONFIG, closed: 'no' } },
-    { ...good, config: {} },
     { kind: 'formCluster', clusterId: '' },
     '{"kind":"deleteTopic","name":"a","__proto__":{"ifRevision":1}}',
   ]

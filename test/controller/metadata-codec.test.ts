@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { GROUP_ID_MAX, topicId } from '../../src/types/ids.ts'
 import { InvariantError } from '../../src/types/invariant.ts'
-import { DEFAULT_TOPIC_CONFIG } from '../../src/types/topic.ts'
+import { DEFAULT_TOPIC_CONFIG } from '../../src/types/topic-settings.ts'
 import {
   brokerRow,
   clusterRow,

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { DEFAULT_TOPIC_CONFIG, type TopicConfig } from '../../src/types/topic.ts'
+import { DEFAULT_TOPIC_CONFIG, type TopicConfig } from '../../src/types/topic-settings.ts'
 import { SynodError } from '../../src/errors.ts'
 import {
   changeProblem,
@@ -24,8 +24,8 @@ test('the defaults are right for every number of replicas', () => {
 
 test('each number passes at its bounds and is refused beyond them', () => {
   const bounds: [keyof TopicConfig, number, number][] = [
-    ['recordBytesMax', 1, 8 * MiB],
-    ['maxLagMs', 100, 86_400_000],
+    ['recordBytesMax', 1, MiB],
+    ['maxLagMs', 100, 3_600_000],
     ['maxLagSlots', 1, 1_000_000],
     ['dedupWindowMs', 1_000, 604_800_000],
     ['dedupWindowCount', 1, 500_000],

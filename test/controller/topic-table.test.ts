@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
 import { groupId, topicId } from '../../src/types/ids.ts'
-import { DEFAULT_TOPIC_CONFIG } from '../../src/types/topic.ts'
+import { DEFAULT_TOPIC_CONFIG } from '../../src/types/topic-settings.ts'
 import { SUGGESTION_LETTERS_MAX, TopicTable } from '../../src/controller/topic-table.ts'
 import { placedOn } from './command-arbitrary.ts'
 

@@ -24,7 +24,7 @@ import {
   type BrokerId,
   type Replica as ReplicaId,
 } from '../../src/types/ids.ts'
-import { DEFAULT_TOPIC_CONFIG } from '../../src/types/topic.ts'
+import { DEFAULT_TOPIC_CONFIG } from '../../src/types/topic-settings.ts'
 import { batch } from '../partition/entries.ts'
 import { ADMITTED } from '../support/admitted.ts'
 import { PausableKeyValue } from '../support/pausable-key-value.ts'

@@ -1,5 +1,5 @@
 import type { Topics } from '../../src/gateway/ports.ts'
-import type { TopicConfig } from '../../src/types/topic.ts'
+import type { TopicConfig } from '../../src/types/topic-settings.ts'
 import type { Random } from '../sim/random.ts'
 import { TRACED } from '../sim/trace.ts'
 import type { SimulatedBroker } from './broker.ts'

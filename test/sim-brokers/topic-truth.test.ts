@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { topicId } from '../../src/types/ids.ts'
-import { DEFAULT_TOPIC_CONFIG, type Topic } from '../../src/types/topic.ts'
+import type { Topic } from '../../src/types/topic.ts'
+import { DEFAULT_TOPIC_CONFIG } from '../../src/types/topic-settings.ts'
 import { Judge, Violation } from '../sim/judge.ts'
 import { TopicTruth } from './topic-truth.ts'
 

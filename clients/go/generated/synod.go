@@ -1302,86 +1302,86 @@ type TopicChange struct {
 
 // TopicConfig defines model for TopicConfig.
 type TopicConfig struct {
-	// Cleanup none: neither age nor size trims anything, only a call of trimPartition does.
+	// Cleanup `none` turns retention off: only an explicit trim removes records.
 	Cleanup TopicConfigCleanup `json:"cleanup"`
 
 	// Closed A closed topic takes no more records.
 	Closed bool `json:"closed"`
 
-	// DedupWindowCount How many idempotency keys a partition remembers.
+	// DedupWindowCount How many idempotency keys a partition remembers. Cannot be changed once the topic exists.
 	DedupWindowCount int64 `json:"dedupWindowCount"`
 
-	// DedupWindowMs How long an idempotency key is remembered.
+	// DedupWindowMs How long an idempotency key is remembered. Cannot be changed once the topic exists.
 	DedupWindowMs int64 `json:"dedupWindowMs"`
 
-	// MaxLagMs The largest delay of a replica that counts as in sync.
+	// MaxLagMs MaxLag: the longest delay at which a replica still counts as in sync.
 	MaxLagMs int64 `json:"maxLagMs"`
 
-	// MaxLagSlots The same bound in entries of the log.
+	// MaxLagSlots The most log entries that an in-sync replica may lack.
 	MaxLagSlots int64 `json:"maxLagSlots"`
 
-	// MinInSync Replicas that must be in sync to accept a produce; null: a majority.
+	// MinInSync How many replicas must be in sync to accept a record. null: a majority of the replicas.
 	MinInSync *int64 `json:"minInSync"`
 
-	// OnFull What a partition of retentionBytes does: lets its oldest records go, or refuses new ones with `topic-full`.
+	// OnFull Whether a partition that has reached retentionBytes trims its oldest records, or rejects new ones with `topic-full`.
 	OnFull TopicConfigOnFull `json:"onFull"`
 
-	// RecordBytesMax Key, value and headers of one record.
+	// RecordBytesMax The largest record: key, value and headers together.
 	RecordBytesMax int64 `json:"recordBytesMax"`
 
-	// RetentionBytes Size of a partition after which its oldest records are trimmed; null: never.
+	// RetentionBytes The size of a partition at which its oldest records are trimmed. null: never.
 	RetentionBytes *int64 `json:"retentionBytes"`
 
-	// RetentionMs Age after which records are trimmed; null: never.
+	// RetentionMs The age at which records are trimmed. null: never.
 	RetentionMs *int64 `json:"retentionMs"`
 }
 
-// TopicConfigCleanup none: neither age nor size trims anything, only a call of trimPartition does.
+// TopicConfigCleanup `none` turns retention off: only an explicit trim removes records.
 type TopicConfigCleanup string
 
-// TopicConfigOnFull What a partition of retentionBytes does: lets its oldest records go, or refuses new ones with `topic-full`.
+// TopicConfigOnFull Whether a partition that has reached retentionBytes trims its oldest records, or rejects new ones with `topic-full`.
 type TopicConfigOnFull string
 
 // TopicConfigChange The settings to set; what is left out stays as it is, or has its default in a new topic.
 type TopicConfigChange struct {
-	// Cleanup none: neither age nor size trims anything, only a call of trimPartition does.
+	// Cleanup `none` turns retention off: only an explicit trim removes records.
 	Cleanup *TopicConfigChangeCleanup `json:"cleanup,omitempty"`
 
 	// Closed A closed topic takes no more records.
 	Closed *bool `json:"closed,omitempty"`
 
-	// DedupWindowCount How many idempotency keys a partition remembers.
+	// DedupWindowCount How many idempotency keys a partition remembers. Cannot be changed once the topic exists.
 	DedupWindowCount *int64 `json:"dedupWindowCount,omitempty"`
 
-	// DedupWindowMs How long an idempotency key is remembered.
+	// DedupWindowMs How long an idempotency key is remembered. Cannot be changed once the topic exists.
 	DedupWindowMs *int64 `json:"dedupWindowMs,omitempty"`
 
-	// MaxLagMs The largest delay of a replica that counts as in sync.
+	// MaxLagMs MaxLag: the longest delay at which a replica still counts as in sync.
 	MaxLagMs *int64 `json:"maxLagMs,omitempty"`
 
-	// MaxLagSlots The same bound in entries of the log.
+	// MaxLagSlots The most log entries that an in-sync replica may lack.
 	MaxLagSlots *int64 `json:"maxLagSlots,omitempty"`
 
-	// MinInSync Replicas that must be in sync to accept a produce; null: a majority.
+	// MinInSync How many replicas must be in sync to accept a record. null: a majority of the replicas.
 	MinInSync *int64 `json:"minInSync,omitempty"`
 
-	// OnFull What a partition of retentionBytes does: lets its oldest records go, or refuses new ones with `topic-full`.
+	// OnFull Whether a partition that has reached retentionBytes trims its oldest records, or rejects new ones with `topic-full`.
 	OnFull *TopicConfigChangeOnFull `json:"onFull,omitempty"`
 
-	// RecordBytesMax Key, value and headers of one record.
+	// RecordBytesMax The largest record: key, value and headers together.
 	RecordBytesMax *int64 `json:"recordBytesMax,omitempty"`
 
-	// RetentionBytes Size of a partition after which its oldest records are trimmed; null: never.
+	// RetentionBytes The size of a partition at which its oldest records are trimmed. null: never.
 	RetentionBytes *int64 `json:"retentionBytes,omitempty"`
 
-	// RetentionMs Age after which records are trimmed; null: never.
+	// RetentionMs The age at which records are trimmed. null: never.
 	RetentionMs *int64 `json:"retentionMs,omitempty"`
 }
 
-// TopicConfigChangeCleanup none: neither age nor size trims anything, only a call of trimPartition does.
+// TopicConfigChangeCleanup `none` turns retention off: only an explicit trim removes records.
 type TopicConfigChangeCleanup string
 
-// TopicConfigChangeOnFull What a partition of retentionBytes does: lets its oldest records go, or refuses new ones with `topic-full`.
+// TopicConfigChangeOnFull Whether a partition that has reached retentionBytes trims its oldest records, or rejects new ones with `topic-full`.
 type TopicConfigChangeOnFull string
 
 // TopicList defines model for TopicList.

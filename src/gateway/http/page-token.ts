@@ -1,5 +1,5 @@
 import { SynodError } from '../../errors.ts'
-import { TOPIC_NAME } from './topic-lookup.ts'
+import { TOPIC_NAME } from '../../types/topic.ts'
 
 /** Where the next page of topics begins. Opaque, so that it may become something else. */
 export function encodePageToken(lastName: string): string {

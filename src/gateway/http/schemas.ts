@@ -1,8 +1,14 @@
 import { z } from '@hono/zod-openapi'
 
 import { ERROR_CODES } from '../../errors.ts'
+import {
+  describeSetting,
+  mapSettings,
+  type SettingName,
+  type TopicConfig,
+} from '../../types/topic-settings.ts'
+import { TOPIC_NAME } from '../../types/topic.ts'
 import { BATCH_RECORDS_MAX } from './batch-body.ts'
-import { TOPIC_NAME } from './topic-lookup.ts'
 
 const INTEGER_MAX = Number.MAX_SAFE_INTEGER
 
@@ -68,38 +74,13 @@ export const problemSchema = z
     description: 'What went wrong (RFC 9457). Further members give facts, such as `highWatermark`.',
   })
 
-const nullable = (description: string, bounds: { readonly min: number; readonly max?: number }) =>
-  z
-    .number()
-    .int()
-    .min(bounds.min)
-    .max(bounds.max ?? INTEGER_MAX)
-    .nullable()
-    .openapi({ description, format: 'int64' })
-
-const configShape = {
-  retentionMs: nullable('Age after which records are trimmed; null: never.', { min: 1_000 }),
-  retentionBytes: nullable('Size of a partition after which its oldest records are trimmed; null: never.', {
-    min: 1_048_576,
-  }),
-  cleanup: z.enum(['delete', 'none']).openapi({
-    description: 'none: neither age nor size trims anything, only a call of trimPartition does.',
-  }),
-  onFull: z.enum(['trim', 'reject']).openapi({
-    description:
-      'What a partition of retentionBytes does: lets its oldest records go, or refuses new ones with `topic-full`.',
-  }),
-  recordBytesMax: count('Key, value and headers of one record.', { min: 1, max: 1_048_576 }),
-  maxLagMs: count('The largest delay of a replica that counts as in sync.', { min: 100, max: 3_600_000 }),
-  maxLagSlots: count('The same bound in entries of the log.', { min: 1, max: 1_000_000 }),
-  minInSync: nullable('Replicas that must be in sync to accept a produce; null: a majority.', {
-    min: 1,
-    max: 7,
-  }),
-  dedupWindowMs: count('How long an idempotency key is remembered.', { min: 1_000, max: 604_800_000 }),
-  dedupWindowCount: count('How many idempotency keys a partition remembers.', { min: 1, max: 500_000 }),
-  closed: z.boolean().openapi({ description: 'A closed topic takes no more records.' }),
-}
+const configShape = mapSettings<{ [Name in SettingName]: z.ZodType<TopicConfig[Name]> }>((setting) => {
+  const description = describeSetting(setting)
+  if (setting.kind === 'flag') return z.boolean().openapi({ description })
+  if (setting.kind === 'word') return z.enum(setting.words).openapi({ description })
+  const number = count(description, setting)
+  return setting.nullMeans === undefined ? number : number.nullable()
+})
 
 /** Names of all fields that bodies of the topic calls have, for suggestions. */
 export const TOPIC_FIELDS: readonly string[] = [

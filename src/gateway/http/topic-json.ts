@@ -1,6 +1,7 @@
 import type { z } from '@hono/zod-openapi'
 
-import type { Topic, TopicConfig } from '../../types/topic.ts'
+import type { Topic } from '../../types/topic.ts'
+import type { TopicConfig } from '../../types/topic-settings.ts'
 import type { BrokerState, PartitionState, PaxosState } from '../ports.ts'
 import type { brokerSchema, paxosSchema } from './cluster-schemas.ts'
 import type { partitionSchema, topicChangeSchema, topicSchema, topicSummarySchema } from './schemas.ts'
@@ -17,7 +18,7 @@ export function topicJson(topic: Topic, partitions: readonly PartitionState[]): 
     name: topic.name,
     id: topic.id,
     partitions: partitions.map(partitionJson),
-    config: configJson(topic.config),
+    config: topic.config,
     createdAt: new Date(topic.createdAtMs).toISOString(),
   }
 }
@@ -28,26 +29,8 @@ export function topicSummaryJson(topic: Topic): z.infer<typeof topicSummarySchem
     id: topic.id,
     partitionCount: topic.partitions.length,
     replicationFactor: Math.max(1, ...topic.partitions.map(({ replicas }) => replicas.length)),
-    config: configJson(topic.config),
+    config: topic.config,
     createdAt: new Date(topic.createdAtMs).toISOString(),
-  }
-}
-
-function configJson(config: TopicConfig): z.infer<typeof topicSchema>['config'] {
-  const { retentionMs, retentionBytes, recordBytesMax, maxLagMs, maxLagSlots, minInSync } = config
-  const { dedupWindowMs, dedupWindowCount, cleanup, onFull, closed } = config
-  return {
-    retentionMs,
-    retentionBytes,
-    cleanup,
-    onFull,
-    recordBytesMax,
-    maxLagMs,
-    maxLagSlots,
-    minInSync,
-    dedupWindowMs,
-    dedupWindowCount,
-    closed,
   }
 }
 

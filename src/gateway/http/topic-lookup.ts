@@ -1,9 +1,7 @@
 import { SynodError } from '../../errors.ts'
 import { invariant } from '../../types/invariant.ts'
-import type { Topic } from '../../types/topic.ts'
+import { TOPIC_NAME, type Topic } from '../../types/topic.ts'
 import type { GatewayContext, RequestContext } from './context.ts'
-
-export const TOPIC_NAME = /^[A-Za-z0-9][A-Za-z0-9._-]{0,248}$/
 
 /** Errors: 'invalid-parameter' for a text that no topic can have as its name. */
 export function checkTopicName(name: string): void {

@@ -1233,52 +1233,52 @@ export interface components {
         TopicConfig: {
             /**
              * Format: int64
-             * @description Age after which records are trimmed; null: never.
+             * @description The age at which records are trimmed. null: never.
              */
             retentionMs: number | null;
             /**
              * Format: int64
-             * @description Size of a partition after which its oldest records are trimmed; null: never.
+             * @description The size of a partition at which its oldest records are trimmed. null: never.
              */
             retentionBytes: number | null;
             /**
-             * @description none: neither age nor size trims anything, only a call of trimPartition does.
+             * @description `none` turns retention off: only an explicit trim removes records.
              * @enum {string}
              */
             cleanup: "delete" | "none";
             /**
-             * @description What a partition of retentionBytes does: lets its oldest records go, or refuses new ones with `topic-full`.
+             * @description Whether a partition that has reached retentionBytes trims its oldest records, or rejects new ones with `topic-full`.
              * @enum {string}
              */
             onFull: "trim" | "reject";
             /**
              * Format: int64
-             * @description Key, value and headers of one record.
+             * @description The largest record: key, value and headers together.
              */
             recordBytesMax: number;
             /**
              * Format: int64
-             * @description The largest delay of a replica that counts as in sync.
+             * @description MaxLag: the longest delay at which a replica still counts as in sync.
              */
             maxLagMs: number;
             /**
              * Format: int64
-             * @description The same bound in entries of the log.
+             * @description The most log entries that an in-sync replica may lack.
              */
             maxLagSlots: number;
             /**
              * Format: int64
-             * @description Replicas that must be in sync to accept a produce; null: a majority.
+             * @description How many replicas must be in sync to accept a record. null: a majority of the replicas.
              */
             minInSync: number | null;
             /**
              * Format: int64
-             * @description How long an idempotency key is remembered.
+             * @description How long an idempotency key is remembered. Cannot be changed once the topic exists.
              */
             dedupWindowMs: number;
             /**
              * Format: int64
-             * @description How many idempotency keys a partition remembers.
+             * @description How many idempotency keys a partition remembers. Cannot be changed once the topic exists.
              */
             dedupWindowCount: number;
             /** @description A closed topic takes no more records. */
@@ -1349,52 +1349,52 @@ export interface components {
         TopicConfigChange: {
             /**
              * Format: int64
-             * @description Age after which records are trimmed; null: never.
+             * @description The age at which records are trimmed. null: never.
              */
             retentionMs?: number | null;
             /**
              * Format: int64
-             * @description Size of a partition after which its oldest records are trimmed; null: never.
+             * @description The size of a partition at which its oldest records are trimmed. null: never.
              */
             retentionBytes?: number | null;
             /**
-             * @description none: neither age nor size trims anything, only a call of trimPartition does.
+             * @description `none` turns retention off: only an explicit trim removes records.
              * @enum {string}
              */
             cleanup?: "delete" | "none";
             /**
-             * @description What a partition of retentionBytes does: lets its oldest records go, or refuses new ones with `topic-full`.
+             * @description Whether a partition that has reached retentionBytes trims its oldest records, or rejects new ones with `topic-full`.
              * @enum {string}
              */
             onFull?: "trim" | "reject";
             /**
              * Format: int64
-             * @description Key, value and headers of one record.
+             * @description The largest record: key, value and headers together.
              */
             recordBytesMax?: number;
             /**
              * Format: int64
-             * @description The largest delay of a replica that counts as in sync.
+             * @description MaxLag: the longest delay at which a replica still counts as in sync.
              */
             maxLagMs?: number;
             /**
              * Format: int64
-             * @description The same bound in entries of the log.
+             * @description The most log entries that an in-sync replica may lack.
              */
             maxLagSlots?: number;
             /**
              * Format: int64
-             * @description Replicas that must be in sync to accept a produce; null: a majority.
+             * @description How many replicas must be in sync to accept a record. null: a majority of the replicas.
              */
             minInSync?: number | null;
             /**
              * Format: int64
-             * @description How long an idempotency key is remembered.
+             * @description How long an idempotency key is remembered. Cannot be changed once the topic exists.
              */
             dedupWindowMs?: number;
             /**
              * Format: int64
-             * @description How many idempotency keys a partition remembers.
+             * @description How many idempotency keys a partition remembers. Cannot be changed once the topic exists.
              */
             dedupWindowCount?: number;
             /** @description A closed topic takes no more records. */

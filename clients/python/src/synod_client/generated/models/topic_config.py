@@ -16,18 +16,20 @@ T = TypeVar("T", bound="TopicConfig")
 class TopicConfig:
     """
     Attributes:
-        cleanup (TopicConfigCleanup): none: neither age nor size trims anything, only a call of trimPartition does.
+        cleanup (TopicConfigCleanup): `none` turns retention off: only an explicit trim removes records.
         closed (bool): A closed topic takes no more records.
-        dedup_window_count (int): How many idempotency keys a partition remembers.
-        dedup_window_ms (int): How long an idempotency key is remembered.
-        max_lag_ms (int): The largest delay of a replica that counts as in sync.
-        max_lag_slots (int): The same bound in entries of the log.
-        min_in_sync (int | None): Replicas that must be in sync to accept a produce; null: a majority.
-        on_full (TopicConfigOnFull): What a partition of retentionBytes does: lets its oldest records go, or refuses new
-            ones with `topic-full`.
-        record_bytes_max (int): Key, value and headers of one record.
-        retention_bytes (int | None): Size of a partition after which its oldest records are trimmed; null: never.
-        retention_ms (int | None): Age after which records are trimmed; null: never.
+        dedup_window_count (int): How many idempotency keys a partition remembers. Cannot be changed once the topic
+            exists.
+        dedup_window_ms (int): How long an idempotency key is remembered. Cannot be changed once the topic exists.
+        max_lag_ms (int): MaxLag: the longest delay at which a replica still counts as in sync.
+        max_lag_slots (int): The most log entries that an in-sync replica may lack.
+        min_in_sync (int | None): How many replicas must be in sync to accept a record. null: a majority of the
+            replicas.
+        on_full (TopicConfigOnFull): Whether a partition that has reached retentionBytes trims its oldest records, or
+            rejects new ones with `topic-full`.
+        record_bytes_max (int): The largest record: key, value and headers together.
+        retention_bytes (int | None): The size of a partition at which its oldest records are trimmed. null: never.
+        retention_ms (int | None): The age at which records are trimmed. null: never.
     """
 
     cleanup: TopicConfigCleanup

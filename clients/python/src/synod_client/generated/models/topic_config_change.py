@@ -17,20 +17,22 @@ class TopicConfigChange:
     """The settings to set; what is left out stays as it is, or has its default in a new topic.
 
     Attributes:
-        cleanup (TopicConfigChangeCleanup | Unset): none: neither age nor size trims anything, only a call of
-            trimPartition does.
+        cleanup (TopicConfigChangeCleanup | Unset): `none` turns retention off: only an explicit trim removes records.
         closed (bool | Unset): A closed topic takes no more records.
-        dedup_window_count (int | Unset): How many idempotency keys a partition remembers.
-        dedup_window_ms (int | Unset): How long an idempotency key is remembered.
-        max_lag_ms (int | Unset): The largest delay of a replica that counts as in sync.
-        max_lag_slots (int | Unset): The same bound in entries of the log.
-        min_in_sync (int | None | Unset): Replicas that must be in sync to accept a produce; null: a majority.
-        on_full (TopicConfigChangeOnFull | Unset): What a partition of retentionBytes does: lets its oldest records go,
-            or refuses new ones with `topic-full`.
-        record_bytes_max (int | Unset): Key, value and headers of one record.
-        retention_bytes (int | None | Unset): Size of a partition after which its oldest records are trimmed; null:
+        dedup_window_count (int | Unset): How many idempotency keys a partition remembers. Cannot be changed once the
+            topic exists.
+        dedup_window_ms (int | Unset): How long an idempotency key is remembered. Cannot be changed once the topic
+            exists.
+        max_lag_ms (int | Unset): MaxLag: the longest delay at which a replica still counts as in sync.
+        max_lag_slots (int | Unset): The most log entries that an in-sync replica may lack.
+        min_in_sync (int | None | Unset): How many replicas must be in sync to accept a record. null: a majority of the
+            replicas.
+        on_full (TopicConfigChangeOnFull | Unset): Whether a partition that has reached retentionBytes trims its oldest
+            records, or rejects new ones with `topic-full`.
+        record_bytes_max (int | Unset): The largest record: key, value and headers together.
+        retention_bytes (int | None | Unset): The size of a partition at which its oldest records are trimmed. null:
             never.
-        retention_ms (int | None | Unset): Age after which records are trimmed; null: never.
+        retention_ms (int | None | Unset): The age at which records are trimmed. null: never.
     """
 
     cleanup: TopicConfigChangeCleanup | Unset = UNSET

@@ -62,7 +62,7 @@ public class TopicConfigChange {
   private Long retentionBytes;
 
   /**
-   * none: neither age nor size trims anything, only a call of trimPartition does.
+   * &#x60;none&#x60; turns retention off: only an explicit trim removes records.
    */
   @JsonAdapter(CleanupEnum.Adapter.class)
   public enum CleanupEnum {
@@ -121,7 +121,7 @@ public class TopicConfigChange {
   private CleanupEnum cleanup;
 
   /**
-   * What a partition of retentionBytes does: lets its oldest records go, or refuses new ones with &#x60;topic-full&#x60;.
+   * Whether a partition that has reached retentionBytes trims its oldest records, or rejects new ones with &#x60;topic-full&#x60;.
    */
   @JsonAdapter(OnFullEnum.Adapter.class)
   public enum OnFullEnum {
@@ -223,7 +223,7 @@ public class TopicConfigChange {
   }
 
   /**
-   * Age after which records are trimmed; null: never.
+   * The age at which records are trimmed. null: never.
    * minimum: 1000
    * maximum: 9007199254740991
    * @return retentionMs
@@ -244,7 +244,7 @@ public class TopicConfigChange {
   }
 
   /**
-   * Size of a partition after which its oldest records are trimmed; null: never.
+   * The size of a partition at which its oldest records are trimmed. null: never.
    * minimum: 1048576
    * maximum: 9007199254740991
    * @return retentionBytes
@@ -265,7 +265,7 @@ public class TopicConfigChange {
   }
 
   /**
-   * none: neither age nor size trims anything, only a call of trimPartition does.
+   * &#x60;none&#x60; turns retention off: only an explicit trim removes records.
    * @return cleanup
    */
   @javax.annotation.Nullable
@@ -284,7 +284,7 @@ public class TopicConfigChange {
   }
 
   /**
-   * What a partition of retentionBytes does: lets its oldest records go, or refuses new ones with &#x60;topic-full&#x60;.
+   * Whether a partition that has reached retentionBytes trims its oldest records, or rejects new ones with &#x60;topic-full&#x60;.
    * @return onFull
    */
   @javax.annotation.Nullable
@@ -303,7 +303,7 @@ public class TopicConfigChange {
   }
 
   /**
-   * Key, value and headers of one record.
+   * The largest record: key, value and headers together.
    * minimum: 1
    * maximum: 1048576
    * @return recordBytesMax
@@ -324,7 +324,7 @@ public class TopicConfigChange {
   }
 
   /**
-   * The largest delay of a replica that counts as in sync.
+   * MaxLag: the longest delay at which a replica still counts as in sync.
    * minimum: 100
    * maximum: 3600000
    * @return maxLagMs
@@ -345,7 +345,7 @@ public class TopicConfigChange {
   }
 
   /**
-   * The same bound in entries of the log.
+   * The most log entries that an in-sync replica may lack.
    * minimum: 1
    * maximum: 1000000
    * @return maxLagSlots
@@ -366,7 +366,7 @@ public class TopicConfigChange {
   }
 
   /**
-   * Replicas that must be in sync to accept a produce; null: a majority.
+   * How many replicas must be in sync to accept a record. null: a majority of the replicas.
    * minimum: 1
    * maximum: 7
    * @return minInSync
@@ -387,7 +387,7 @@ public class TopicConfigChange {
   }
 
   /**
-   * How long an idempotency key is remembered.
+   * How long an idempotency key is remembered. Cannot be changed once the topic exists.
    * minimum: 1000
    * maximum: 604800000
    * @return dedupWindowMs
@@ -408,7 +408,7 @@ public class TopicConfigChange {
   }
 
   /**
-   * How many idempotency keys a partition remembers.
+   * How many idempotency keys a partition remembers. Cannot be changed once the topic exists.
    * minimum: 1
    * maximum: 500000
    * @return dedupWindowCount

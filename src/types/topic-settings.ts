@@ -1,0 +1,138 @@
+interface Described {
+  /** Shown in the API reference, the generated clients and the manual. */
+  readonly doc: string
+  /** Chosen when the topic is created, and never changed. */
+  readonly isFixed?: true
+}
+
+export type TopicSetting = Described &
+  (
+    | {
+        readonly kind: 'number'
+        readonly default: number | null
+        readonly min: number
+        readonly max: number
+        readonly nullMeans?: string
+      }
+    | { readonly kind: 'word'; readonly default: string; readonly words: readonly [string, ...string[]] }
+    | { readonly kind: 'flag'; readonly default: boolean }
+  )
+
+const MIB = 1024 * 1024
+const HOUR_MS = 3_600_000
+const UNBOUNDED = Number.MAX_SAFE_INTEGER
+
+/**
+ * Every setting of a topic. The type, the API schema, the command schema, the checks and the manual's table derive from it.
+ *
+ * Commands that were stored before a setting existed get its default, so the default of a new setting must keep the old behaviour.
+ * Brokers check bounds when they apply a command, so changing a bound changes what a stored log means.
+ */
+export const TOPIC_SETTINGS = {
+  retentionMs: {
+    kind: 'number',
+    default: null,
+    min: 1_000,
+    max: UNBOUNDED,
+    nullMeans: 'never',
+    doc: 'The age at which records are trimmed.',
+  },
+  retentionBytes: {
+    kind: 'number',
+    default: null,
+    min: MIB,
+    max: UNBOUNDED,
+    nullMeans: 'never',
+    doc: 'The size of a partition at which its oldest records are trimmed.',
+  },
+  cleanup: {
+    kind: 'word',
+    default: 'delete',
+    words: ['delete', 'none'],
+    doc: '`none` turns retention off: only an explicit trim removes records.',
+  },
+  onFull: {
+    kind: 'word',
+    default: 'trim',
+    words: ['trim', 'reject'],
+    doc: 'Whether a partition that has reached retentionBytes trims its oldest records, or rejects new ones with `topic-full`.',
+  },
+  recordBytesMax: {
+    kind: 'number',
+    default: MIB,
+    min: 1,
+    max: MIB,
+    doc: 'The largest record: key, value and headers together.',
+  },
+  // A delay shorter than one heartbeat cannot be measured.
+  maxLagMs: {
+    kind: 'number',
+    default: 10_000,
+    min: 100,
+    max: HOUR_MS,
+    doc: 'MaxLag: the longest delay at which a replica still counts as in sync.',
+  },
+  maxLagSlots: {
+    kind: 'number',
+    default: 1_000,
+    min: 1,
+    max: 1_000_000,
+    doc: 'The most log entries that an in-sync replica may lack.',
+  },
+  minInSync: {
+    kind: 'number',
+    default: null,
+    min: 1,
+    max: 7,
+    nullMeans: 'a majority of the replicas',
+    doc: 'How many replicas must be in sync to accept a record.',
+  },
+  // Replicas detect duplicates from their log alone. The window is not in that log, so a change would reach them at different slots.
+  dedupWindowMs: {
+    kind: 'number',
+    default: 600_000,
+    min: 1_000,
+    max: 7 * 24 * HOUR_MS,
+    isFixed: true,
+    doc: 'How long an idempotency key is remembered.',
+  },
+  dedupWindowCount: {
+    kind: 'number',
+    default: 100_000,
+    min: 1,
+    max: 500_000,
+    isFixed: true,
+    doc: 'How many idempotency keys a partition remembers.',
+  },
+  closed: { kind: 'flag', default: false, doc: 'A closed topic takes no more records.' },
+} as const satisfies Record<string, TopicSetting>
+
+export type SettingName = keyof typeof TOPIC_SETTINGS
+
+type ValueOf<Setting> = Setting extends { readonly words: readonly (infer Word)[] }
+  ? Word
+  : Setting extends { readonly kind: 'flag' }
+    ? boolean
+    : Setting extends { readonly nullMeans: string }
+      ? number | null
+      : number
+
+/** A value for every setting. */
+export type TopicConfig = { readonly [Name in SettingName]: ValueOf<(typeof TOPIC_SETTINGS)[Name]> }
+
+export const SETTING_NAMES = Object.keys(TOPIC_SETTINGS) as readonly SettingName[]
+
+/** An object with one member per setting. The caller vouches that `derive` gives each member its type in `Result`. */
+export function mapSettings<Result extends Record<SettingName, unknown>>(
+  derive: (setting: TopicSetting, name: SettingName) => unknown,
+): Result {
+  return Object.fromEntries(SETTING_NAMES.map((name) => [name, derive(TOPIC_SETTINGS[name], name)])) as Result
+}
+
+export const DEFAULT_TOPIC_CONFIG = mapSettings<TopicConfig>((setting) => setting.default)
+
+/** The description of a setting, with what null means and whether it can be changed. */
+export function describeSetting(setting: TopicSetting): string {
+  const ofNull = 'nullMeans' in setting ? ` null: ${setting.nullMeans}.` : ''
+  return `${setting.doc}${ofNull}${setting.isFixed ? ' Cannot be changed once the topic exists.' : ''}`
+}

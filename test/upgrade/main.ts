@@ -1,0 +1,27 @@
+/** `npm run record-data -- NAME` records a data folder of this version, for all later versions to read. */
+import assert from 'node:assert/strict'
+import { execFileSync } from 'node:child_process'
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+
+import { launchBroker } from '../support/served-broker.ts'
+import { contents, fill, RECORDINGS } from './recording.ts'
+
+const [name] = process.argv.slice(2)
+assert.ok(name !== undefined, 'Name the recording: npm run record-data -- 0.2.0')
+const folder = mkdtempSync(join(tmpdir(), 'synod-recording-'))
+const broker = await launchBroker(folder)
+try {
+  await fill(broker.url)
+  writeFileSync(
+    join(RECORDINGS, `${name}.json`),
+    `${JSON.stringify(await contents(broker.url), null, 2)}\n`,
+    { flag: 'wx' },
+  )
+  await broker.stop()
+  execFileSync('tar', ['-czf', join(RECORDINGS, `${name}.tgz`), '--exclude=LOG*', '-C', folder, '.'])
+} finally {
+  await broker.stop()
+  rmSync(folder, { recursive: true })
+}

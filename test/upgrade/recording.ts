@@ -1,0 +1,53 @@
+import assert from 'node:assert/strict'
+
+import { call, json, produce } from '../system/api.ts'
+
+/** Recorded data folders, each with what its broker served. They are never changed: a new version adds one. */
+export const RECORDINGS = 'test/upgrade/recordings'
+
+const PRODUCER = { 'Producer-Id': 'loader', 'Producer-Epoch': '0', 'Producer-Seq': '0' }
+
+/** The request that a recording holds under a producer's sequence number. */
+export function produceNumbered(url: string) {
+  return produce(url, 'logs', 'numbered', PRODUCER)
+}
+
+/** Creates, changes and deletes topics, and stores every form of record and a trim. */
+export async function fill(url: string): Promise<void> {
+  const records = [
+    { key: 'ada', value: { amount: 12 }, headers: { trace: 'a' } },
+    { text: 'é' },
+    { base64: 'AP8=' },
+    { key: 'bob' },
+  ]
+  const steps: [string, RequestInit][] = [
+    ['logs', json('PUT', {})],
+    ['orders', json('PUT', { partitions: 2, config: { maxLagMs: 5_000 } })],
+    ['logs', { method: 'DELETE' }],
+    ['logs', json('PUT', {})],
+    ['orders', json('PATCH', { partitions: 3, config: { cleanup: 'none' } })],
+    ['orders/batches', json('POST', { records })],
+    ['logs/records', json('POST', 'trimmed')],
+    ['logs/records', json('POST', 'kept')],
+    ['logs/partitions/0/trim', json('POST', { beforeOffset: 1 })],
+  ]
+  for (const [path, init] of steps)
+    assert.ok((await call(url, `/v1/topics/${path}`, init)).status < 300, path)
+  assert.equal((await produceNumbered(url)).status, 201)
+}
+
+/** Each topic with its id, its records, and the settings that `fill` chose. */
+export async function contents(url: string): Promise<unknown[]> {
+  const topics = (await call(url, '/v1/topics')).body['items'] as {
+    name: string
+    id: string
+    partitionCount: number
+    config: Record<string, unknown>
+  }[]
+  return Promise.all(
+    topics.map(async ({ name, id, partitionCount, config: { maxLagMs, cleanup } }) => {
+      const { records } = (await call(url, `/v1/topics/${name}/records?consistency=linearizable`)).body
+      return { name, id, partitionCount, maxLagMs, cleanup, records }
+    }),
+  )
+}
