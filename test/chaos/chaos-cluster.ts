@@ -56,6 +56,7 @@ export class ChaosCluster {
   readonly unexpectedEnds: UnexpectedEnd[] = []
   readonly #brokers: readonly Broker[]
   readonly #network: Network
+  readonly #launchedAtMs = new Map<number, number>()
   readonly #secret = randomBytes(32).toString('hex')
   #isOver = false
 
@@ -136,6 +137,7 @@ export class ChaosCluster {
     const broker = this.#broker(id)
     broker.isHeldDown = false
     if (broker.child !== undefined || this.#isOver) return
+    this.#launchedAtMs.set(id, performance.now())
     const others = Object.entries(process.env).filter(([name]) => !name.startsWith('SYNOD_'))
     const log = openSync(broker.logFile, 'a')
     const child = spawn(process.execPath, broker.args, {
@@ -247,6 +249,11 @@ export class ChaosCluster {
 
   readonly #killAll = (): void => {
     for (const { child } of this.#brokers) trySignal(child?.pid, 'SIGKILL')
+  }
+
+  /** The time since the broker was last started. */
+  uptimeMs(id: number): number {
+    return performance.now() - this.#launchedAtMs.get(id)!
   }
 
   #broker(id: number): Broker {

@@ -18,7 +18,7 @@ async function startTrimmer(
   const server = createServer((request, response) => {
     response.setHeader('content-type', 'application/json')
     // To an order it says more than later, to whom asks.
-    response.end(JSON.stringify(request.method === 'POST' ? { logStart } : { earliest: 0 }))
+    response.end(JSON.stringify(request.method === 'POST' ? { logStart } : { earliest: 0, leader: '1' }))
   })
   server.listen(0, '127.0.0.1')
   await once(server, 'listening')
@@ -29,6 +29,7 @@ async function startTrimmer(
     partitions: 1,
     random: new Random(1),
     retentionMs,
+    uptimeMs: () => ageMs,
     wrong: (sentence) => void wrongs.push(sentence),
   })
   t.after(async () => {

@@ -12,6 +12,7 @@ interface TrimmerOptions {
   readonly random: Random
   /** How long records are kept at least; null: until somebody orders otherwise. */
   readonly retentionMs: number | null
+  uptimeMs(broker: number): number
   /** Something is gone that nobody may have trimmed, or is shown though it is. */
   wrong(sentence: string): void
 }
@@ -130,21 +131,27 @@ export class Trimmer {
       this.#options.wrong(
         `Partition ${partition} begins at ${earliest}, and was trimmed up to ${shownFrom} before.`,
       )
-    this.#judgeAge(partition, earliest)
+    await this.#judgeAge(path, partition, earliest)
   }
 
-  #judgeAge(partition: number, earliest: number): void {
+  async #judgeAge(path: string, partition: number, earliest: number): Promise<void> {
     const { retentionMs, wrong } = this.#options
     const storedMs = this.#truth.storedMs(this.#topic, partition, earliest)
     if (retentionMs === null || storedMs === undefined) return
     const ageMs = Math.round(Date.now() - storedMs)
-    const isLate = ageMs > 2 * retentionMs + LATE_MS_MAX
+    const isLate = ageMs > 2 * retentionMs + LATE_MS_MAX && (await this.#leaderMayTrim(path, retentionMs))
     const lateLooks = isLate ? (this.#lateLooks.get(partition) ?? 0) + 1 : 0
     this.#lateLooks.set(partition, lateLooks)
     if (lateLooks >= LATE_LOOKS_MAX)
       wrong(
         `Partition ${partition} begins at ${earliest}, which is ${ageMs} ms old and kept for ${retentionMs}.`,
       )
+  }
+
+  /** A broker distrusts dates after a start, and trims only what it has itself held for `retentionMs`. */
+  async #leaderMayTrim(path: string, retentionMs: number): Promise<boolean> {
+    const leader = (await this.#ask(`${path}/paxos`, {}))?.['leader']
+    return leader !== undefined && this.#options.uptimeMs(Number(leader)) > retentionMs + LATE_MS_MAX
   }
 
   /** Undefined where nobody knows. */
