@@ -2683,9 +2683,9 @@ paths:
               - leader
               - linearizable
             default: local
-            description: "local: what this broker knows to be committed, including every write that it has acknowledged; a broker that lags by more than MaxLag asks the leader. leader: what the partition’s leader knows. linearizable: not older than any answer that anybody got before this request; a majority is asked. Of what is followed it says where to begin."
+            description: "How fresh the read must be. local: this broker serves its committed records, including every write that it has acknowledged, and asks the leader if it lags by more than MaxLag. leader: the leader of the partition serves the read. linearizable: the leader first confirms its leadership with a majority, so the read includes every earlier acknowledged write. For streams and subscriptions, this applies only to the start position."
           required: false
-          description: "local: what this broker knows to be committed, including every write that it has acknowledged; a broker that lags by more than MaxLag asks the leader. leader: what the partition’s leader knows. linearizable: not older than any answer that anybody got before this request; a majority is asked. Of what is followed it says where to begin."
+          description: "How fresh the read must be. local: this broker serves its committed records, including every write that it has acknowledged, and asks the leader if it lags by more than MaxLag. leader: the leader of the partition serves the read. linearizable: the leader first confirms its leadership with a majority, so the read includes every earlier acknowledged write. For streams and subscriptions, this applies only to the start position."
           name: consistency
           in: query
         - schema:
@@ -3349,9 +3349,9 @@ paths:
               - leader
               - linearizable
             default: local
-            description: "local: what this broker knows to be committed, including every write that it has acknowledged; a broker that lags by more than MaxLag asks the leader. leader: what the partition’s leader knows. linearizable: not older than any answer that anybody got before this request; a majority is asked. Of what is followed it says where to begin."
+            description: "How fresh the read must be. local: this broker serves its committed records, including every write that it has acknowledged, and asks the leader if it lags by more than MaxLag. leader: the leader of the partition serves the read. linearizable: the leader first confirms its leadership with a majority, so the read includes every earlier acknowledged write. For streams and subscriptions, this applies only to the start position."
           required: false
-          description: "local: what this broker knows to be committed, including every write that it has acknowledged; a broker that lags by more than MaxLag asks the leader. leader: what the partition’s leader knows. linearizable: not older than any answer that anybody got before this request; a majority is asked. Of what is followed it says where to begin."
+          description: "How fresh the read must be. local: this broker serves its committed records, including every write that it has acknowledged, and asks the leader if it lags by more than MaxLag. leader: the leader of the partition serves the read. linearizable: the leader first confirms its leadership with a majority, so the read includes every earlier acknowledged write. For streams and subscriptions, this applies only to the start position."
           name: consistency
           in: query
         - schema:
@@ -3581,9 +3581,9 @@ paths:
               - leader
               - linearizable
             default: local
-            description: "local: what this broker knows to be committed, including every write that it has acknowledged; a broker that lags by more than MaxLag asks the leader. leader: what the partition’s leader knows. linearizable: not older than any answer that anybody got before this request; a majority is asked. Of what is followed it says where to begin."
+            description: "How fresh the read must be. local: this broker serves its committed records, including every write that it has acknowledged, and asks the leader if it lags by more than MaxLag. leader: the leader of the partition serves the read. linearizable: the leader first confirms its leadership with a majority, so the read includes every earlier acknowledged write. For streams and subscriptions, this applies only to the start position."
           required: false
-          description: "local: what this broker knows to be committed, including every write that it has acknowledged; a broker that lags by more than MaxLag asks the leader. leader: what the partition’s leader knows. linearizable: not older than any answer that anybody got before this request; a majority is asked. Of what is followed it says where to begin."
+          description: "How fresh the read must be. local: this broker serves its committed records, including every write that it has acknowledged, and asks the leader if it lags by more than MaxLag. leader: the leader of the partition serves the read. linearizable: the leader first confirms its leadership with a majority, so the read includes every earlier acknowledged write. For streams and subscriptions, this applies only to the start position."
           name: consistency
           in: query
         - schema:
@@ -3824,9 +3824,9 @@ paths:
               - leader
               - linearizable
             default: local
-            description: "local: what this broker knows to be committed, including every write that it has acknowledged; a broker that lags by more than MaxLag asks the leader. leader: what the partition’s leader knows. linearizable: not older than any answer that anybody got before this request; a majority is asked. Of what is followed it says where to begin."
+            description: "How fresh the read must be. local: this broker serves its committed records, including every write that it has acknowledged, and asks the leader if it lags by more than MaxLag. leader: the leader of the partition serves the read. linearizable: the leader first confirms its leadership with a majority, so the read includes every earlier acknowledged write. For streams and subscriptions, this applies only to the start position."
           required: false
-          description: "local: what this broker knows to be committed, including every write that it has acknowledged; a broker that lags by more than MaxLag asks the leader. leader: what the partition’s leader knows. linearizable: not older than any answer that anybody got before this request; a majority is asked. Of what is followed it says where to begin."
+          description: "How fresh the read must be. local: this broker serves its committed records, including every write that it has acknowledged, and asks the leader if it lags by more than MaxLag. leader: the leader of the partition serves the read. linearizable: the leader first confirms its leadership with a majority, so the read includes every earlier acknowledged write. For streams and subscriptions, this applies only to the start position."
           name: consistency
           in: query
         - schema:
@@ -3980,9 +3980,9 @@ paths:
               - leader
               - linearizable
             default: local
-            description: "local: what this broker knows to be committed, including every write that it has acknowledged; a broker that lags by more than MaxLag asks the leader. leader: what the partition’s leader knows. linearizable: not older than any answer that anybody got before this request; a majority is asked. Of what is followed it says where to begin."
+            description: "How fresh the read must be. local: this broker serves its committed records, including every write that it has acknowledged, and asks the leader if it lags by more than MaxLag. leader: the leader of the partition serves the read. linearizable: the leader first confirms its leadership with a majority, so the read includes every earlier acknowledged write. For streams and subscriptions, this applies only to the start position."
           required: false
-          description: "local: what this broker knows to be committed, including every write that it has acknowledged; a broker that lags by more than MaxLag asks the leader. leader: what the partition’s leader knows. linearizable: not older than any answer that anybody got before this request; a majority is asked. Of what is followed it says where to begin."
+          description: "How fresh the read must be. local: this broker serves its committed records, including every write that it has acknowledged, and asks the leader if it lags by more than MaxLag. leader: the leader of the partition serves the read. linearizable: the leader first confirms its leadership with a majority, so the read includes every earlier acknowledged write. For streams and subscriptions, this applies only to the start position."
           name: consistency
           in: query
         - schema:
@@ -4151,9 +4151,9 @@ paths:
               - leader
               - linearizable
             default: local
-            description: "local: what this broker knows to be committed, including every write that it has acknowledged; a broker that lags by more than MaxLag asks the leader. leader: what the partition’s leader knows. linearizable: not older than any answer that anybody got before this request; a majority is asked. Of what is followed it says where to begin."
+            description: "How fresh the read must be. local: this broker serves its committed records, including every write that it has acknowledged, and asks the leader if it lags by more than MaxLag. leader: the leader of the partition serves the read. linearizable: the leader first confirms its leadership with a majority, so the read includes every earlier acknowledged write. For streams and subscriptions, this applies only to the start position."
           required: false
-          description: "local: what this broker knows to be committed, including every write that it has acknowledged; a broker that lags by more than MaxLag asks the leader. leader: what the partition’s leader knows. linearizable: not older than any answer that anybody got before this request; a majority is asked. Of what is followed it says where to begin."
+          description: "How fresh the read must be. local: this broker serves its committed records, including every write that it has acknowledged, and asks the leader if it lags by more than MaxLag. leader: the leader of the partition serves the read. linearizable: the leader first confirms its leadership with a majority, so the read includes every earlier acknowledged write. For streams and subscriptions, this applies only to the start position."
           name: consistency
           in: query
         - schema:

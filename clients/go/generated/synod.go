@@ -1536,7 +1536,7 @@ type FollowEventsParams struct {
 	// Partition Only this partition.
 	Partition *int64 `form:"partition,omitempty" json:"partition,omitempty"`
 
-	// Consistency local: what this broker knows to be committed, including every write that it has acknowledged; a broker that lags by more than MaxLag asks the leader. leader: what the partition’s leader knows. linearizable: not older than any answer that anybody got before this request; a majority is asked. Of what is followed it says where to begin.
+	// Consistency How fresh the read must be. local: this broker serves its committed records, including every write that it has acknowledged, and asks the leader if it lags by more than MaxLag. leader: the leader of the partition serves the read. linearizable: the leader first confirms its leadership with a majority, so the read includes every earlier acknowledged write. For streams and subscriptions, this applies only to the start position.
 	Consistency *FollowEventsParamsConsistency `form:"consistency,omitempty" json:"consistency,omitempty"`
 
 	// Redirect true: answer 307 with the address of the broker that leads all that the request is about, if there is one.
@@ -1620,7 +1620,7 @@ type ReadPageParams struct {
 	// Until Where to end, in the forms of `from`: the page stops before that record. If both ends are offsets and the page is whole, it has an ETag and leaves out the high watermark. If one end is a cursor, which names the topic’s id, it is also `immutable`.
 	Until *string `form:"until,omitempty" json:"until,omitempty"`
 
-	// Consistency local: what this broker knows to be committed, including every write that it has acknowledged; a broker that lags by more than MaxLag asks the leader. leader: what the partition’s leader knows. linearizable: not older than any answer that anybody got before this request; a majority is asked. Of what is followed it says where to begin.
+	// Consistency How fresh the read must be. local: this broker serves its committed records, including every write that it has acknowledged, and asks the leader if it lags by more than MaxLag. leader: the leader of the partition serves the read. linearizable: the leader first confirms its leadership with a majority, so the read includes every earlier acknowledged write. For streams and subscriptions, this applies only to the start position.
 	Consistency *ReadPageParamsConsistency `form:"consistency,omitempty" json:"consistency,omitempty"`
 
 	// Redirect true: answer 307 with the address of the broker that leads all that the request is about, if there is one.
@@ -1650,7 +1650,7 @@ type ReadPageParamsRedirect string
 
 // ReadRecordParams defines parameters for ReadRecord.
 type ReadRecordParams struct {
-	// Consistency local: what this broker knows to be committed, including every write that it has acknowledged; a broker that lags by more than MaxLag asks the leader. leader: what the partition’s leader knows. linearizable: not older than any answer that anybody got before this request; a majority is asked. Of what is followed it says where to begin.
+	// Consistency How fresh the read must be. local: this broker serves its committed records, including every write that it has acknowledged, and asks the leader if it lags by more than MaxLag. leader: the leader of the partition serves the read. linearizable: the leader first confirms its leadership with a majority, so the read includes every earlier acknowledged write. For streams and subscriptions, this applies only to the start position.
 	Consistency *ReadRecordParamsConsistency `form:"consistency,omitempty" json:"consistency,omitempty"`
 
 	// Redirect true: answer 307 with the address of the broker that leads all that the request is about, if there is one.
@@ -1677,7 +1677,7 @@ type ReadTopicParams struct {
 	// Cursor The cursor of the page before, instead of `from`.
 	Cursor *string `form:"cursor,omitempty" json:"cursor,omitempty"`
 
-	// Consistency local: what this broker knows to be committed, including every write that it has acknowledged; a broker that lags by more than MaxLag asks the leader. leader: what the partition’s leader knows. linearizable: not older than any answer that anybody got before this request; a majority is asked. Of what is followed it says where to begin.
+	// Consistency How fresh the read must be. local: this broker serves its committed records, including every write that it has acknowledged, and asks the leader if it lags by more than MaxLag. leader: the leader of the partition serves the read. linearizable: the leader first confirms its leadership with a majority, so the read includes every earlier acknowledged write. For streams and subscriptions, this applies only to the start position.
 	Consistency *ReadTopicParamsConsistency `form:"consistency,omitempty" json:"consistency,omitempty"`
 
 	// Redirect true: answer 307 with the address of the broker that leads all that the request is about, if there is one.
@@ -1752,7 +1752,7 @@ type StreamTopicParams struct {
 	// Partition Only this partition.
 	Partition *int64 `form:"partition,omitempty" json:"partition,omitempty"`
 
-	// Consistency local: what this broker knows to be committed, including every write that it has acknowledged; a broker that lags by more than MaxLag asks the leader. leader: what the partition’s leader knows. linearizable: not older than any answer that anybody got before this request; a majority is asked. Of what is followed it says where to begin.
+	// Consistency How fresh the read must be. local: this broker serves its committed records, including every write that it has acknowledged, and asks the leader if it lags by more than MaxLag. leader: the leader of the partition serves the read. linearizable: the leader first confirms its leadership with a majority, so the read includes every earlier acknowledged write. For streams and subscriptions, this applies only to the start position.
 	Consistency *StreamTopicParamsConsistency `form:"consistency,omitempty" json:"consistency,omitempty"`
 
 	// Redirect true: answer 307 with the address of the broker that leads all that the request is about, if there is one.

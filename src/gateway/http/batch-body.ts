@@ -66,7 +66,7 @@ function placedDraft(record: unknown, pointer: string, slice: Buffer | undefined
   checkFields(record, RECORD_FIELDS, pointer)
   const key = optionalText(record, 'key', pointer)
   checkKey(key, (detail, hint) => invalid(`${pointer}/key`, detail, hint))
-  const headers = headersOf(record['headers'] ?? {}, `${pointer}/headers`)
+  const headers = headersOf(record['headers'], `${pointer}/headers`)
   return {
     draft: {
       key,
@@ -138,6 +138,7 @@ function partitionOf(value: unknown, pointer: string): number | undefined {
 }
 
 function headersOf(value: unknown, pointer: string): [string, string][] {
+  if (value === undefined || value === null) return []
   const hint = 'Write headers as {"trace":"abc"}.'
   if (!isObject(value)) throw invalid(pointer, '`headers` is not an object.', hint)
   const given = Object.entries(value).filter(([, text]) => text !== null)

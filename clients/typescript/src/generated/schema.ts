@@ -2274,7 +2274,7 @@ export interface operations {
                 from?: string;
                 /** @description The cursor of the page before, instead of `from`. */
                 cursor?: string;
-                /** @description local: what this broker knows to be committed, including every write that it has acknowledged; a broker that lags by more than MaxLag asks the leader. leader: what the partition’s leader knows. linearizable: not older than any answer that anybody got before this request; a majority is asked. Of what is followed it says where to begin. */
+                /** @description How fresh the read must be. local: this broker serves its committed records, including every write that it has acknowledged, and asks the leader if it lags by more than MaxLag. leader: the leader of the partition serves the read. linearizable: the leader first confirms its leadership with a majority, so the read includes every earlier acknowledged write. For streams and subscriptions, this applies only to the start position. */
                 consistency?: "local" | "leader" | "linearizable";
                 /** @description true: answer 307 with the address of the broker that leads all that the request is about, if there is one. */
                 redirect?: "true" | "false";
@@ -3002,7 +3002,7 @@ export interface operations {
                 from?: string;
                 /** @description Where to end, in the forms of `from`: the page stops before that record. If both ends are offsets and the page is whole, it has an ETag and leaves out the high watermark. If one end is a cursor, which names the topic’s id, it is also `immutable`. */
                 until?: string;
-                /** @description local: what this broker knows to be committed, including every write that it has acknowledged; a broker that lags by more than MaxLag asks the leader. leader: what the partition’s leader knows. linearizable: not older than any answer that anybody got before this request; a majority is asked. Of what is followed it says where to begin. */
+                /** @description How fresh the read must be. local: this broker serves its committed records, including every write that it has acknowledged, and asks the leader if it lags by more than MaxLag. leader: the leader of the partition serves the read. linearizable: the leader first confirms its leadership with a majority, so the read includes every earlier acknowledged write. For streams and subscriptions, this applies only to the start position. */
                 consistency?: "local" | "leader" | "linearizable";
                 /** @description true: answer 307 with the address of the broker that leads all that the request is about, if there is one. */
                 redirect?: "true" | "false";
@@ -3149,7 +3149,7 @@ export interface operations {
     readRecord: {
         parameters: {
             query?: {
-                /** @description local: what this broker knows to be committed, including every write that it has acknowledged; a broker that lags by more than MaxLag asks the leader. leader: what the partition’s leader knows. linearizable: not older than any answer that anybody got before this request; a majority is asked. Of what is followed it says where to begin. */
+                /** @description How fresh the read must be. local: this broker serves its committed records, including every write that it has acknowledged, and asks the leader if it lags by more than MaxLag. leader: the leader of the partition serves the read. linearizable: the leader first confirms its leadership with a majority, so the read includes every earlier acknowledged write. For streams and subscriptions, this applies only to the start position. */
                 consistency?: "local" | "leader" | "linearizable";
                 /** @description true: answer 307 with the address of the broker that leads all that the request is about, if there is one. */
                 redirect?: "true" | "false";
@@ -3314,7 +3314,7 @@ export interface operations {
                 follow?: "true" | "false";
                 /** @description Only this partition. */
                 partition?: number;
-                /** @description local: what this broker knows to be committed, including every write that it has acknowledged; a broker that lags by more than MaxLag asks the leader. leader: what the partition’s leader knows. linearizable: not older than any answer that anybody got before this request; a majority is asked. Of what is followed it says where to begin. */
+                /** @description How fresh the read must be. local: this broker serves its committed records, including every write that it has acknowledged, and asks the leader if it lags by more than MaxLag. leader: the leader of the partition serves the read. linearizable: the leader first confirms its leadership with a majority, so the read includes every earlier acknowledged write. For streams and subscriptions, this applies only to the start position. */
                 consistency?: "local" | "leader" | "linearizable";
                 /** @description true: answer 307 with the address of the broker that leads all that the request is about, if there is one. */
                 redirect?: "true" | "false";
@@ -3438,7 +3438,7 @@ export interface operations {
                 from?: string;
                 /** @description Only this partition. */
                 partition?: number;
-                /** @description local: what this broker knows to be committed, including every write that it has acknowledged; a broker that lags by more than MaxLag asks the leader. leader: what the partition’s leader knows. linearizable: not older than any answer that anybody got before this request; a majority is asked. Of what is followed it says where to begin. */
+                /** @description How fresh the read must be. local: this broker serves its committed records, including every write that it has acknowledged, and asks the leader if it lags by more than MaxLag. leader: the leader of the partition serves the read. linearizable: the leader first confirms its leadership with a majority, so the read includes every earlier acknowledged write. For streams and subscriptions, this applies only to the start position. */
                 consistency?: "local" | "leader" | "linearizable";
                 /** @description true: answer 307 with the address of the broker that leads all that the request is about, if there is one. */
                 redirect?: "true" | "false";
@@ -3566,7 +3566,7 @@ export interface operations {
                 from?: string;
                 /** @description Only this partition. */
                 partition?: number;
-                /** @description local: what this broker knows to be committed, including every write that it has acknowledged; a broker that lags by more than MaxLag asks the leader. leader: what the partition’s leader knows. linearizable: not older than any answer that anybody got before this request; a majority is asked. Of what is followed it says where to begin. */
+                /** @description How fresh the read must be. local: this broker serves its committed records, including every write that it has acknowledged, and asks the leader if it lags by more than MaxLag. leader: the leader of the partition serves the read. linearizable: the leader first confirms its leadership with a majority, so the read includes every earlier acknowledged write. For streams and subscriptions, this applies only to the start position. */
                 consistency?: "local" | "leader" | "linearizable";
                 /** @description true: answer 307 with the address of the broker that leads all that the request is about, if there is one. */
                 redirect?: "true" | "false";

@@ -20,7 +20,7 @@ interface ResponseParts {
 /**
  * The response to an ingest. Its status waits for the first receipt or problem, because many clients look at nothing else.
  *
- * It never says `Connection: close` together with 200: Node's `fetch` would take an aborted response for a complete one.
+ * It does not add `Connection: close` to a 200: Node's `fetch` would take an aborted response for a complete one.
  */
 export class IngestResponse {
   readonly #response: ServerResponse

@@ -170,11 +170,12 @@ def sync_detailed(
             record. If both ends are offsets and the page is whole, it has an ETag and leaves out the
             high watermark. If one end is a cursor, which names the topic’s id, it is also
             `immutable`. Example: 100.
-        consistency (ReadPageConsistency | Unset): local: what this broker knows to be committed,
-            including every write that it has acknowledged; a broker that lags by more than MaxLag
-            asks the leader. leader: what the partition’s leader knows. linearizable: not older than
-            any answer that anybody got before this request; a majority is asked. Of what is followed
-            it says where to begin. Default: ReadPageConsistency.LOCAL.
+        consistency (ReadPageConsistency | Unset): How fresh the read must be. local: this broker
+            serves its committed records, including every write that it has acknowledged, and asks the
+            leader if it lags by more than MaxLag. leader: the leader of the partition serves the
+            read. linearizable: the leader first confirms its leadership with a majority, so the read
+            includes every earlier acknowledged write. For streams and subscriptions, this applies
+            only to the start position. Default: ReadPageConsistency.LOCAL.
         redirect (ReadPageRedirect | Unset): true: answer 307 with the address of the broker that
             leads all that the request is about, if there is one. Default: ReadPageRedirect.FALSE.
         limit (int | Unset): How many records at most. Default: 100.
@@ -247,11 +248,12 @@ def sync(
             record. If both ends are offsets and the page is whole, it has an ETag and leaves out the
             high watermark. If one end is a cursor, which names the topic’s id, it is also
             `immutable`. Example: 100.
-        consistency (ReadPageConsistency | Unset): local: what this broker knows to be committed,
-            including every write that it has acknowledged; a broker that lags by more than MaxLag
-            asks the leader. leader: what the partition’s leader knows. linearizable: not older than
-            any answer that anybody got before this request; a majority is asked. Of what is followed
-            it says where to begin. Default: ReadPageConsistency.LOCAL.
+        consistency (ReadPageConsistency | Unset): How fresh the read must be. local: this broker
+            serves its committed records, including every write that it has acknowledged, and asks the
+            leader if it lags by more than MaxLag. leader: the leader of the partition serves the
+            read. linearizable: the leader first confirms its leadership with a majority, so the read
+            includes every earlier acknowledged write. For streams and subscriptions, this applies
+            only to the start position. Default: ReadPageConsistency.LOCAL.
         redirect (ReadPageRedirect | Unset): true: answer 307 with the address of the broker that
             leads all that the request is about, if there is one. Default: ReadPageRedirect.FALSE.
         limit (int | Unset): How many records at most. Default: 100.
@@ -319,11 +321,12 @@ async def asyncio_detailed(
             record. If both ends are offsets and the page is whole, it has an ETag and leaves out the
             high watermark. If one end is a cursor, which names the topic’s id, it is also
             `immutable`. Example: 100.
-        consistency (ReadPageConsistency | Unset): local: what this broker knows to be committed,
-            including every write that it has acknowledged; a broker that lags by more than MaxLag
-            asks the leader. leader: what the partition’s leader knows. linearizable: not older than
-            any answer that anybody got before this request; a majority is asked. Of what is followed
-            it says where to begin. Default: ReadPageConsistency.LOCAL.
+        consistency (ReadPageConsistency | Unset): How fresh the read must be. local: this broker
+            serves its committed records, including every write that it has acknowledged, and asks the
+            leader if it lags by more than MaxLag. leader: the leader of the partition serves the
+            read. linearizable: the leader first confirms its leadership with a majority, so the read
+            includes every earlier acknowledged write. For streams and subscriptions, this applies
+            only to the start position. Default: ReadPageConsistency.LOCAL.
         redirect (ReadPageRedirect | Unset): true: answer 307 with the address of the broker that
             leads all that the request is about, if there is one. Default: ReadPageRedirect.FALSE.
         limit (int | Unset): How many records at most. Default: 100.
@@ -394,11 +397,12 @@ async def asyncio(
             record. If both ends are offsets and the page is whole, it has an ETag and leaves out the
             high watermark. If one end is a cursor, which names the topic’s id, it is also
             `immutable`. Example: 100.
-        consistency (ReadPageConsistency | Unset): local: what this broker knows to be committed,
-            including every write that it has acknowledged; a broker that lags by more than MaxLag
-            asks the leader. leader: what the partition’s leader knows. linearizable: not older than
-            any answer that anybody got before this request; a majority is asked. Of what is followed
-            it says where to begin. Default: ReadPageConsistency.LOCAL.
+        consistency (ReadPageConsistency | Unset): How fresh the read must be. local: this broker
+            serves its committed records, including every write that it has acknowledged, and asks the
+            leader if it lags by more than MaxLag. leader: the leader of the partition serves the
+            read. linearizable: the leader first confirms its leadership with a majority, so the read
+            includes every earlier acknowledged write. For streams and subscriptions, this applies
+            only to the start position. Default: ReadPageConsistency.LOCAL.
         redirect (ReadPageRedirect | Unset): true: answer 307 with the address of the broker that
             leads all that the request is about, if there is one. Default: ReadPageRedirect.FALSE.
         limit (int | Unset): How many records at most. Default: 100.

@@ -149,11 +149,12 @@ def sync_detailed(
         topic (str): The name of a topic. Example: orders.
         partition (int): The number of a partition. Example: 0.
         offset (int): The number of a record. Example: 0.
-        consistency (ReadRecordConsistency | Unset): local: what this broker knows to be
-            committed, including every write that it has acknowledged; a broker that lags by more than
-            MaxLag asks the leader. leader: what the partition’s leader knows. linearizable: not older
-            than any answer that anybody got before this request; a majority is asked. Of what is
-            followed it says where to begin. Default: ReadRecordConsistency.LOCAL.
+        consistency (ReadRecordConsistency | Unset): How fresh the read must be. local: this
+            broker serves its committed records, including every write that it has acknowledged, and
+            asks the leader if it lags by more than MaxLag. leader: the leader of the partition serves
+            the read. linearizable: the leader first confirms its leadership with a majority, so the
+            read includes every earlier acknowledged write. For streams and subscriptions, this
+            applies only to the start position. Default: ReadRecordConsistency.LOCAL.
         redirect (ReadRecordRedirect | Unset): true: answer 307 with the address of the broker
             that leads all that the request is about, if there is one. Default:
             ReadRecordRedirect.FALSE.
@@ -206,11 +207,12 @@ def sync(
         topic (str): The name of a topic. Example: orders.
         partition (int): The number of a partition. Example: 0.
         offset (int): The number of a record. Example: 0.
-        consistency (ReadRecordConsistency | Unset): local: what this broker knows to be
-            committed, including every write that it has acknowledged; a broker that lags by more than
-            MaxLag asks the leader. leader: what the partition’s leader knows. linearizable: not older
-            than any answer that anybody got before this request; a majority is asked. Of what is
-            followed it says where to begin. Default: ReadRecordConsistency.LOCAL.
+        consistency (ReadRecordConsistency | Unset): How fresh the read must be. local: this
+            broker serves its committed records, including every write that it has acknowledged, and
+            asks the leader if it lags by more than MaxLag. leader: the leader of the partition serves
+            the read. linearizable: the leader first confirms its leadership with a majority, so the
+            read includes every earlier acknowledged write. For streams and subscriptions, this
+            applies only to the start position. Default: ReadRecordConsistency.LOCAL.
         redirect (ReadRecordRedirect | Unset): true: answer 307 with the address of the broker
             that leads all that the request is about, if there is one. Default:
             ReadRecordRedirect.FALSE.
@@ -258,11 +260,12 @@ async def asyncio_detailed(
         topic (str): The name of a topic. Example: orders.
         partition (int): The number of a partition. Example: 0.
         offset (int): The number of a record. Example: 0.
-        consistency (ReadRecordConsistency | Unset): local: what this broker knows to be
-            committed, including every write that it has acknowledged; a broker that lags by more than
-            MaxLag asks the leader. leader: what the partition’s leader knows. linearizable: not older
-            than any answer that anybody got before this request; a majority is asked. Of what is
-            followed it says where to begin. Default: ReadRecordConsistency.LOCAL.
+        consistency (ReadRecordConsistency | Unset): How fresh the read must be. local: this
+            broker serves its committed records, including every write that it has acknowledged, and
+            asks the leader if it lags by more than MaxLag. leader: the leader of the partition serves
+            the read. linearizable: the leader first confirms its leadership with a majority, so the
+            read includes every earlier acknowledged write. For streams and subscriptions, this
+            applies only to the start position. Default: ReadRecordConsistency.LOCAL.
         redirect (ReadRecordRedirect | Unset): true: answer 307 with the address of the broker
             that leads all that the request is about, if there is one. Default:
             ReadRecordRedirect.FALSE.
@@ -313,11 +316,12 @@ async def asyncio(
         topic (str): The name of a topic. Example: orders.
         partition (int): The number of a partition. Example: 0.
         offset (int): The number of a record. Example: 0.
-        consistency (ReadRecordConsistency | Unset): local: what this broker knows to be
-            committed, including every write that it has acknowledged; a broker that lags by more than
-            MaxLag asks the leader. leader: what the partition’s leader knows. linearizable: not older
-            than any answer that anybody got before this request; a majority is asked. Of what is
-            followed it says where to begin. Default: ReadRecordConsistency.LOCAL.
+        consistency (ReadRecordConsistency | Unset): How fresh the read must be. local: this
+            broker serves its committed records, including every write that it has acknowledged, and
+            asks the leader if it lags by more than MaxLag. leader: the leader of the partition serves
+            the read. linearizable: the leader first confirms its leadership with a majority, so the
+            read includes every earlier acknowledged write. For streams and subscriptions, this
+            applies only to the start position. Default: ReadRecordConsistency.LOCAL.
         redirect (ReadRecordRedirect | Unset): true: answer 307 with the address of the broker
             that leads all that the request is about, if there is one. Default:
             ReadRecordRedirect.FALSE.

@@ -154,11 +154,12 @@ def sync_detailed(
             time:RFC3339 (the first appended at or after) or cursor:… (where another read of the topic
             ended). Example: earliest.
         cursor (str | Unset): The cursor of the page before, instead of `from`.
-        consistency (ReadTopicConsistency | Unset): local: what this broker knows to be committed,
-            including every write that it has acknowledged; a broker that lags by more than MaxLag
-            asks the leader. leader: what the partition’s leader knows. linearizable: not older than
-            any answer that anybody got before this request; a majority is asked. Of what is followed
-            it says where to begin. Default: ReadTopicConsistency.LOCAL.
+        consistency (ReadTopicConsistency | Unset): How fresh the read must be. local: this broker
+            serves its committed records, including every write that it has acknowledged, and asks the
+            leader if it lags by more than MaxLag. leader: the leader of the partition serves the
+            read. linearizable: the leader first confirms its leadership with a majority, so the read
+            includes every earlier acknowledged write. For streams and subscriptions, this applies
+            only to the start position. Default: ReadTopicConsistency.LOCAL.
         redirect (ReadTopicRedirect | Unset): true: answer 307 with the address of the broker that
             leads all that the request is about, if there is one. Default: ReadTopicRedirect.FALSE.
         limit (int | Unset): How many records at most. Default: 100.
@@ -222,11 +223,12 @@ def sync(
             time:RFC3339 (the first appended at or after) or cursor:… (where another read of the topic
             ended). Example: earliest.
         cursor (str | Unset): The cursor of the page before, instead of `from`.
-        consistency (ReadTopicConsistency | Unset): local: what this broker knows to be committed,
-            including every write that it has acknowledged; a broker that lags by more than MaxLag
-            asks the leader. leader: what the partition’s leader knows. linearizable: not older than
-            any answer that anybody got before this request; a majority is asked. Of what is followed
-            it says where to begin. Default: ReadTopicConsistency.LOCAL.
+        consistency (ReadTopicConsistency | Unset): How fresh the read must be. local: this broker
+            serves its committed records, including every write that it has acknowledged, and asks the
+            leader if it lags by more than MaxLag. leader: the leader of the partition serves the
+            read. linearizable: the leader first confirms its leadership with a majority, so the read
+            includes every earlier acknowledged write. For streams and subscriptions, this applies
+            only to the start position. Default: ReadTopicConsistency.LOCAL.
         redirect (ReadTopicRedirect | Unset): true: answer 307 with the address of the broker that
             leads all that the request is about, if there is one. Default: ReadTopicRedirect.FALSE.
         limit (int | Unset): How many records at most. Default: 100.
@@ -285,11 +287,12 @@ async def asyncio_detailed(
             time:RFC3339 (the first appended at or after) or cursor:… (where another read of the topic
             ended). Example: earliest.
         cursor (str | Unset): The cursor of the page before, instead of `from`.
-        consistency (ReadTopicConsistency | Unset): local: what this broker knows to be committed,
-            including every write that it has acknowledged; a broker that lags by more than MaxLag
-            asks the leader. leader: what the partition’s leader knows. linearizable: not older than
-            any answer that anybody got before this request; a majority is asked. Of what is followed
-            it says where to begin. Default: ReadTopicConsistency.LOCAL.
+        consistency (ReadTopicConsistency | Unset): How fresh the read must be. local: this broker
+            serves its committed records, including every write that it has acknowledged, and asks the
+            leader if it lags by more than MaxLag. leader: the leader of the partition serves the
+            read. linearizable: the leader first confirms its leadership with a majority, so the read
+            includes every earlier acknowledged write. For streams and subscriptions, this applies
+            only to the start position. Default: ReadTopicConsistency.LOCAL.
         redirect (ReadTopicRedirect | Unset): true: answer 307 with the address of the broker that
             leads all that the request is about, if there is one. Default: ReadTopicRedirect.FALSE.
         limit (int | Unset): How many records at most. Default: 100.
@@ -351,11 +354,12 @@ async def asyncio(
             time:RFC3339 (the first appended at or after) or cursor:… (where another read of the topic
             ended). Example: earliest.
         cursor (str | Unset): The cursor of the page before, instead of `from`.
-        consistency (ReadTopicConsistency | Unset): local: what this broker knows to be committed,
-            including every write that it has acknowledged; a broker that lags by more than MaxLag
-            asks the leader. leader: what the partition’s leader knows. linearizable: not older than
-            any answer that anybody got before this request; a majority is asked. Of what is followed
-            it says where to begin. Default: ReadTopicConsistency.LOCAL.
+        consistency (ReadTopicConsistency | Unset): How fresh the read must be. local: this broker
+            serves its committed records, including every write that it has acknowledged, and asks the
+            leader if it lags by more than MaxLag. leader: the leader of the partition serves the
+            read. linearizable: the leader first confirms its leadership with a majority, so the read
+            includes every earlier acknowledged write. For streams and subscriptions, this applies
+            only to the start position. Default: ReadTopicConsistency.LOCAL.
         redirect (ReadTopicRedirect | Unset): true: answer 307 with the address of the broker that
             leads all that the request is about, if there is one. Default: ReadTopicRedirect.FALSE.
         limit (int | Unset): How many records at most. Default: 100.

@@ -151,11 +151,12 @@ def sync_detailed(
         follow (StreamTopicFollow | Unset): false: end at what is readable now, and begin at the
             earliest record unless `from` says otherwise. Default: StreamTopicFollow.TRUE.
         partition (int | Unset): Only this partition.
-        consistency (StreamTopicConsistency | Unset): local: what this broker knows to be
-            committed, including every write that it has acknowledged; a broker that lags by more than
-            MaxLag asks the leader. leader: what the partition’s leader knows. linearizable: not older
-            than any answer that anybody got before this request; a majority is asked. Of what is
-            followed it says where to begin. Default: StreamTopicConsistency.LOCAL.
+        consistency (StreamTopicConsistency | Unset): How fresh the read must be. local: this
+            broker serves its committed records, including every write that it has acknowledged, and
+            asks the leader if it lags by more than MaxLag. leader: the leader of the partition serves
+            the read. linearizable: the leader first confirms its leadership with a majority, so the
+            read includes every earlier acknowledged write. For streams and subscriptions, this
+            applies only to the start position. Default: StreamTopicConsistency.LOCAL.
         redirect (StreamTopicRedirect | Unset): true: answer 307 with the address of the broker
             that leads all that the request is about, if there is one. Default:
             StreamTopicRedirect.FALSE.
@@ -213,11 +214,12 @@ def sync(
         follow (StreamTopicFollow | Unset): false: end at what is readable now, and begin at the
             earliest record unless `from` says otherwise. Default: StreamTopicFollow.TRUE.
         partition (int | Unset): Only this partition.
-        consistency (StreamTopicConsistency | Unset): local: what this broker knows to be
-            committed, including every write that it has acknowledged; a broker that lags by more than
-            MaxLag asks the leader. leader: what the partition’s leader knows. linearizable: not older
-            than any answer that anybody got before this request; a majority is asked. Of what is
-            followed it says where to begin. Default: StreamTopicConsistency.LOCAL.
+        consistency (StreamTopicConsistency | Unset): How fresh the read must be. local: this
+            broker serves its committed records, including every write that it has acknowledged, and
+            asks the leader if it lags by more than MaxLag. leader: the leader of the partition serves
+            the read. linearizable: the leader first confirms its leadership with a majority, so the
+            read includes every earlier acknowledged write. For streams and subscriptions, this
+            applies only to the start position. Default: StreamTopicConsistency.LOCAL.
         redirect (StreamTopicRedirect | Unset): true: answer 307 with the address of the broker
             that leads all that the request is about, if there is one. Default:
             StreamTopicRedirect.FALSE.
@@ -270,11 +272,12 @@ async def asyncio_detailed(
         follow (StreamTopicFollow | Unset): false: end at what is readable now, and begin at the
             earliest record unless `from` says otherwise. Default: StreamTopicFollow.TRUE.
         partition (int | Unset): Only this partition.
-        consistency (StreamTopicConsistency | Unset): local: what this broker knows to be
-            committed, including every write that it has acknowledged; a broker that lags by more than
-            MaxLag asks the leader. leader: what the partition’s leader knows. linearizable: not older
-            than any answer that anybody got before this request; a majority is asked. Of what is
-            followed it says where to begin. Default: StreamTopicConsistency.LOCAL.
+        consistency (StreamTopicConsistency | Unset): How fresh the read must be. local: this
+            broker serves its committed records, including every write that it has acknowledged, and
+            asks the leader if it lags by more than MaxLag. leader: the leader of the partition serves
+            the read. linearizable: the leader first confirms its leadership with a majority, so the
+            read includes every earlier acknowledged write. For streams and subscriptions, this
+            applies only to the start position. Default: StreamTopicConsistency.LOCAL.
         redirect (StreamTopicRedirect | Unset): true: answer 307 with the address of the broker
             that leads all that the request is about, if there is one. Default:
             StreamTopicRedirect.FALSE.
@@ -330,11 +333,12 @@ async def asyncio(
         follow (StreamTopicFollow | Unset): false: end at what is readable now, and begin at the
             earliest record unless `from` says otherwise. Default: StreamTopicFollow.TRUE.
         partition (int | Unset): Only this partition.
-        consistency (StreamTopicConsistency | Unset): local: what this broker knows to be
-            committed, including every write that it has acknowledged; a broker that lags by more than
-            MaxLag asks the leader. leader: what the partition’s leader knows. linearizable: not older
-            than any answer that anybody got before this request; a majority is asked. Of what is
-            followed it says where to begin. Default: StreamTopicConsistency.LOCAL.
+        consistency (StreamTopicConsistency | Unset): How fresh the read must be. local: this
+            broker serves its committed records, including every write that it has acknowledged, and
+            asks the leader if it lags by more than MaxLag. leader: the leader of the partition serves
+            the read. linearizable: the leader first confirms its leadership with a majority, so the
+            read includes every earlier acknowledged write. For streams and subscriptions, this
+            applies only to the start position. Default: StreamTopicConsistency.LOCAL.
         redirect (StreamTopicRedirect | Unset): true: answer 307 with the address of the broker
             that leads all that the request is about, if there is one. Default:
             StreamTopicRedirect.FALSE.

@@ -163,11 +163,12 @@ def sync_detailed(
             time:RFC3339 (the first appended at or after) or cursor:… (where another read of the topic
             ended). Example: earliest.
         partition (int | Unset): Only this partition.
-        consistency (SubscribeTopicConsistency | Unset): local: what this broker knows to be
-            committed, including every write that it has acknowledged; a broker that lags by more than
-            MaxLag asks the leader. leader: what the partition’s leader knows. linearizable: not older
-            than any answer that anybody got before this request; a majority is asked. Of what is
-            followed it says where to begin. Default: SubscribeTopicConsistency.LOCAL.
+        consistency (SubscribeTopicConsistency | Unset): How fresh the read must be. local: this
+            broker serves its committed records, including every write that it has acknowledged, and
+            asks the leader if it lags by more than MaxLag. leader: the leader of the partition serves
+            the read. linearizable: the leader first confirms its leadership with a majority, so the
+            read includes every earlier acknowledged write. For streams and subscriptions, this
+            applies only to the start position. Default: SubscribeTopicConsistency.LOCAL.
         redirect (SubscribeTopicRedirect | Unset): true: answer 307 with the address of the broker
             that leads all that the request is about, if there is one. Default:
             SubscribeTopicRedirect.FALSE.
@@ -233,11 +234,12 @@ def sync(
             time:RFC3339 (the first appended at or after) or cursor:… (where another read of the topic
             ended). Example: earliest.
         partition (int | Unset): Only this partition.
-        consistency (SubscribeTopicConsistency | Unset): local: what this broker knows to be
-            committed, including every write that it has acknowledged; a broker that lags by more than
-            MaxLag asks the leader. leader: what the partition’s leader knows. linearizable: not older
-            than any answer that anybody got before this request; a majority is asked. Of what is
-            followed it says where to begin. Default: SubscribeTopicConsistency.LOCAL.
+        consistency (SubscribeTopicConsistency | Unset): How fresh the read must be. local: this
+            broker serves its committed records, including every write that it has acknowledged, and
+            asks the leader if it lags by more than MaxLag. leader: the leader of the partition serves
+            the read. linearizable: the leader first confirms its leadership with a majority, so the
+            read includes every earlier acknowledged write. For streams and subscriptions, this
+            applies only to the start position. Default: SubscribeTopicConsistency.LOCAL.
         redirect (SubscribeTopicRedirect | Unset): true: answer 307 with the address of the broker
             that leads all that the request is about, if there is one. Default:
             SubscribeTopicRedirect.FALSE.
@@ -298,11 +300,12 @@ async def asyncio_detailed(
             time:RFC3339 (the first appended at or after) or cursor:… (where another read of the topic
             ended). Example: earliest.
         partition (int | Unset): Only this partition.
-        consistency (SubscribeTopicConsistency | Unset): local: what this broker knows to be
-            committed, including every write that it has acknowledged; a broker that lags by more than
-            MaxLag asks the leader. leader: what the partition’s leader knows. linearizable: not older
-            than any answer that anybody got before this request; a majority is asked. Of what is
-            followed it says where to begin. Default: SubscribeTopicConsistency.LOCAL.
+        consistency (SubscribeTopicConsistency | Unset): How fresh the read must be. local: this
+            broker serves its committed records, including every write that it has acknowledged, and
+            asks the leader if it lags by more than MaxLag. leader: the leader of the partition serves
+            the read. linearizable: the leader first confirms its leadership with a majority, so the
+            read includes every earlier acknowledged write. For streams and subscriptions, this
+            applies only to the start position. Default: SubscribeTopicConsistency.LOCAL.
         redirect (SubscribeTopicRedirect | Unset): true: answer 307 with the address of the broker
             that leads all that the request is about, if there is one. Default:
             SubscribeTopicRedirect.FALSE.
@@ -366,11 +369,12 @@ async def asyncio(
             time:RFC3339 (the first appended at or after) or cursor:… (where another read of the topic
             ended). Example: earliest.
         partition (int | Unset): Only this partition.
-        consistency (SubscribeTopicConsistency | Unset): local: what this broker knows to be
-            committed, including every write that it has acknowledged; a broker that lags by more than
-            MaxLag asks the leader. leader: what the partition’s leader knows. linearizable: not older
-            than any answer that anybody got before this request; a majority is asked. Of what is
-            followed it says where to begin. Default: SubscribeTopicConsistency.LOCAL.
+        consistency (SubscribeTopicConsistency | Unset): How fresh the read must be. local: this
+            broker serves its committed records, including every write that it has acknowledged, and
+            asks the leader if it lags by more than MaxLag. leader: the leader of the partition serves
+            the read. linearizable: the leader first confirms its leadership with a majority, so the
+            read includes every earlier acknowledged write. For streams and subscriptions, this
+            applies only to the start position. Default: SubscribeTopicConsistency.LOCAL.
         redirect (SubscribeTopicRedirect | Unset): true: answer 307 with the address of the broker
             that leads all that the request is about, if there is one. Default:
             SubscribeTopicRedirect.FALSE.

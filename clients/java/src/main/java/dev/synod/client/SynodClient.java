@@ -164,7 +164,7 @@ public final class SynodClient implements AutoCloseable {
     return readPage(topic, cursor, limit, readAfter, Duration.ZERO);
   }
 
-  /** The same, but if there is no record yet, waits for one: at most a minute, in addition to the default timeout. */
+  /** Reads a page, waiting up to the given time (at most a minute) for a record. The wait extends the default timeout. */
   public Page readPage(String topic, String cursor, int limit, List<Receipt> readAfter, Duration wait) {
     HttpUrl.Builder url = path(topic, "records").addQueryParameter("limit", Integer.toString(limit));
     if (cursor != null) {
