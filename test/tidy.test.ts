@@ -123,67 +123,40 @@ describe('the house', () => {
 
 /** Files that each break one rule, and the rule. */
 const PLANTED: readonly (readonly [path: string, rule: string, source: string])[] = [
-  ['src/paxos/planted.ts', 'no-restricted-imports', "import { a } from 'node:fs'\nexport const b = a\n"],
+  ['src/paxos/planted.ts', 'layers', "import { a } from 'node:fs'\nexport const b = a\n"],
+  ['src/unlisted/planted.ts', 'layers', 'export const b = 1\n'],
   ['src/paxos/planted-clock.ts', 'no-restricted-globals', 'export const b = Date.now()\n'],
   ['src/paxos/planted-chance.ts', 'no-restricted-properties', 'export const b = Math.random()\n'],
   ['src/detector/planted.ts', 'no-restricted-globals', 'export const b = setTimeout(() => 1, 1)\n'],
   [
     'src/types/planted.ts',
-    'no-restricted-imports',
+    'layers',
     "import { SynodError } from '../errors.ts'\nexport const b = SynodError\n",
   ],
-  [
-    'src/storage/planted.ts',
-    'no-restricted-imports',
-    "import { a } from '../paxos/paxos.ts'\nexport const b = a\n",
-  ],
+  ['src/storage/planted.ts', 'layers', "import { a } from '../paxos/paxos.ts'\nexport const b = a\n"],
   [
     'src/transport/planted.ts',
-    'no-restricted-imports',
+    'layers',
     "import type { LogStore } from '../storage/log-store.ts'\nexport type B = LogStore\n",
   ],
   [
     'src/observability/planted.ts',
-    'no-restricted-imports',
+    'layers',
     "import { SynodError } from '../errors.ts'\nexport const b = SynodError\n",
   ],
-  [
-    'src/partition/planted.ts',
-    'no-restricted-imports',
-    "import { a } from '../controller/a.ts'\nexport const b = a\n",
-  ],
-  [
-    'src/controller/planted.ts',
-    'no-restricted-imports',
-    "import { a } from '../gateway/a.ts'\nexport const b = a\n",
-  ],
-  [
-    'src/gateway/planted.ts',
-    'no-restricted-imports',
-    "import { a } from '../paxos/ballot.ts'\nexport const b = a\n",
-  ],
-  [
-    'src/gateway/http/planted.ts',
-    'no-restricted-imports',
-    "import { a } from '../../partition/a.ts'\nexport const b = a\n",
-  ],
+  ['src/partition/planted.ts', 'layers', "import { a } from '../controller/a.ts'\nexport const b = a\n"],
+  ['src/controller/planted.ts', 'layers', "import { a } from '../gateway/a.ts'\nexport const b = a\n"],
+  ['src/gateway/planted.ts', 'layers', "import { a } from '../paxos/ballot.ts'\nexport const b = a\n"],
+  ['src/gateway/http/planted.ts', 'layers', "import { a } from '../../partition/a.ts'\nexport const b = a\n"],
   [
     'src/gateway/http/operations/planted.ts',
-    'no-restricted-imports',
+    'layers',
     "import { a } from '../../../paxos/a.ts'\nexport const b = a\n",
   ],
-  [
-    'src/broker/planted.ts',
-    'no-restricted-imports',
-    "import { a } from '../cli/main.ts'\nexport const b = a\n",
-  ],
-  ['src/cli/planted.ts', 'no-restricted-imports', "import { a } from '../broker.ts'\nexport const b = a\n"],
-  [
-    'src/cli/commands/planted.ts',
-    'no-restricted-imports',
-    "import { a } from '../../index.ts'\nexport const b = a\n",
-  ],
-  ['src/index.ts', 'no-restricted-imports', "export { a } from './paxos/paxos.ts'\n"],
+  ['src/broker/planted.ts', 'layers', "import { a } from '../cli/main.ts'\nexport const b = a\n"],
+  ['src/cli/planted.ts', 'layers', "import { a } from '../broker.ts'\nexport const b = a\n"],
+  ['src/cli/commands/planted.ts', 'layers', "import { a } from '../../index.ts'\nexport const b = a\n"],
+  ['src/index.ts', 'layers', "export { a } from './paxos/paxos.ts'\n"],
   [
     'src/types/planted-cycle.ts',
     'no-cycle',
@@ -226,8 +199,8 @@ function lint(folder: string): LintReport {
 describe('the linter', () => {
   test('looks at every module and sees each kind of violation', (t) => {
     const folder = tempDir(t)
-    cpSync('src', join(folder, 'src'), { recursive: true })
-    for (const name of ['.oxlintrc.json', 'tsconfig.json', 'package.json']) cpSync(name, join(folder, name))
+    for (const name of ['src', 'lint', '.oxlintrc.json', 'tsconfig.json', 'package.json'])
+      cpSync(name, join(folder, name), { recursive: true })
     symlinkSync(resolve('node_modules'), join(folder, 'node_modules'))
     for (const [path, , source] of PLANTED) {
       mkdirSync(join(folder, dirname(path)), { recursive: true })
@@ -241,21 +214,6 @@ describe('the linter', () => {
     )
     assert.deepEqual(
       unseen.map(([path, rule]) => `${path}: ${rule}`),
-      [],
-    )
-  })
-
-  test('has import rules for every module in a folder', () => {
-    const config = JSON.parse(text('.oxlintrc.json')) as { overrides: { files: string[]; rules: object }[] }
-    const ruled = config.overrides
-      .filter(({ rules }) => 'no-restricted-imports' in rules)
-      .flatMap(({ files }) => files)
-    const patterns = ruled.map(
-      (glob) => new RegExp(`^${glob.replaceAll('.', '\\.').replaceAll('*', '[^/]*')}$`),
-    )
-    const free = sources.filter((path) => !patterns.some((pattern) => pattern.test(path)))
-    assert.deepEqual(
-      free.filter((path) => path.split('/').length > 2),
       [],
     )
   })
