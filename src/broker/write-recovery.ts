@@ -7,7 +7,7 @@ import { firstBallotBelow, type Ballot } from '../paxos/ballot.ts'
 import type { Write } from '../paxos/effects.ts'
 import { chainEntry } from '../paxos/entry.ts'
 import { ENTRY_KIND, type Entry, type EntryKind } from '../paxos/state.ts'
-import { encodeStopSign } from '../paxos/stop-sign.ts'
+import { encodeStopSign } from '../paxos/membership/stop-sign.ts'
 import type { LogStore, RecoveredGroup } from '../storage/log-store.ts'
 
 /** What is put on record of it. */

@@ -1,6 +1,6 @@
 import type { BrokerId, StoreId } from '../types/ids.ts'
 import { invariant } from '../types/invariant.ts'
-import type { Standing } from '../paxos/standing.ts'
+import type { Standing } from '../paxos/may-vote.ts'
 import type { Heartbeat, SeenStore, StoreReport, StoreStart } from './heartbeat.ts'
 import { SeenStores } from './seen-stores.ts'
 

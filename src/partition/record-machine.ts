@@ -1,7 +1,7 @@
 import { NO_SLOT, type Slot } from '../types/ids.ts'
 import { invariant } from '../types/invariant.ts'
 import { ENTRY_KIND, type Entry } from '../paxos/state.ts'
-import { decodeTrim } from '../paxos/trim-body.ts'
+import { decodeTrim } from '../paxos/trim/trim-body.ts'
 import type { OffsetMark, Row } from '../storage/log-store.ts'
 import {
   batchOf,

@@ -1,7 +1,7 @@
 import type { BrokerId, GroupId } from '../types/ids.ts'
 import type { LinkView } from '../paxos/link-view.ts'
 import type { Message } from '../paxos/messages.ts'
-import type { Standing } from '../paxos/standing.ts'
+import type { Standing } from '../paxos/may-vote.ts'
 import type { Partition } from './partition.ts'
 import type { Replica } from './replica.ts'
 import { Wakeups } from './wakeups.ts'

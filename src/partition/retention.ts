@@ -1,6 +1,6 @@
 import type { Checkpoint } from '../paxos/state.ts'
-import { CHECKPOINTS_MAX, isFurther } from '../paxos/trim.ts'
-import type { Trim } from '../paxos/trim-body.ts'
+import { CHECKPOINTS_MAX, isFurther } from '../paxos/trim/trim.ts'
+import type { Trim } from '../paxos/trim/trim-body.ts'
 import type { TopicConfig } from '../types/topic-settings.ts'
 
 /** Marks are made at so many places of what is kept (consensus 1.14). */

@@ -1,6 +1,6 @@
 import { SynodError } from '../errors.ts'
 import { ENTRY_KIND } from '../paxos/state.ts'
-import { encodeTrim, type Trim } from '../paxos/trim-body.ts'
+import { encodeTrim, type Trim } from '../paxos/trim/trim-body.ts'
 import type { TopicConfig } from '../types/topic-settings.ts'
 import { CheckpointAges, type RecordTime } from './checkpoint-ages.ts'
 import type { LoopClock } from './loop.ts'

@@ -5,9 +5,9 @@ import type { Effect, Moment, Write } from './effects.ts'
 import type { LinkView, PeerView } from './link-view.ts'
 import type { Message } from './messages.ts'
 import type { PaxosOptions, PaxosTuning } from './options.ts'
-import { ReplicaLog } from './replica-log.ts'
+import { ReplicaLog } from './log/replica-log.ts'
 import type { Rules } from './rules.ts'
-import { mayVote, type Standing } from './standing.ts'
+import { mayVote, type Standing } from './may-vote.ts'
 import {
   VOTERS_MAX,
   type Checkpoint,

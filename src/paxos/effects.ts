@@ -12,7 +12,7 @@ import type {
   StateRecord,
 } from './state.ts'
 import type { LinkView } from './link-view.ts'
-import type { Standing } from './standing.ts'
+import type { Standing } from './may-vote.ts'
 
 /** Time and chance enter the core only here. `nowMs` is monotonic; `random` is uniform in [0, 1). */
 export interface Moment {

@@ -1,21 +1,21 @@
 import type { BrokerId, Slot } from '../types/ids.ts'
 import { invariant, unreachable } from '../types/invariant.ts'
-import { isSilenced, onStanding } from './admission.ts'
-import { onAccept, onAcceptSync, onLearn, onPrepare, passesGate } from './acceptor.ts'
+import { isSilenced, onStanding } from './election/voting-gate.ts'
+import { onAccept, onAcceptSync, onLearn, onPrepare, passesGate } from './log/acceptor.ts'
 import { sameBallot, type Ballot } from './ballot.ts'
-import { candidateTick, onOwnPromiseDurable, onPromise } from './campaign.ts'
+import { candidateTick, onOwnPromiseDurable, onPromise } from './election/campaign.ts'
 import { Core, NEVER } from './core.ts'
 import type { Effect, Moment, PaxosEvent } from './effects.ts'
-import { electionTick, onCanvass, onEndorse, onLinks, onNack, onRefuse, onResign } from './election.ts'
+import { electionTick, onCanvass, onEndorse, onLinks, onNack, onRefuse, onResign } from './election/election.ts'
 import { assertStepInvariants } from './invariants.ts'
-import { restTick, serveChosen } from './learner.ts'
+import { restTick, serveChosen } from './log/learner.ts'
 import type { Message, MessageKind } from './messages.ts'
 import type { PaxosOptions, PaxosTuning, VoterProgress } from './options.ts'
-import { countInSync, describeProgress } from './progress.ts'
-import { onAccepted, onOwnDurable, onPropose } from './proposer.ts'
-import { hasPassedBarrier, onReadAck, onReadIndex, onReadProbe, readsTick } from './reads.ts'
-import { beginConfiguration, noteProgress, onLearners, onReconfigure } from './reconfigure.ts'
-import { leaderTick, onPrepareRequest, resign } from './replication.ts'
+import { countInSync, describeProgress } from './log/progress.ts'
+import { onAccepted, onOwnDurable, onPropose } from './log/proposer.ts'
+import { hasPassedBarrier, onReadAck, onReadIndex, onReadProbe, readsTick } from './log/reads.ts'
+import { beginConfiguration, noteProgress, onLearners, onReconfigure } from './membership/reconfigure.ts'
+import { leaderTick, onPrepareRequest, resign } from './log/replication.ts'
 import {
   onDamaged,
   onRepairRequest,
@@ -23,12 +23,12 @@ import {
   onRepairTrimmed,
   repairTick,
   statusOf,
-} from './repair.ts'
+} from './repair/repair.ts'
 import { Rules } from './rules.ts'
 import type { Checkpoint, Configuration, RecoveredState, ReplicaStatus, Role } from './state.ts'
-import { onSyncChunk, onSyncRequired, onSyncReset, onTold, pullTick } from './synchronize.ts'
-import { advanceTransfer, onTransfer, onTransferNow, watchTransfer } from './transfer.ts'
-import { noteMarks, onCheckpointed } from './trim.ts'
+import { onSyncChunk, onSyncRequired, onSyncReset, onTold, pullTick } from './log/synchronize.ts'
+import { advanceTransfer, onTransfer, onTransferNow, watchTransfer } from './election/transfer.ts'
+import { noteMarks, onCheckpointed } from './trim/trim.ts'
 
 /** About what is chosen, or a copy that its chain value proves: no vote rests on the answer. */
 const HARMLESS: ReadonlySet<MessageKind> = new Set([

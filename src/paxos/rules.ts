@@ -1,7 +1,7 @@
 import { sameReplica, type Replica, type Slot } from '../types/ids.ts'
 import { compareBallots, type Ballot } from './ballot.ts'
 import { majority } from './quorum.ts'
-import type { ReplicaLog } from './replica-log.ts'
+import type { ReplicaLog } from './log/replica-log.ts'
 import type { Checkpoint, Entry, RecoveredState } from './state.ts'
 
 /** How far a log reaches: the ballot whose log it is, and its last slot. */

@@ -24,7 +24,7 @@ const SHAPES: readonly (readonly [name: string, size: number, reach: Reach])[] =
 
 /*
  * The Cloudflare outage of 2020-11-02 and decentralizedthoughts of 2020-12-12; cockroach #107060: under a partial partition
- * elections went on for ever, or there was none. All graphs are in test/paxos/connectivity.test.ts; here are those of the
+ * elections went on for ever, or there was none. All graphs are in test/paxos/election/connectivity.test.ts; here are those of the
  * reports, each with a load and a long time afterwards.
  */
 for (const [name, size, reach] of SHAPES) {

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
 import { initialState, type Checkpoint } from '../../src/paxos/state.ts'
-import { CHECKPOINTS_MAX, withCheckpoint } from '../../src/paxos/trim.ts'
+import { CHECKPOINTS_MAX, withCheckpoint } from '../../src/paxos/trim/trim.ts'
 import { nextStep, type Holdings } from '../../src/partition/retention.ts'
 import { slot } from '../../src/types/ids.ts'
 

@@ -13,7 +13,7 @@ import {
   type RecoveredState,
   type StateRecord,
 } from '../../src/paxos/state.ts'
-import { configurationOf as configurationOfEntry } from '../../src/paxos/stop-sign.ts'
+import { configurationOf as configurationOfEntry } from '../../src/paxos/membership/stop-sign.ts'
 import { brokerId, slot, storeId, type BrokerId, type Replica, type Slot } from '../../src/types/ids.ts'
 import { ADMITTED } from '../support/admitted.ts'
 

@@ -7,7 +7,7 @@ import type { Effect, PaxosEvent, Proposal, Write } from '../../src/paxos/effect
 import type { Message } from '../../src/paxos/messages.ts'
 import type { Paxos } from '../../src/paxos/paxos.ts'
 import { ENTRY_KIND, type Entry } from '../../src/paxos/state.ts'
-import { encodeTrim } from '../../src/paxos/trim-body.ts'
+import { encodeTrim } from '../../src/paxos/trim/trim-body.ts'
 import { setAppendedAt } from '../../src/partition/record-batch.ts'
 import { isDamagedHere } from '../../src/partition/serve.ts'
 import type { AppliedBatch, RecordMachine } from '../../src/partition/record-machine.ts'

@@ -3,7 +3,7 @@ import { compareBallots, formatBallot, NO_BALLOT, sameBallot, type Ballot } from
 import type { Write } from '../../src/paxos/effects.ts'
 import { FIRST_CHAIN } from '../../src/paxos/entry.ts'
 import type { Configuration, Entry, StateRecord } from '../../src/paxos/state.ts'
-import { configurationOf } from '../../src/paxos/stop-sign.ts'
+import { configurationOf } from '../../src/paxos/membership/stop-sign.ts'
 import type { Judge } from './judge.ts'
 
 /** A replica's log as its writes make it: of the writes handed to the store, or of those that are durable. */
