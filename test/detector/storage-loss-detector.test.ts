@@ -3,7 +3,7 @@ import { test } from 'node:test'
 import type { Heartbeat, SeenStore, StoreStart } from '../../src/detector/heartbeat.ts'
 import { CONDEMNED } from '../../src/detector/seen-stores.ts'
 import { hasShrunk, STARTS_MAX, withStart } from '../../src/detector/starts.ts'
-import { Witness } from '../../src/detector/witness.ts'
+import { Witness } from '../../src/detector/storage-loss-detector.ts'
 import { brokerId, storeId, type BrokerId, type StoreId } from '../../src/types/ids.ts'
 import { sampleHeartbeat } from '../support/sample-messages.ts'
 
