@@ -3,7 +3,7 @@
 import { build } from 'esbuild'
 
 await build({
-  entryPoints: ['src/cli/main.ts', 'src/storage/journal-reading.ts'],
+  entryPoints: ['src/cli/main.ts', 'src/storage/leveldb/journal-reading.ts'],
   entryNames: '[name]',
   outbase: '.',
   outdir: 'dist/synod',

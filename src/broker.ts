@@ -16,7 +16,7 @@ import { countStages, type Stages } from './observability/stages.ts'
 import { SYSTEM_CLOCK } from './partition/clock.ts'
 import type { DamageReport } from './storage/log-store.ts'
 import { openBrokerStore } from './broker/open-store.ts'
-import type { LevelLogStore } from './storage/level-log-store.ts'
+import type { LevelLogStore } from './storage/leveldb/level-log-store.ts'
 import { VERSION } from './version.ts'
 
 export { recoverUnsafely, type UnsafeRecovery } from './broker/unsafe-recovery.ts'

@@ -1,9 +1,9 @@
 import { join } from 'node:path'
 import { makeFolder, readText } from '../storage/folder.ts'
 import { parseIdentity } from '../storage/identity.ts'
-import { LevelLogStore, type LevelStoreOptions } from '../storage/level-log-store.ts'
+import { LevelLogStore, type LevelStoreOptions } from '../storage/leveldb/level-log-store.ts'
 import { NotesOnDisk } from '../storage/notes.ts'
-import { setStoreAside } from '../storage/set-aside.ts'
+import { setStoreAside } from '../storage/recovery/set-aside.ts'
 import { DamagedStoreError } from '../storage/storage-errors.ts'
 
 export interface OpenStoreOptions extends LevelStoreOptions {

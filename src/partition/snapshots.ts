@@ -1,5 +1,5 @@
 import type { Moment, PaxosEvent } from '../paxos/effects.ts'
-import { encodeRows } from '../storage/checkpoint-rows.ts'
+import { encodeRows } from '../storage/index/checkpoint-rows.ts'
 import type { LogStore } from '../storage/log-store.ts'
 import type { Slot } from '../types/ids.ts'
 import type { Loop, TurnTaker } from './loop.ts'

@@ -1,10 +1,10 @@
 import type { StateRecord } from '../paxos/state.ts'
 import type { GroupId } from '../types/ids.ts'
 import { invariant } from '../types/invariant.ts'
-import type { PersistParts, PersistRecord } from './journal-record.ts'
-import type { CheckpointPart, GroupChanges } from './index-layer.ts'
+import type { PersistParts, PersistRecord } from './journal/journal-record.ts'
+import type { CheckpointPart, GroupChanges } from './index/index-layer.ts'
 import { repairedKey, runKey } from './keys.ts'
-import { encodeRun, type Head, type Run, type RunEntry } from './rows.ts'
+import { encodeRun, type Head, type Run, type RunEntry } from './index/rows.ts'
 
 export interface AppliedFacts {
   readonly slot: number

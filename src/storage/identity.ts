@@ -4,7 +4,7 @@ import { asBuffer, IDENTITY_KEY, tagRange } from './keys.ts'
 import type { StoreIdentity } from './log-store.ts'
 import type { Notes } from './notes.ts'
 import type { StoreOptions } from './options.ts'
-import { isSealed, seal, SEAL_BYTES } from './seal.ts'
+import { isSealed, seal, SEAL_BYTES } from './journal/seal.ts'
 import { DamagedStoreError, DataFolderError } from './storage-errors.ts'
 
 const STORE_FORMAT = 1

@@ -1,18 +1,18 @@
 import type { GroupId, Slot } from '../types/ids.ts'
 import { invariant } from '../types/invariant.ts'
 import type { Entry } from '../paxos/state.ts'
-import { Collector } from './collector.ts'
+import { Collector } from './gc/collector.ts'
 import { indexedParts } from './group-log.ts'
 import { identityPut, openIdentity, type IdentityFile } from './identity.ts'
-import { encodeDeletion, encodePersist, encodeStart, partsOf } from './journal-record.ts'
-import { JournalWriter, type JournalItem } from './journal-writer.ts'
+import { encodeDeletion, encodePersist, encodeStart, partsOf } from './journal/journal-record.ts'
+import { JournalWriter, type JournalItem } from './journal/journal-writer.ts'
 import type { KeyValue } from './key-value.ts'
 import { recordKey } from './keys.ts'
-import { FOR_GOOD, groupOf, Lives } from './lives.ts'
-import { readMachineRows } from './machine-rows.ts'
-import { IndexFlusher } from './index-flusher.ts'
-import { IndexGuard } from './index-guard.ts'
-import { LogIndex } from './log-index.ts'
+import { FOR_GOOD, groupOf, Lives } from './gc/group-incarnations.ts'
+import { readMachineRows } from './index/machine-rows.ts'
+import { IndexFlusher } from './index/index-flusher.ts'
+import { IndexGuard } from './index/index-guard.ts'
+import { LogIndex } from './index/log-index.ts'
 import type {
   AppliedState,
   JournalWrite,
@@ -26,11 +26,11 @@ import type {
 } from './log-store.ts'
 import { MemoryNotes, type Notes } from './notes.ts'
 import { DEFAULT_STORE_TUNING, type StoreOptions, type StoreTuning } from './options.ts'
-import { recoverStore, type Recovered } from './recovery.ts'
-import { Scrub } from './scrub.ts'
+import { recoverStore, type Recovered } from './recovery/recovery.ts'
+import { Scrub } from './gc/scrub.ts'
 import { indexDamageOf } from './storage-errors.ts'
-import { StoreReader } from './store-reader.ts'
-import { Sweeper } from './sweeper.ts'
+import { StoreReader } from './read/store-reader.ts'
+import { Sweeper } from './gc/sweeper.ts'
 
 /** The two databases of a store and the copy of its identity beside them. */
 export interface StoreFiles {

@@ -3,16 +3,16 @@ import type { KeyRange } from './key-value.ts'
 
 /**
  * The key space. Tags are stored: keep them stable. All numbers are big-endian, so that the order of keys is the order of
- * what they encode; u64 holds a safe integer. Every value begins with a checksum over key and value (seal.ts). A group is known here
- * by the number of its present life (lives.ts).
+ * what they encode; u64 holds a safe integer. Every value begins with a checksum over key and value (journal/seal.ts). A group is known here
+ * by the number of its present life (gc/group-incarnations.ts).
  *
  * | journal/ tag | after the tag          | value                                                                   |
  * |--------------|------------------------|-------------------------------------------------------------------------|
  * | 1 identity   |                        | StoreIdentity (identity.ts)                                             |
- * | 2 floor      |                        | floor: at or below it LSNs may be missing (rows.ts)                     |
- * | 3 record     | lsn u64                | one persist or deletion of one group (journal-record.ts)                |
+ * | 2 floor      |                        | floor: at or below it LSNs may be missing (index/rows.ts)                     |
+ * | 3 record     | lsn u64                | one persist or deletion of one group (journal/journal-record.ts)                |
  *
- * | index/ tag   | after the tag          | value (rows.ts)                                                         |
+ * | index/ tag   | after the tag          | value (index/rows.ts)                                                         |
  * |--------------|------------------------|-------------------------------------------------------------------------|
  * | 1 batch      | number u64             | LSN range of an index batch; number 0 holds the base that numbers follow |
  * | 2 head       | group u48              | latest state record, end of the log                                     |

@@ -1,5 +1,5 @@
 import type { BrokerId, StoreId } from '../types/ids.ts'
-import type { SyncInfo } from './journal-writer.ts'
+import type { SyncInfo } from './journal/journal-writer.ts'
 import type { DamageReport } from './log-store.ts'
 
 /** Bounds of a store. Defaults fit a broker with thousands of groups; tests and the simulator make them small. */

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { Snapshots } from '../../src/partition/snapshots.ts'
-import { decodeRows } from '../../src/storage/checkpoint-rows.ts'
+import { decodeRows } from '../../src/storage/index/checkpoint-rows.ts'
 import type { Row } from '../../src/storage/log-store.ts'
 import { slot } from '../../src/types/ids.ts'
 

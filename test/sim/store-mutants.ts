@@ -1,9 +1,9 @@
-import { JournalWriter, type JournalItem } from '../../src/storage/journal-writer.ts'
+import { JournalWriter, type JournalItem } from '../../src/storage/journal/journal-writer.ts'
 import type { Operation } from '../../src/storage/key-value.ts'
 import { batchKey, BASE_NUMBER, FLOOR_KEY, INDEX_TAG, numberOf, tagRange } from '../../src/storage/keys.ts'
-import { LogIndex } from '../../src/storage/log-index.ts'
+import { LogIndex } from '../../src/storage/index/log-index.ts'
 import type { MemoryKeyValue } from '../../src/storage/memory-key-value.ts'
-import { encodeBatch, readBatch, type BatchRow } from '../../src/storage/rows.ts'
+import { encodeBatch, readBatch, type BatchRow } from '../../src/storage/index/rows.ts'
 
 /** J1: puts rows in for the index batches that are missing, by whose gap a start would see it. */
 export async function believeNewestBatch(index: MemoryKeyValue): Promise<void> {

@@ -8,11 +8,11 @@ import {
   encodePersist,
   entryOf,
   partsOf,
-} from '../../src/storage/journal-record.ts'
+} from '../../src/storage/journal/journal-record.ts'
 import * as keys from '../../src/storage/keys.ts'
-import * as rows from '../../src/storage/rows.ts'
+import * as rows from '../../src/storage/index/rows.ts'
 import { identityPut, parseIdentity, formatIdentity } from '../../src/storage/identity.ts'
-import { readState, stateBytes, writeState } from '../../src/storage/state-codec.ts'
+import { readState, stateBytes, writeState } from '../../src/storage/journal/state-codec.ts'
 import { chainEntry } from '../../src/paxos/entry.ts'
 import type { Checkpoint, Entry, EntryKind, StateRecord } from '../../src/paxos/state.ts'
 import type { BrokerId, GroupId, Slot } from '../../src/types/ids.ts'

@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import fc from 'fast-check'
 import { operationBytes, scanPages, type KeyValue, type Operation } from '../../src/storage/key-value.ts'
-import { LevelKeyValue } from '../../src/storage/level-key-value.ts'
+import { LevelKeyValue } from '../../src/storage/leveldb/level-key-value.ts'
 import { MemoryKeyValue } from '../../src/storage/memory-key-value.ts'
 import { tempDir } from '../support/temp-dir.ts'
 

@@ -1,0 +1,150 @@
+import type { DamagedEntry, Entry } from '../../paxos/state.ts'
+import { CONTROLLER_GROUP, type Slot } from '../../types/ids.ts'
+import { isDamaged, readSlots, readValue, type LogSource } from '../read/entry-reader.ts'
+import { emptyThrough, firstSlotOf } from '../group-log.ts'
+import { decodeRecord, linksTo } from '../journal/journal-record.ts'
+import { recordKey } from '../keys.ts'
+import type { RecoveredGroup } from '../log-store.ts'
+import { checkParts } from '../read/part-reader.ts'
+import { chainAt, locate } from '../read/run-reader.ts'
+import { DamagedEntryError, DamagedStoreError } from '../storage-errors.ts'
+
+const PAGE_BYTES = 8 * 1024 * 1024
+/** Slots that are read at once: of small entries many go into few bytes, and each costs much more than its body meanwhile. */
+const PAGE_SLOTS = 8_192
+/** What an entry takes beside its body, about, where each came in a persist of its own. */
+const ENTRY_BYTES = 800
+
+interface ReadTail {
+  readonly deferredTo: Slot
+  readonly tail: readonly Entry[]
+  readonly damaged: readonly DamagedEntry[]
+}
+
+/** What a start may still hold of entries that were chosen and not applied. */
+interface Room {
+  bytes: number
+}
+
+/**
+ * What a start hands out of a group, once the index is at the end of the journal. Throws when the log is not whole; entries
+ * of which only the contents are lost are told beside it. `suspects` are slots whose bodies the replay found damaged.
+ */
+export async function recoverGroup(
+  source: LogSource,
+  found: { readonly isRebuilt: boolean; readonly suspects: readonly Slot[]; readonly room: Room },
+): Promise<RecoveredGroup> {
+  const { index, log } = source
+  const { group, state, applied, through } = log
+  if (state === undefined) throw new DamagedStoreError(`Group ${group} has entries but no state record.`)
+  if (through < state.through || through < emptyThrough(state)) {
+    throw new DamagedStoreError(
+      `Group ${group} ends at slot ${through}, before slot ${state.through} that it promised to hold.`,
+    )
+  }
+  if (applied.slot > through) {
+    throw new DamagedStoreError(
+      `Group ${group} has applied slot ${applied.slot}, but its log ends at ${through}.`,
+    )
+  }
+  try {
+    if (found.isRebuilt) {
+      await checkTiling(source)
+      await checkParts(index, log)
+    }
+    const isWhole = applied.slot === through && log.chain !== undefined
+    const chainAtApplied = isWhole ? (log.chain ?? 0) : await chainAt(index, log, applied.slot)
+    const older = await readSuspects(source, found.suspects)
+    const known = await readKnown(source)
+    const { deferredTo, tail, damaged } = await readTail(source, { chainAtApplied, known, room: found.room })
+    return {
+      group,
+      state,
+      applied: { ...applied, slot: applied.slot as Slot },
+      chainAtApplied,
+      known,
+      deferredTo,
+      tail,
+      damaged: [...older, ...damaged],
+    }
+  } catch (error) {
+    if (error instanceof DamagedEntryError && !error.isIndexSuspect)
+      throw new DamagedStoreError(error.message, { cause: error })
+    throw error
+  }
+}
+
+/**
+ * Up to where the log is chosen: what the newest record says that tells where the log ends. An older one may speak of entries that
+ * others have replaced since. Where that record is lost nothing is known, and others are asked.
+ */
+async function readKnown({ journal, index, log }: LogSource): Promise<Slot> {
+  const { applied, through, stateLsn, group } = log
+  if (applied.slot === through) return through as Slot
+  const [end] = await locate(index, log, { from: through, to: through, bytesMax: 1 })
+  const key = recordKey(Math.max(stateLsn, end?.run.lsn ?? 0))
+  const value = await readValue(journal, key)
+  const record = value === undefined ? undefined : decodeRecord(key, value)
+  const isOurs = record?.kind === 'persist' && record.group === group
+  return Math.max(applied.slot, isOurs ? record.known : 0) as Slot
+}
+
+/** Looks every live slot up: a rebuilt index has to cover all of them. */
+async function checkTiling({ index, log }: LogSource): Promise<void> {
+  for (let slot = firstSlotOf(log); slot <= log.through;) {
+    const to = Math.min(slot + PAGE_SLOTS - 1, log.through)
+    await locate(index, log, { from: slot, to, bytesMax: Infinity })
+    slot = to + 1
+  }
+}
+
+/** Those of the applied entries that no later record replaced. */
+async function readSuspects(source: LogSource, suspects: readonly Slot[]): Promise<readonly DamagedEntry[]> {
+  const damaged: DamagedEntry[] = []
+  const { applied } = source.log
+  const slots = new Set(suspects.filter((slot) => slot <= applied.slot).sort((a, b) => a - b))
+  for (const slot of slots) {
+    const read = await readSlots(source, { from: slot, to: slot, bytesMax: 1 })
+    damaged.push(...read.filter(isDamaged))
+  }
+  return damaged
+}
+
+/** Entries (applied, through], every link of them verified. What is chosen among them is left where it is when it is too much. */
+async function readTail(
+  source: LogSource,
+  { chainAtApplied, known, room }: { chainAtApplied: number; known: Slot; room: Room },
+): Promise<ReadTail> {
+  const { log } = source
+  // What the metadata says has effects beyond its own machine, and it is small.
+  const deferrable = log.group === CONTROLLER_GROUP ? 0 : Math.min(known, log.through - 1)
+  let deferredTo = log.applied.slot
+  let tail: Entry[] = []
+  const damaged: DamagedEntry[] = []
+  let chain = chainAtApplied
+  for (let slot = log.applied.slot + 1; slot <= log.through;) {
+    const to = Math.min(slot + PAGE_SLOTS - 1, log.through)
+    const part = await readSlots(source, { from: slot, to, bytesMax: PAGE_BYTES })
+    const [first] = part
+    const follows =
+      first?.slot === slot && (isDamaged(first) ? first.chainBefore === chain : linksTo(chain, first))
+    if (!follows)
+      throw new DamagedEntryError(log.group, slot as Slot, 'it does not follow the slot before it')
+    for (const read of part) {
+      if (isDamaged(read)) damaged.push(read)
+      else tail.push(read)
+    }
+    slot += part.length
+    chain = part.at(-1)?.chain ?? chain
+    // Who applies what was left cannot go on at a damaged entry: what follows one is handed out.
+    if (damaged.length > 0 || deferredTo >= deferrable || bytesOf(tail) <= room.bytes) continue
+    deferredTo = Math.max(deferredTo, Math.min(slot - 1, deferrable))
+    tail = tail.filter((entry) => entry.slot > deferredTo)
+  }
+  room.bytes -= bytesOf(tail)
+  return { deferredTo: deferredTo as Slot, tail, damaged }
+}
+
+function bytesOf(entries: readonly Entry[]): number {
+  return entries.reduce((sum, { body }) => sum + ENTRY_BYTES + body.length, 0)
+}

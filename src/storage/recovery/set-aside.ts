@@ -1,0 +1,33 @@
+import { appendFile, mkdir, rename } from 'node:fs/promises'
+import { join } from 'node:path'
+import { exists, syncFolder } from '../folder.ts'
+
+/** What a store has besides; some of it may be all that proves that its journal must not be used. */
+const BESIDE = ['index', 'index-damaged', 'clean.json', 'short-runs.json', 'outsider.json']
+
+/**
+ * Moves a store that must not be used any more into a folder of its own within the data folder, and returns that folder's
+ * name. Nothing is deleted, and what this broker knows of other stores stays where it is. A crash in between is mended by
+ * doing it again.
+ */
+export async function setStoreAside(folder: string, storeId: string): Promise<string> {
+  const name = `damaged-${storeId}`
+  const place = join(folder, name)
+  await mkdir(place, { recursive: true })
+  // After each step the next start must see that a store was here, and must not open it. So the journal goes first, and
+  // store.json, which demands a journal even if it is empty, goes last.
+  if (!(await exists(join(folder, 'store.json')))) await appendFile(join(folder, 'store.json'), '')
+  await syncFolder(folder)
+  for (const part of ['journal', ...BESIDE, 'store.json']) {
+    if (await exists(join(folder, part))) await rename(join(folder, part), await freePath(join(place, part)))
+    await syncFolder(place)
+    await syncFolder(folder)
+  }
+  return name
+}
+
+async function freePath(path: string): Promise<string> {
+  let free = path
+  for (let count = 2; await exists(free); count++) free = `${path}-${count}`
+  return free
+}
