@@ -7,7 +7,7 @@ import {
   switchOver,
 } from '../src/controller/placement-change.ts'
 import { place, type BrokerLoad } from '../src/controller/placement.ts'
-import { encodeMessageFrame } from '../src/transport/frames.ts'
+import { encodeMessageFrame } from '../src/transport/codec/frames.ts'
 import { brokerId, groupId, topicId, type BrokerId } from '../src/types/ids.ts'
 import type { PartitionPlacement } from '../src/types/topic.ts'
 import { DEFAULT_TOPIC_CONFIG } from '../src/types/topic-settings.ts'

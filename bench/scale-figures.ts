@@ -3,8 +3,8 @@ import { brokerId, type BrokerId, type StoreId } from '../src/types/ids.ts'
 import { STARTS_MAX } from '../src/detector/starts.ts'
 import { TOLD_MAX } from '../src/detector/seen-stores.ts'
 import { place, type BrokerLoad } from '../src/controller/placement.ts'
-import { ByteWriter } from '../src/transport/byte-writer.ts'
-import { encodeHeartbeat } from '../src/transport/heartbeat-codec.ts'
+import { ByteWriter } from '../src/transport/codec/byte-writer.ts'
+import { encodeHeartbeat } from '../src/transport/codec/heartbeat-codec.ts'
 
 const REPLICATION_FACTOR = 3
 const HEARTBEATS_PER_SECOND = 10

@@ -1,5 +1,5 @@
-import { ByteReader } from '../src/transport/byte-reader.ts'
-import { decodeHeartbeat } from '../src/transport/heartbeat-codec.ts'
+import { ByteReader } from '../src/transport/codec/byte-reader.ts'
+import { decodeHeartbeat } from '../src/transport/codec/heartbeat-codec.ts'
 import { departureFigures, takeoverFigures } from './scale-failures.ts'
 import { encodedHeartbeat, heartbeatFigures, placementFigures } from './scale-figures.ts'
 

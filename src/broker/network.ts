@@ -1,6 +1,6 @@
 import type { BrokerConfig } from '../config.ts'
 import type { Logger } from '../observability/logger.ts'
-import { askHello, tellFormation } from '../transport/formation.ts'
+import { askHello, tellFormation } from '../transport/bootstrap-endpoints.ts'
 import { HttpTransport } from '../transport/http-transport.ts'
 import type { MembershipOptions } from './membership.ts'
 import { brokerConnectionsWithin, openFilesMax } from './open-files.ts'

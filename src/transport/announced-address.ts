@@ -1,5 +1,5 @@
 import type { IncomingHttpHeaders } from 'node:http'
-import { HEADER, prove, sameProof, type Opening } from './handshake.ts'
+import { HEADER, prove, sameProof, type Opening } from './lanes/lane-handshake.ts'
 import type { PeerAddress } from './transport.ts'
 
 /** The header with which a lane's opener names its own address: host, port, and a proof that ties both to this opening. */

@@ -1,6 +1,6 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { JSON_BODY_BYTES_MAX, JSON_BODY_TIMEOUT_MS } from './limits.ts'
-import { withoutPrototype } from './request-codec.ts'
+import { withoutPrototype } from './codec/request-codec.ts'
 
 /** A request on the internal listener that is answered with a problem document and nothing else. */
 export class RequestProblem extends Error {

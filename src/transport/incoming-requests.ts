@@ -1,17 +1,17 @@
 import { SynodError } from '../errors.ts'
 import type { BrokerId } from '../types/ids.ts'
 import { InvariantError } from '../types/invariant.ts'
-import { ByteReader, MalformedFrameError } from './byte-reader.ts'
+import { ByteReader, MalformedFrameError } from './codec/byte-reader.ts'
 import {
   encodeFrame,
   FRAME_TYPE,
   FrameTooLargeError,
   type EncodedFrame,
   type ReceivedFrame,
-} from './frames.ts'
-import type { QuietLog } from './log.ts'
+} from './codec/frames.ts'
+import type { QuietLog } from './quiet-log.ts'
 import { OUTSTANDING_REQUESTS_MAX, SMALL_ANSWER_BYTES_MAX } from './limits.ts'
-import { decodeCancel, decodeRequest, encodeAnswer, encodeError } from './request-codec.ts'
+import { decodeCancel, decodeRequest, encodeAnswer, encodeError } from './codec/request-codec.ts'
 import { RunningRequest } from './running-request.ts'
 import type { PeerRequest, TransportHandlers } from './transport.ts'
 

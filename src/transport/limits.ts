@@ -1,6 +1,6 @@
 import { BROKERS_PER_CLUSTER_MAX } from '../types/ids.ts'
 
-/** The four lanes between two brokers; what travels in which stands in `lanes.ts` and DESIGN.md. */
+/** The four lanes between two brokers; what travels in which stands in `lanes/lanes.ts` and DESIGN.md. */
 export const LANES = ['ctl', 'data', 'bulk', 'fwd'] as const
 export type LaneName = (typeof LANES)[number]
 

@@ -2,7 +2,7 @@ import type { Digest } from '../types/digest.ts'
 import type { BrokerId, GroupId } from '../types/ids.ts'
 import type { Message } from '../paxos/messages.ts'
 import type { Heartbeat } from '../detector/heartbeat.ts'
-import { ByteReader, MalformedFrameError } from './byte-reader.ts'
+import { ByteReader, MalformedFrameError } from './codec/byte-reader.ts'
 import {
   FRAME_TYPE,
   encodeDigestFrame,
@@ -10,15 +10,15 @@ import {
   encodeMessageFrame,
   framesOf,
   type EncodedFrame,
-} from './frames.ts'
-import type { SessionEnd } from './lane-session.ts'
-import { laneOf } from './lanes.ts'
+} from './codec/frames.ts'
+import type { SessionEnd } from './lanes/lane-session.ts'
+import { laneOf } from './lanes/lanes.ts'
 import { LANES, SILENCE_MS_MAX, type LaneName } from './limits.ts'
-import type { QuietLog } from './log.ts'
-import { OutgoingLane, type LaneContext } from './outgoing-lane.ts'
+import type { QuietLog } from './quiet-log.ts'
+import { OutgoingLane, type LaneContext } from './lanes/outgoing-lane.ts'
 import { PendingRequests } from './pending-requests.ts'
-import { RefusalWatch } from './refusal-watch.ts'
-import { decodeAnswer, decodeError } from './request-codec.ts'
+import { RefusalWatch } from './lanes/refusal-watch.ts'
+import { decodeAnswer, decodeError } from './codec/request-codec.ts'
 import { isSameAddress, type PeerAddress, type PeerPlace, type PeerRequest } from './transport.ts'
 
 export interface PeerLinkOptions {

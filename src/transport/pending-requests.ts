@@ -1,8 +1,8 @@
 import { SynodError } from '../errors.ts'
-import { encodeFrame, FRAME_HEADER_BYTES, FRAME_TYPE } from './frames.ts'
-import type { OutgoingFrame, QueuePlace } from './lane-queue.ts'
+import { encodeFrame, FRAME_HEADER_BYTES, FRAME_TYPE } from './codec/frames.ts'
+import type { OutgoingFrame, QueuePlace } from './lanes/lane-queue.ts'
 import { OPENING_WAIT_MS_MAX, OUTSTANDING_REQUESTS_MAX } from './limits.ts'
-import { encodeCancel, encodeRequest, REQUEST_DEADLINE_OFFSET } from './request-codec.ts'
+import { encodeCancel, encodeRequest, REQUEST_DEADLINE_OFFSET } from './codec/request-codec.ts'
 import { PeerLost, PeerUnreachable, type PeerRequest } from './transport.ts'
 
 /** The lane that requests leave by. */

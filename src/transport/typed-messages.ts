@@ -5,8 +5,8 @@ import { isLoopback } from '../types/loopback.ts'
 import type { MessageKind } from '../paxos/messages.ts'
 import type { Checksum } from '../paxos/state.ts'
 import { parseJson, readBody, RequestProblem } from './http-answers.ts'
-import { messageFromJson, messageToJson, numberFromJson } from './message-json.ts'
-import { isObject } from './request-codec.ts'
+import { messageFromJson, messageToJson, numberFromJson } from './codec/message-json.ts'
+import { isObject } from './codec/request-codec.ts'
 import type { TransportHandlers } from './transport.ts'
 
 /** Which messages each endpoint takes; the first is meant when the message does not say its kind. */

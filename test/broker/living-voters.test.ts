@@ -3,7 +3,7 @@ import { once } from 'node:events'
 import { createServer, type AddressInfo } from 'node:net'
 import { test } from 'node:test'
 import { livingVoters } from '../../src/broker/living-voters.ts'
-import { askHello } from '../../src/transport/formation.ts'
+import { askHello } from '../../src/transport/bootstrap-endpoints.ts'
 import { PeerUnreachable, type Hello, type PeerAddress } from '../../src/transport/transport.ts'
 import { brokerId } from '../../src/types/ids.ts'
 

@@ -3,8 +3,8 @@ import { crc32 } from 'node:zlib'
 import fc from 'fast-check'
 import { SynodError } from '../../src/errors.ts'
 import type { Message, MessageKind } from '../../src/paxos/messages.ts'
-import { ByteReader, DamagedBodyError, MalformedFrameError } from '../../src/transport/byte-reader.ts'
-import { flushCode, FlushReader, ForgedFlushError } from '../../src/transport/flush-reader.ts'
+import { ByteReader, DamagedBodyError, MalformedFrameError } from '../../src/transport/codec/byte-reader.ts'
+import { flushCode, FlushReader, ForgedFlushError } from '../../src/transport/lanes/flush-reader.ts'
 import {
   encodeDigestFrame,
   encodeFrame,
@@ -14,14 +14,14 @@ import {
   framesOf,
   type EncodedFrame,
   type ReceivedFrame,
-} from '../../src/transport/frames.ts'
-import { decodeDigest } from '../../src/transport/digest-codec.ts'
-import { decodeHeartbeat } from '../../src/transport/heartbeat-codec.ts'
+} from '../../src/transport/codec/frames.ts'
+import { decodeDigest } from '../../src/transport/codec/digest-codec.ts'
+import { decodeHeartbeat } from '../../src/transport/codec/heartbeat-codec.ts'
 import { RequestProblem } from '../../src/transport/http-answers.ts'
-import { decodeMessage } from '../../src/transport/message-codec.ts'
-import { messageKindOf } from '../../src/transport/message-fields.ts'
-import { messageFromJson, messageToJson } from '../../src/transport/message-json.ts'
-import * as requests from '../../src/transport/request-codec.ts'
+import { decodeMessage } from '../../src/transport/codec/message-codec.ts'
+import { messageKindOf } from '../../src/transport/codec/message-fields.ts'
+import { messageFromJson, messageToJson } from '../../src/transport/codec/message-json.ts'
+import * as requests from '../../src/transport/codec/request-codec.ts'
 import { groupId } from '../../src/types/ids.ts'
 import {
   arbitraryDigest,

@@ -1,8 +1,8 @@
 import { crc32 } from 'node:zlib'
 import type { Heartbeat } from '../../src/detector/heartbeat.ts'
 import type { Message } from '../../src/paxos/messages.ts'
-import { ByteReader } from '../../src/transport/byte-reader.ts'
-import { decodeDigest } from '../../src/transport/digest-codec.ts'
+import { ByteReader } from '../../src/transport/codec/byte-reader.ts'
+import { decodeDigest } from '../../src/transport/codec/digest-codec.ts'
 import {
   encodeDigestFrame,
   encodeHeartbeatFrame,
@@ -10,10 +10,10 @@ import {
   FRAME_TYPE,
   framesOf,
   type EncodedFrame,
-} from '../../src/transport/frames.ts'
-import { decodeHeartbeat } from '../../src/transport/heartbeat-codec.ts'
-import { decodeMessage } from '../../src/transport/message-codec.ts'
-import { messageKindOf } from '../../src/transport/message-fields.ts'
+} from '../../src/transport/codec/frames.ts'
+import { decodeHeartbeat } from '../../src/transport/codec/heartbeat-codec.ts'
+import { decodeMessage } from '../../src/transport/codec/message-codec.ts'
+import { messageKindOf } from '../../src/transport/codec/message-fields.ts'
 import {
   PeerUnreachable,
   type Formation,

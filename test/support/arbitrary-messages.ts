@@ -1,6 +1,6 @@
 import { crc32 } from 'node:zlib'
 import fc, { type Arbitrary } from 'fast-check'
-import { fieldsOf, MESSAGE_TYPES, type FieldForm } from '../../src/transport/message-fields.ts'
+import { fieldsOf, MESSAGE_TYPES, type FieldForm } from '../../src/transport/codec/message-fields.ts'
 import type { Message, MessageKind } from '../../src/paxos/messages.ts'
 import { ENTRY_KIND } from '../../src/paxos/state.ts'
 import type { Heartbeat } from '../../src/detector/heartbeat.ts'

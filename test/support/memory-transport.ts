@@ -1,6 +1,6 @@
 import { crc32 } from 'node:zlib'
 import { SynodError } from '../../src/errors.ts'
-import { ByteReader } from '../../src/transport/byte-reader.ts'
+import { ByteReader } from '../../src/transport/codec/byte-reader.ts'
 import {
   FRAME_TYPE,
   framesOf,
@@ -8,11 +8,11 @@ import {
   encodeHeartbeatFrame,
   encodeMessageFrame,
   type EncodedFrame,
-} from '../../src/transport/frames.ts'
-import { decodeDigest } from '../../src/transport/digest-codec.ts'
-import { decodeHeartbeat } from '../../src/transport/heartbeat-codec.ts'
-import { decodeMessage } from '../../src/transport/message-codec.ts'
-import { messageKindOf } from '../../src/transport/message-fields.ts'
+} from '../../src/transport/codec/frames.ts'
+import { decodeDigest } from '../../src/transport/codec/digest-codec.ts'
+import { decodeHeartbeat } from '../../src/transport/codec/heartbeat-codec.ts'
+import { decodeMessage } from '../../src/transport/codec/message-codec.ts'
+import { messageKindOf } from '../../src/transport/codec/message-fields.ts'
 import {
   PeerLost,
   PeerUnreachable,

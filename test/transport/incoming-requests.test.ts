@@ -1,19 +1,19 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { SynodError } from '../../src/errors.ts'
-import { LaneSession } from '../../src/transport/lane-session.ts'
+import { LaneSession } from '../../src/transport/lanes/lane-session.ts'
 import { IncomingRequests } from '../../src/transport/incoming-requests.ts'
-import { flushCode } from '../../src/transport/flush-reader.ts'
+import { flushCode } from '../../src/transport/lanes/flush-reader.ts'
 import {
   encodeFrame,
   FRAME_TYPE,
   framesOf,
   type EncodedFrame,
   type ReceivedFrame,
-} from '../../src/transport/frames.ts'
+} from '../../src/transport/codec/frames.ts'
 import { OUTSTANDING_REQUESTS_MAX, QUEUE_BYTES_MAX } from '../../src/transport/limits.ts'
-import { QuietLog } from '../../src/transport/log.ts'
-import { encodeCancel, encodeRequest } from '../../src/transport/request-codec.ts'
+import { QuietLog } from '../../src/transport/quiet-log.ts'
+import { encodeCancel, encodeRequest } from '../../src/transport/codec/request-codec.ts'
 import { brokerId } from '../../src/types/ids.ts'
 import { eventually } from '../support/eventually.ts'
 import { startBroker, TEST_SECRET } from '../support/http-cluster.ts'
