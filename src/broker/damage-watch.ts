@@ -1,5 +1,5 @@
-import type { LoopClock } from '../partition/loop.ts'
-import type { Registry } from '../partition/registry.ts'
+import type { LoopClock } from '../partition/replica/loop.ts'
+import type { Registry } from '../partition/hosting/registry.ts'
 import type { DamageReport, LogStore, RecoveredGroup } from '../storage/log-store.ts'
 
 /** A pass of the scrub takes so much of the disk at most: 100 GiB in four hours. */

@@ -1,4 +1,4 @@
-import type { LoopClock } from '../partition/loop.ts'
+import type { LoopClock } from '../partition/replica/loop.ts'
 import type { LogStore } from '../storage/log-store.ts'
 
 const INTERVAL_MS = 2_000

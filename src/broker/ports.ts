@@ -1,4 +1,4 @@
-import { OwnWritesLog } from '../partition/own-writes.ts'
+import { OwnWritesLog } from '../partition/log/own-writes.ts'
 import type { BrokerId } from '../types/ids.ts'
 import type { Topic } from '../types/topic.ts'
 import { SynodError } from '../errors.ts'
@@ -6,9 +6,9 @@ import type { ClusterStatus, Health } from '../controller/cluster.ts'
 import type { Operations } from '../controller/operations.ts'
 import type { TopicDirectory } from '../controller/topics.ts'
 import type { PartitionState, PaxosState, Ports } from '../gateway/ports.ts'
-import type { GroupState, Inspector } from '../partition/inspect.ts'
-import type { PartitionLog } from '../partition/log.ts'
-import type { LeaderMoves } from '../partition/move-leader.ts'
+import type { GroupState, Inspector } from '../partition/routing/inspect.ts'
+import type { PartitionLog } from '../partition/log/partition-log.ts'
+import type { LeaderMoves } from '../partition/routing/move-leader.ts'
 
 /** What exists only once the broker belongs to a cluster. */
 export interface Services {

@@ -1,6 +1,6 @@
 import { SynodError } from '../errors.ts'
 import type { Logger } from '../observability/logger.ts'
-import type { LoopClock } from '../partition/loop.ts'
+import type { LoopClock } from '../partition/replica/loop.ts'
 import type { PeerAddress } from '../transport/transport.ts'
 import type { ControlPlane } from './control-plane.ts'
 import { whyNoController } from './no-controller.ts'

@@ -1,4 +1,4 @@
-import type { LoopClock } from '../partition/loop.ts'
+import type { LoopClock } from '../partition/replica/loop.ts'
 import type { Hello, PeerAddress } from '../transport/transport.ts'
 import type { BrokerId } from '../types/ids.ts'
 

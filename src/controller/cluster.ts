@@ -1,9 +1,9 @@
 import type { BrokerId } from '../types/ids.ts'
 import type { BrokerInfo, Member } from '../types/topic.ts'
-import type { LoopClock } from '../partition/loop.ts'
-import type { Heartbeats } from '../partition/heartbeats.ts'
-import type { Registry } from '../partition/registry.ts'
-import type { Router } from '../partition/router.ts'
+import type { LoopClock } from '../partition/replica/loop.ts'
+import type { Heartbeats } from '../partition/hosting/heartbeats.ts'
+import type { Registry } from '../partition/hosting/registry.ts'
+import type { Router } from '../partition/routing/router.ts'
 import { askLeaderships } from './leaderships.ts'
 import type { MetadataGroup } from './metadata-group.ts'
 

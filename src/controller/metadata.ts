@@ -17,7 +17,7 @@ import {
   type Entry,
   type Row,
   type StateMachine,
-} from '../partition/state-machine.ts'
+} from '../partition/replica/state-machine.ts'
 import { decodeCommand, UnknownCommandError } from './commands.ts'
 import type { Command, RegisterBroker, ReplaceStore } from './commands.ts'
 import {

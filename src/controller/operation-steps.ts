@@ -1,7 +1,7 @@
 import { storeId, type BrokerId, type GroupId, type Replica as ReplicaId } from '../types/ids.ts'
 import { invariant } from '../types/invariant.ts'
 import type { PartitionPlacement } from '../types/topic.ts'
-import type { GroupState } from '../partition/inspect.ts'
+import type { GroupState } from '../partition/routing/inspect.ts'
 import type { Metadata } from './metadata.ts'
 import type { RecordConfiguration } from './operation-schema.ts'
 import { storeOnRecord } from './placement-change.ts'

@@ -7,7 +7,7 @@ import { Metadata } from '../../src/controller/metadata.ts'
 import { CHANGES_MAX, OperationRounds } from '../../src/controller/operation-rounds.ts'
 import type { OperationWish } from '../../src/controller/operation-schema.ts'
 import { holdersOf } from '../../src/controller/placement-change.ts'
-import type { GroupState } from '../../src/partition/inspect.ts'
+import type { GroupState } from '../../src/partition/routing/inspect.ts'
 import { turns, VirtualClock } from '../support/virtual-clock.ts'
 import { brokerInfo, commandAt, createTopic, formed } from './command-arbitrary.ts'
 

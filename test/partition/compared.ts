@@ -1,4 +1,4 @@
-import { Digests, type ComparedReplica } from '../../src/partition/digests.ts'
+import { Digests, type ComparedReplica } from '../../src/partition/hosting/consistency-checks.ts'
 import type { Digest, Place } from '../../src/types/digest.ts'
 import { brokerId, groupId, slot, type BrokerId, type GroupId } from '../../src/types/ids.ts'
 import { VirtualClock } from '../support/virtual-clock.ts'

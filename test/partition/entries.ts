@@ -2,7 +2,7 @@ import { crc32 } from 'node:zlib'
 import { brokerId, slot } from '../../src/types/ids.ts'
 import type { Idempotency, RecordDraft } from '../../src/types/record.ts'
 import { ENTRY_KIND, type Entry, type EntryKind } from '../../src/paxos/state.ts'
-import { encodeBatch, peekBatch } from '../../src/partition/record-batch.ts'
+import { encodeBatch, peekBatch } from '../../src/partition/records/record-batch.ts'
 
 /** An entry as the core hands it to a state machine. */
 export function entryAt(at: number, kind: EntryKind, body: Uint8Array, recordCount = 0): Entry {

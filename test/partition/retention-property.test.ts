@@ -3,7 +3,7 @@ import { test } from 'node:test'
 import fc from 'fast-check'
 import { initialState, type Checkpoint } from '../../src/paxos/state.ts'
 import { CHECKPOINTS_MAX, withCheckpoint } from '../../src/paxos/trim/trim.ts'
-import { nextStep, type Holdings } from '../../src/partition/retention.ts'
+import { nextStep, type Holdings } from '../../src/partition/log/retention.ts'
 import { slot } from '../../src/types/ids.ts'
 
 const MEBIBYTE = 1024 * 1024

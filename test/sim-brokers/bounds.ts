@@ -1,4 +1,4 @@
-import type { Partition } from '../../src/partition/partition.ts'
+import type { Partition } from '../../src/partition/log/partition.ts'
 import { DEFAULT_STORE_TUNING } from '../../src/storage/options.ts'
 import type { SimulatedBroker } from './broker.ts'
 import { replicasOf } from './settled.ts'

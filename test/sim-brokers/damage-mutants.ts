@@ -1,6 +1,6 @@
 import { DamageWatch } from '../../src/broker/damage-watch.ts'
 import { Vouching } from '../../src/broker/vouching.ts'
-import { Router } from '../../src/partition/router.ts'
+import { Router } from '../../src/partition/routing/router.ts'
 import { JournaledStore } from '../../src/storage/journaled-store.ts'
 import { PeerUnreachable } from '../../src/transport/transport.ts'
 import { replaced, type BrokersMutant } from './mutant.ts'

@@ -1,6 +1,6 @@
 import { OperationRounds } from '../../src/controller/operation-rounds.ts'
-import { Hosting } from '../../src/partition/hosting.ts'
-import { Router } from '../../src/partition/router.ts'
+import { Hosting } from '../../src/partition/hosting/hosting.ts'
+import { Router } from '../../src/partition/routing/router.ts'
 import type { BrokerId, GroupId } from '../../src/types/ids.ts'
 import { replaced, type BrokersMutant } from './mutant.ts'
 import type { BrokersSwarm } from './swarm.ts'

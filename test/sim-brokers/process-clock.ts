@@ -1,4 +1,4 @@
-import type { LoopClock } from '../../src/partition/loop.ts'
+import type { LoopClock } from '../../src/partition/replica/loop.ts'
 import type { Moment } from '../../src/paxos/effects.ts'
 import type { EventQueue } from '../sim/event-queue.ts'
 import type { Random } from '../sim/random.ts'

@@ -1,4 +1,4 @@
-import { EXCHANGE_MS } from '../../src/partition/digests.ts'
+import { EXCHANGE_MS } from '../../src/partition/hosting/consistency-checks.ts'
 import type { Harm } from '../sim/harm.ts'
 import { drawDisk, drawFaults, drawNetwork, type DrawEvery } from '../sim/swarm.ts'
 import type { Random } from '../sim/random.ts'

@@ -1,7 +1,7 @@
 import { ENTRY_KIND } from '../../src/paxos/state.ts'
 import { decodeTrim, encodeTrim } from '../../src/paxos/trim/trim-body.ts'
-import { Partition } from '../../src/partition/partition.ts'
-import { RecordMachine } from '../../src/partition/record-machine.ts'
+import { Partition } from '../../src/partition/log/partition.ts'
+import { RecordMachine } from '../../src/partition/records/record-machine.ts'
 import { replaced, UPHEAVAL, type BrokersMutant } from './mutant.ts'
 import type { BrokersSwarm } from './swarm.ts'
 

@@ -1,6 +1,6 @@
 import type { BrokerId, GroupId } from '../../src/types/ids.ts'
 import type { Digest } from '../../src/types/digest.ts'
-import { Digests } from '../../src/partition/digests.ts'
+import { Digests } from '../../src/partition/hosting/consistency-checks.ts'
 import type { GroupHost } from './group-host.ts'
 import { Violation } from './judge.ts'
 import type { Scene } from './scene.ts'

@@ -23,7 +23,7 @@ export interface HeartbeatHostOptions {
   nowMs(): number
 }
 
-/** Drives the failure detector and the witness of one process, as `src/partition/heartbeats.ts` does. */
+/** Drives the failure detector and the witness of one process, as `src/partition/hosting/heartbeats.ts` does. */
 export class HeartbeatHost {
   readonly detector: Detector
   readonly witness: Witness

@@ -1,7 +1,7 @@
 import type { GroupId } from '../../src/types/ids.ts'
 import type { Idempotency, RecordDraft } from '../../src/types/record.ts'
 import { ENTRY_KIND, type Entry } from '../../src/paxos/state.ts'
-import { decodeRecords, encodeBatch, peekBatch } from '../../src/partition/record-batch.ts'
+import { decodeRecords, encodeBatch, peekBatch } from '../../src/partition/records/record-batch.ts'
 
 /** One thing that a client wants stored once, however often it has to send it. */
 export interface Request {

@@ -1,5 +1,5 @@
 import type { Moment } from '../../src/paxos/effects.ts'
-import type { LoopClock } from '../../src/partition/loop.ts'
+import type { LoopClock } from '../../src/partition/replica/loop.ts'
 
 interface Timer {
   readonly atMs: number

@@ -1,0 +1,107 @@
+import type { GroupId } from '../../types/ids.ts'
+import type { Topic } from '../../types/topic.ts'
+import { SynodError } from '../../errors.ts'
+import type { Freshness } from './read-consistency.ts'
+import type { AppendCall, PartitionLog, Position, ReadCall } from './partition-log.ts'
+import { offsetTrimmed } from './offset-errors.ts'
+import type { PartitionRead } from './partition.ts'
+
+type InnerLog = Pick<PartitionLog, 'append' | 'trim' | 'read' | 'resolve'>
+
+/** What this broker has acknowledged in one partition: a trim up to `start`, and records below `end`. */
+interface Acknowledged {
+  start: number
+  end: number
+}
+
+const NOTHING: Readonly<Acknowledged> = { start: 0, end: 0 }
+/** More than a cluster has partitions, so that only the churn of deleted topics ever pushes one out. */
+const PARTITIONS_MAX = 100_000
+
+/**
+ * The log with read-your-writes: a read at this broker sees every append and trim that this broker has acknowledged. A follower
+ * forwards the leader's receipt before its own replica learns of the commit. In that gap it asks the leader.
+ */
+export class OwnWritesLog {
+  readonly #log: () => InnerLog
+  readonly #acknowledged = new Map<GroupId, Acknowledged>()
+
+  /** `log` may throw while the broker starts; each call then rejects with that error. */
+  constructor(log: () => InnerLog) {
+    this.#log = log
+  }
+
+  async append(call: AppendCall): ReturnType<InnerLog['append']> {
+    const receipt = await this.#log().append(call)
+    if (receipt.baseOffset !== undefined)
+      this.#raise(groupOf(call.topic, call.partition), 'end', receipt.baseOffset + receipt.recordCount)
+    return receipt
+  }
+
+  async trim(topic: Topic, partition: number, beforeOffset: number): Promise<number> {
+    const logStart = await this.#log().trim(topic, partition, beforeOffset)
+    this.#raise(groupOf(topic, partition), 'start', logStart)
+    return logStart
+  }
+
+  /**
+   * A subscription (`isFollowing`) stays with the local replica, since it gets the records a moment later anyway. Errors: those of
+   * `PartitionLog.read`; 'replica-behind' if the next record was acknowledged here and no reachable replica has applied it.
+   */
+  async read(call: ReadCall & { readonly isFollowing?: boolean }): Promise<PartitionRead> {
+    if (call.isFollowing === true) return this.#log().read(call)
+    const { start, end } = this.#acknowledged.get(groupOf(call.topic, call.partition)) ?? NOTHING
+    const read = await (call.fromOffset < end ? this.#readKnowing(end, call) : this.#log().read(call))
+    if (call.fromOffset < start) throw offsetTrimmed(call.fromOffset, start)
+    return {
+      ...read,
+      logStart: Math.max(start, read.logStart),
+      highWatermark: Math.max(end, read.highWatermark),
+    }
+  }
+
+  async resolve(topic: Topic, partition: number, position: Position, freshness?: Freshness): Promise<number> {
+    const { start, end } = this.#acknowledged.get(groupOf(topic, partition)) ?? NOTHING
+    const wanted = end === 0 || position.kind === 'earliest' ? freshness : knowing(end, freshness)
+    const offset = await this.#log().resolve(topic, partition, position, wanted)
+    return position.kind === 'offset' ? offset : Math.max(start, offset)
+  }
+
+  async #readKnowing(end: number, call: ReadCall): Promise<PartitionRead> {
+    const near = await this.#log().read({ ...call, waitMs: 0 })
+    const last = near.batches.at(-1)
+    // A page that is full before the replica's end would be no different at the leader.
+    const isFull = last !== undefined && last.baseOffset + last.recordCount < near.highWatermark
+    if (near.highWatermark >= end || isFull) return near
+    try {
+      return await this.#log().read({ ...call, freshness: knowing(end, call.freshness) })
+    } catch (error) {
+      // Committed records stay readable without a leader. The high watermark shows that more exist.
+      if (last !== undefined && error instanceof SynodError && error.code === 'replica-behind') return near
+      throw error
+    }
+  }
+
+  #raise(group: GroupId, bound: keyof Acknowledged, offset: number): void {
+    let known = this.#acknowledged.get(group)
+    if (known === undefined) {
+      const [oldest] = this.#acknowledged.keys()
+      if (oldest !== undefined && this.#acknowledged.size === PARTITIONS_MAX)
+        this.#acknowledged.delete(oldest)
+      this.#acknowledged.set(group, (known = { ...NOTHING }))
+    }
+    known[bound] = Math.max(known[bound], offset)
+  }
+}
+
+function groupOf(topic: Topic, partition: number): GroupId {
+  return topic.partitions[partition]!.group
+}
+
+/** The freshness that was asked for, and at least the records below `end`. */
+function knowing(end: number, asked: Freshness | undefined): Freshness {
+  return {
+    consistency: asked?.consistency ?? 'local',
+    afterOffset: Math.max(end - 1, asked?.afterOffset ?? 0),
+  }
+}

@@ -1,0 +1,72 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { AHEAD, PLACES_MAX, ReadAhead, type Piece } from '../../../src/partition/log/read-ahead.ts'
+import { groupId } from '../../../src/types/ids.ts'
+import type { CommittedBatch } from '../../../src/types/record.ts'
+
+const [A, B] = [groupId(1), groupId(2)]
+const BATCH_BYTES = 100
+const PIECE: Piece = { recordsMax: 10, bytesMax: 2 * BATCH_BYTES }
+
+function batchesFrom(offset: number, count: number): CommittedBatch[] {
+  return Array.from({ length: count }, (_, index) => ({
+    baseOffset: offset + index,
+    recordCount: 1,
+    appendedAtMs: 0,
+    byteLength: BATCH_BYTES,
+    idempotency: undefined,
+    records: [],
+  }))
+}
+
+/** Reads pieces of two batches; `loads` tells what was asked of the disk, which gives ten when it is asked for more. */
+function open(bytesMax: number) {
+  const clock = { nowMs: 1_000 }
+  const ahead = new ReadAhead(bytesMax, () => clock.nowMs)
+  const loads: Piece[] = []
+  const read = async (group: typeof A, offset: number) => {
+    const batches = await ahead.read({ group, offset }, PIECE, (piece) => {
+      loads.push(piece)
+      return Promise.resolve(batchesFrom(offset, piece === AHEAD ? 10 : 2))
+    })
+    return batches.map(({ baseOffset }) => baseOffset)
+  }
+  return { clock, ahead, loads, read }
+}
+
+test('who goes on where a read has ended has more read, and gets the rest of it piece by piece', async () => {
+  const { ahead, loads, read } = open(2 * AHEAD.bytesMax)
+  assert.deepEqual(await read(A, 0), [0, 1])
+  assert.deepEqual(await read(B, 2), [2, 3], 'Of another group.')
+  assert.deepEqual(loads, [PIECE, PIECE])
+  for (let offset = 2; offset < 12; offset += 2) assert.deepEqual(await read(A, offset), [offset, offset + 1])
+  assert.deepEqual(loads, [PIECE, PIECE, AHEAD])
+  assert.equal(ahead.bytes, 0)
+  await read(A, 12)
+  assert.deepEqual(loads.at(-1), AHEAD)
+  assert.equal(ahead.bytes, 8 * BATCH_BYTES)
+})
+
+test('without room nothing is read ahead, until those who left something are gone', async () => {
+  const { clock, ahead, loads, read } = open(AHEAD.bytesMax + BATCH_BYTES)
+  await read(A, 0)
+  await read(A, 2)
+  await read(B, 0)
+  await read(B, 2)
+  assert.deepEqual(loads, [PIECE, AHEAD, PIECE, PIECE])
+  assert.equal(ahead.bytes, 8 * BATCH_BYTES)
+  clock.nowMs += 10_000
+  await read(A, 100)
+  await read(A, 102)
+  assert.deepEqual(loads.slice(4), [PIECE, AHEAD])
+  assert.equal(ahead.bytes, 8 * BATCH_BYTES)
+})
+
+test('so many places are remembered', async () => {
+  const { loads, read } = open(2 * AHEAD.bytesMax)
+  for (let reader = 0; reader <= PLACES_MAX; reader++) await read(A, reader * 10)
+  loads.length = 0
+  await read(A, 12)
+  await read(A, 2)
+  assert.deepEqual(loads, [AHEAD, PIECE])
+})
