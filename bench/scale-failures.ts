@@ -1,12 +1,12 @@
-import { planChanges, type Picture } from '../src/controller/operation-plan.ts'
-import { CHANGES_MAX } from '../src/controller/operation-rounds.ts'
+import { planChanges, type Picture } from '../src/controller/operations/operation-plan.ts'
+import { CHANGES_MAX } from '../src/controller/operations/operation-reconciler.ts'
 import {
   beginChange,
   carriersOf,
   recordConfiguration,
   switchOver,
-} from '../src/controller/placement-change.ts'
-import { place, type BrokerLoad } from '../src/controller/placement.ts'
+} from '../src/controller/placement/placement-change.ts'
+import { place, type BrokerLoad } from '../src/controller/placement/placement.ts'
 import { encodeMessageFrame } from '../src/transport/codec/frames.ts'
 import { brokerId, groupId, topicId, type BrokerId } from '../src/types/ids.ts'
 import type { PartitionPlacement } from '../src/types/topic.ts'

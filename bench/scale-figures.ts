@@ -2,7 +2,7 @@ import type { Heartbeat } from '../src/detector/heartbeat.ts'
 import { brokerId, type BrokerId, type StoreId } from '../src/types/ids.ts'
 import { STARTS_MAX } from '../src/detector/starts.ts'
 import { TOLD_MAX } from '../src/detector/seen-stores.ts'
-import { place, type BrokerLoad } from '../src/controller/placement.ts'
+import { place, type BrokerLoad } from '../src/controller/placement/placement.ts'
 import { ByteWriter } from '../src/transport/codec/byte-writer.ts'
 import { encodeHeartbeat } from '../src/transport/codec/heartbeat-codec.ts'
 

@@ -1,4 +1,4 @@
-import { Metadata } from '../controller/metadata.ts'
+import { Metadata } from '../controller/metadata/metadata.ts'
 import type { Entry } from '../paxos/state.ts'
 import type { Row } from '../storage/log-store.ts'
 import type { Slot } from '../types/ids.ts'

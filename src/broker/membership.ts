@@ -1,6 +1,6 @@
 import { CONTROLLER_GROUP, NO_SLOT, storeId, type BrokerId, type Replica } from '../types/ids.ts'
 import type { BrokerConfig } from '../config.ts'
-import { Formation, spreadConfiguration, type FirstConfiguration } from '../controller/formation.ts'
+import { Formation, spreadConfiguration, type FirstConfiguration } from '../controller/cluster-bootstrap.ts'
 import type { StartOfGroup } from '../partition/group.ts'
 import { initialState, type StateRecord } from '../paxos/state.ts'
 import type { Replica as ReplicaId } from '../types/ids.ts'

@@ -1,5 +1,5 @@
 import type { BrokerConfig } from '../config.ts'
-import type { Metadata } from '../controller/metadata.ts'
+import type { Metadata } from '../controller/metadata/metadata.ts'
 import { isSameAddress, type PeerAddress, type PeerPlace } from '../transport/transport.ts'
 import type { BrokerId, Replica } from '../types/ids.ts'
 

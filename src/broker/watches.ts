@@ -1,6 +1,6 @@
 import { ClockWatch } from './clock-watch.ts'
 import type { BrokerConfig } from '../config.ts'
-import type { Metadata } from '../controller/metadata.ts'
+import type { Metadata } from '../controller/metadata/metadata.ts'
 import { DamageWatch } from './damage-watch.ts'
 import { DiskWatch } from './disk-watch.ts'
 import type { Engine } from './engine.ts'

@@ -3,7 +3,7 @@ import { SynodError, type ErrorCode } from '../errors.ts'
 import { decodeJson, encodeJson } from '../partition/routing/forward.ts'
 import type { Router } from '../partition/routing/router.ts'
 import type { Controller } from './controller.ts'
-import type { MetadataGroup } from './metadata-group.ts'
+import type { MetadataGroup } from './metadata/metadata-group.ts'
 import type { ControllerAnswer, ControllerRequest } from './requests.ts'
 
 const CONTROLLER_TIMEOUT_MS = 6_000

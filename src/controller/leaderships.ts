@@ -4,8 +4,8 @@ import type { LoopClock } from '../partition/replica/loop.ts'
 import { decodeJson, encodeJson } from '../partition/routing/forward.ts'
 import type { Registry } from '../partition/hosting/registry.ts'
 import type { Router } from '../partition/routing/router.ts'
-import type { LeadershipReport, Stray } from './balance.ts'
-import type { Metadata } from './metadata.ts'
+import type { LeadershipReport, Stray } from './placement/leader-moves.ts'
+import type { Metadata } from './metadata/metadata.ts'
 
 /** Strays in one report: the controller moves no more than ten a second in all. */
 const STRAYS_MAX = 20

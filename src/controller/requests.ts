@@ -1,7 +1,7 @@
 import type { BrokerId, TopicId } from '../types/ids.ts'
 import type { BrokerInfo } from '../types/topic.ts'
 import type { TopicConfig } from '../types/topic-settings.ts'
-import type { OperationWish } from './operation-schema.ts'
+import type { OperationWish } from './metadata/operation-schema.ts'
 
 /** What any broker asks of the controller, whichever broker that is at the moment. Travels as JSON. */
 export type ControllerRequest =

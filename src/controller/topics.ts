@@ -3,7 +3,7 @@ import type { BrokerInfo, Topic } from '../types/topic.ts'
 import type { TopicConfig } from '../types/topic-settings.ts'
 import { SynodError } from '../errors.ts'
 import type { ControllerCalls } from './controller-calls.ts'
-import type { MetadataGroup } from './metadata-group.ts'
+import type { MetadataGroup } from './metadata/metadata-group.ts'
 
 export interface TopicSpec {
   readonly partitions: number | undefined

@@ -3,9 +3,9 @@ import { brokerId, groupId, storeId, type BrokerId } from '../../src/types/ids.t
 import type { BrokerInfo, Member, PartitionPlacement } from '../../src/types/topic.ts'
 import { DEFAULT_TOPIC_CONFIG, type TopicConfig } from '../../src/types/topic-settings.ts'
 import { ENTRY_KIND, type Entry } from '../../src/paxos/state.ts'
-import { encodeCommand } from '../../src/controller/commands.ts'
-import type { AlterTopic, AskedTopic, Command, CreateTopic } from '../../src/controller/commands.ts'
-import type { OperationCommand, OperationWish } from '../../src/controller/operation-schema.ts'
+import { encodeCommand } from '../../src/controller/metadata/commands.ts'
+import type { AlterTopic, AskedTopic, Command, CreateTopic } from '../../src/controller/metadata/commands.ts'
+import type { OperationCommand, OperationWish } from '../../src/controller/metadata/operation-schema.ts'
 import { entryAt, noopAt } from '../partition/entries.ts'
 
 export function brokerInfo(id: number, change: Partial<BrokerInfo> = {}): BrokerInfo {

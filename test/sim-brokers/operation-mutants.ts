@@ -1,4 +1,4 @@
-import { OperationRounds } from '../../src/controller/operation-rounds.ts'
+import { OperationRounds } from '../../src/controller/operations/operation-reconciler.ts'
 import { Hosting } from '../../src/partition/hosting/hosting.ts'
 import { Router } from '../../src/partition/routing/router.ts'
 import type { BrokerId, GroupId } from '../../src/types/ids.ts'

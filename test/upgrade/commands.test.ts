@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 
-import { UnknownCommandError, type Command } from '../../src/controller/commands.ts'
-import { Metadata } from '../../src/controller/metadata.ts'
+import { UnknownCommandError, type Command } from '../../src/controller/metadata/commands.ts'
+import { Metadata } from '../../src/controller/metadata/metadata.ts'
 import { DEFAULT_TOPIC_CONFIG } from '../../src/types/topic-settings.ts'
 import { commandAt, createTopic, formed } from '../controller/command-arbitrary.ts'
 import { TestCluster } from '../support/cluster.ts'
