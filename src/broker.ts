@@ -6,7 +6,7 @@ import { Composition } from './broker/composition.ts'
 import { describeMetrics } from './broker/metrics.ts'
 import { buildTransport, foundingCalls } from './broker/network.ts'
 import { connectionsWithin, openFilesMax } from './broker/open-files.ts'
-import { findWorkingCluster } from './broker/working-cluster.ts'
+import { findWorkingCluster } from './broker/recovery/working-cluster.ts'
 import type { BrokerConfig } from './config.ts'
 import { createGateway, type Gateway } from './gateway/gateway.ts'
 import { DEFAULT_GATEWAY_OPTIONS } from './gateway/options.ts'
@@ -19,7 +19,7 @@ import { openBrokerStore } from './broker/open-store.ts'
 import type { LevelLogStore } from './storage/leveldb/level-log-store.ts'
 import { VERSION } from './version.ts'
 
-export { recoverUnsafely, type UnsafeRecovery } from './broker/unsafe-recovery.ts'
+export { recoverUnsafely, type UnsafeRecovery } from './broker/recovery/unsafe-recovery.ts'
 
 /** A broker that serves. `done` resolves after `stop`, and rejects with the reason when the broker had to end itself. */
 export interface RunningBroker {

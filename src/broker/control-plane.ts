@@ -23,11 +23,11 @@ import type { LinkView } from '../paxos/link-view.ts'
 import type { PeerAddress, PeerRequest } from '../transport/transport.ts'
 import { VERSION } from '../version.ts'
 import { ControllerDuties } from './controller-duties.ts'
-import type { DiskWatch } from './disk-watch.ts'
-import type { FullDisk } from './full-disk.ts'
+import type { DiskWatch } from './monitors/disk-watch.ts'
+import type { FullDisk } from './monitors/full-disk.ts'
 import type { Engine } from './engine.ts'
-import type { PeerAddresses } from './peer-addresses.ts'
-import type { Services } from './ports.ts'
+import type { PeerAddresses } from './membership/peer-addresses.ts'
+import type { Services } from './gateway-ports.ts'
 
 export interface ControlPlaneOptions {
   readonly config: BrokerConfig

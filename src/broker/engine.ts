@@ -19,7 +19,7 @@ import { ReadAhead } from '../partition/log/read-ahead.ts'
 import { TailCache } from '../partition/log/tail-cache.ts'
 import type { LogStore } from '../storage/log-store.ts'
 import type { Transport } from '../transport/transport.ts'
-import { Vouching } from './vouching.ts'
+import { Vouching } from './membership/vote-eligibility.ts'
 
 /** What runs the groups of one broker: loop, detector, transport, router. It knows no topics and no HTTP. */
 export interface Engine {

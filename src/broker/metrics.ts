@@ -1,6 +1,6 @@
 import type { Metrics } from '../observability/metrics.ts'
 import type { HttpTransport } from '../transport/http-transport.ts'
-import type { DiskWatch } from './disk-watch.ts'
+import type { DiskWatch } from './monitors/disk-watch.ts'
 import type { Engine } from './engine.ts'
 
 /** Numbers of the broker's parts for `/metrics`, asked at each scrape: none of them costs anything between two. */

@@ -2,9 +2,9 @@ import type { BrokerConfig } from '../config.ts'
 import type { Logger } from '../observability/logger.ts'
 import { askHello, tellFormation } from '../transport/bootstrap-endpoints.ts'
 import { HttpTransport } from '../transport/http-transport.ts'
-import type { MembershipOptions } from './membership.ts'
+import type { MembershipOptions } from './membership/membership.ts'
 import { brokerConnectionsWithin, openFilesMax } from './open-files.ts'
-import { ownAddress } from './peer-addresses.ts'
+import { ownAddress } from './membership/peer-addresses.ts'
 
 const HELLO_TIMEOUT_MS = 1_000
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { randomUUID } from 'node:crypto'
 import { test } from 'node:test'
-import { Membership } from '../../src/broker/membership.ts'
+import { Membership } from '../../src/broker/membership/membership.ts'
 import type { BrokerConfig } from '../../src/config.ts'
 import { MemoryIdentityFile } from '../../src/storage/identity.ts'
 import { openMemoryStore } from '../../src/storage/memory-log-store.ts'

@@ -1,5 +1,5 @@
-import { DamageWatch } from '../../src/broker/damage-watch.ts'
-import { Vouching } from '../../src/broker/vouching.ts'
+import { DamageWatch } from '../../src/broker/monitors/damage-watch.ts'
+import { Vouching } from '../../src/broker/membership/vote-eligibility.ts'
 import { Router } from '../../src/partition/routing/router.ts'
 import { JournaledStore } from '../../src/storage/journaled-store.ts'
 import { PeerUnreachable } from '../../src/transport/transport.ts'

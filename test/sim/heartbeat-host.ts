@@ -93,7 +93,7 @@ export class HeartbeatHost {
   }
 }
 
-/** As `src/broker/vouching.ts` does: the starts of a store, noted before anybody hears of the newest. */
+/** As `src/broker/membership/vote-eligibility.ts` does: the starts of a store, noted before anybody hears of the newest. */
 export async function noteStart(
   { notes, identity, recoveredLsn }: JournaledStore,
   bootId: string,

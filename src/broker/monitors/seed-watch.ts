@@ -1,6 +1,6 @@
-import type { LoopClock } from '../partition/replica/loop.ts'
-import type { Hello, PeerAddress } from '../transport/transport.ts'
-import type { BrokerId } from '../types/ids.ts'
+import type { LoopClock } from '../../partition/replica/loop.ts'
+import type { Hello, PeerAddress } from '../../transport/transport.ts'
+import type { BrokerId } from '../../types/ids.ts'
 
 const INTERVAL_MS = 1_000
 

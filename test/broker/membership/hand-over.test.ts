@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { TestCluster } from '../support/cluster.ts'
+import { TestCluster } from '../../support/cluster.ts'
 
 function led(cluster: TestCluster, id: number): number {
   return cluster.broker(id).engine.registry.led().length

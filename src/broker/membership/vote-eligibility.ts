@@ -1,11 +1,11 @@
-import type { StoreId } from '../types/ids.ts'
-import type { SeenStore } from '../detector/heartbeat.ts'
-import { CONDEMNED } from '../detector/seen-stores.ts'
-import { hasShrunk, withStart, type NotedStarts } from '../detector/starts.ts'
-import type { Witness } from '../detector/storage-loss-detector.ts'
-import type { Heartbeats } from '../partition/hosting/heartbeats.ts'
-import type { LoopClock } from '../partition/replica/loop.ts'
-import type { LogStore } from '../storage/log-store.ts'
+import type { StoreId } from '../../types/ids.ts'
+import type { SeenStore } from '../../detector/heartbeat.ts'
+import { CONDEMNED } from '../../detector/seen-stores.ts'
+import { hasShrunk, withStart, type NotedStarts } from '../../detector/starts.ts'
+import type { Witness } from '../../detector/storage-loss-detector.ts'
+import type { Heartbeats } from '../../partition/hosting/heartbeats.ts'
+import type { LoopClock } from '../../partition/replica/loop.ts'
+import type { LogStore } from '../../storage/log-store.ts'
 
 /** What was seen of others' stores is written down so often while it changes; it is knowledge, not a promise. */
 const NOTE_EVERY_MS = 10_000

@@ -1,7 +1,7 @@
-import { Metadata } from '../controller/metadata/metadata.ts'
-import type { Entry } from '../paxos/state.ts'
-import type { Row } from '../storage/log-store.ts'
-import type { Slot } from '../types/ids.ts'
+import { Metadata } from '../../controller/metadata/metadata.ts'
+import type { Entry } from '../../paxos/state.ts'
+import type { Row } from '../../storage/log-store.ts'
+import type { Slot } from '../../types/ids.ts'
 
 /** The metadata as this store's log has it to its end, or to the first entry that is damaged: chosen or not, as if all were. */
 export function heldMetadata(held: {

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { ClockWatch } from '../../src/broker/clock-watch.ts'
-import { ClusterTime } from '../../src/detector/cluster-time.ts'
-import { brokerId } from '../../src/types/ids.ts'
-import { VirtualClock } from '../support/virtual-clock.ts'
+import { ClockWatch } from '../../../src/broker/monitors/clock-watch.ts'
+import { ClusterTime } from '../../../src/detector/cluster-time.ts'
+import { brokerId } from '../../../src/types/ids.ts'
+import { VirtualClock } from '../../support/virtual-clock.ts'
 
 test('a wrong clock is told once, until it is right again', () => {
   const clock = new VirtualClock()

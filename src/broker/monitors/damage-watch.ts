@@ -1,6 +1,6 @@
-import type { LoopClock } from '../partition/replica/loop.ts'
-import type { Registry } from '../partition/hosting/registry.ts'
-import type { DamageReport, LogStore, RecoveredGroup } from '../storage/log-store.ts'
+import type { LoopClock } from '../../partition/replica/loop.ts'
+import type { Registry } from '../../partition/hosting/registry.ts'
+import type { DamageReport, LogStore, RecoveredGroup } from '../../storage/log-store.ts'
 
 /** A pass of the scrub takes so much of the disk at most: 100 GiB in four hours. */
 const SCRUB_BYTES_PER_SECOND = 8 * 1024 * 1024

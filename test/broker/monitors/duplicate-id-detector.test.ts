@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { TwinWatch } from '../../src/broker/twin-watch.ts'
-import { TestCluster } from '../support/cluster.ts'
+import { TwinWatch } from '../../../src/broker/monitors/duplicate-id-detector.ts'
+import { TestCluster } from '../../support/cluster.ts'
 
 const DIAL_MS = 250
 

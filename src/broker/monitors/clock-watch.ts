@@ -1,7 +1,7 @@
-import type { ClusterTime } from '../detector/cluster-time.ts'
-import { CLOCK_SETTLE_MS } from '../detector/steady-clock.ts'
-import type { LoopClock } from '../partition/replica/loop.ts'
-import { nextAppendTime } from '../partition/records/time-steps.ts'
+import type { ClusterTime } from '../../detector/cluster-time.ts'
+import { CLOCK_SETTLE_MS } from '../../detector/steady-clock.ts'
+import type { LoopClock } from '../../partition/replica/loop.ts'
+import { nextAppendTime } from '../../partition/records/time-steps.ts'
 
 const INTERVAL_MS = 2_000
 /** How long `synod doctor` still reports a jump. */

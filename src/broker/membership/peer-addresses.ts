@@ -1,7 +1,7 @@
-import type { BrokerConfig } from '../config.ts'
-import type { Metadata } from '../controller/metadata/metadata.ts'
-import { isSameAddress, type PeerAddress, type PeerPlace } from '../transport/transport.ts'
-import type { BrokerId, Replica } from '../types/ids.ts'
+import type { BrokerConfig } from '../../config.ts'
+import type { Metadata } from '../../controller/metadata/metadata.ts'
+import { isSameAddress, type PeerAddress, type PeerPlace } from '../../transport/transport.ts'
+import type { BrokerId, Replica } from '../../types/ids.ts'
 
 /** Where other brokers reach this one: as the seeds say, else where it listens. */
 export function ownAddress(config: BrokerConfig, internalPort: number): PeerAddress {

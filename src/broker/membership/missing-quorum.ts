@@ -1,6 +1,6 @@
-import type { BrokerId } from '../types/ids.ts'
-import type { LinkView, PeerView } from '../paxos/link-view.ts'
-import type { Configuration } from '../paxos/state.ts'
+import type { BrokerId } from '../../types/ids.ts'
+import type { LinkView, PeerView } from '../../paxos/link-view.ts'
+import type { Configuration } from '../../paxos/state.ts'
 
 export interface MetadataReplica {
   readonly self: BrokerId

@@ -1,4 +1,4 @@
-import { handOverAll, type HandOverParts } from './hand-over.ts'
+import { handOverAll, type HandOverParts } from '../membership/hand-over.ts'
 
 /** Between two rounds of handing over while the disk is full: groups are elected anew, and others come into sync. */
 const AGAIN_MS = 500

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { TestCluster } from '../support/cluster.ts'
+import { TestCluster } from '../../support/cluster.ts'
 
 const FULL = { freeBytes: 10, full: true }
 const ROOM = { freeBytes: 2 ** 40, full: false }

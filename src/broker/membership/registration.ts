@@ -1,10 +1,10 @@
-import { SynodError } from '../errors.ts'
-import type { Logger } from '../observability/logger.ts'
-import type { LoopClock } from '../partition/replica/loop.ts'
-import type { PeerAddress } from '../transport/transport.ts'
-import type { ControlPlane } from './control-plane.ts'
-import { whyNoController } from './no-controller.ts'
-import type { Vouching } from './vouching.ts'
+import { SynodError } from '../../errors.ts'
+import type { Logger } from '../../observability/logger.ts'
+import type { LoopClock } from '../../partition/replica/loop.ts'
+import type { PeerAddress } from '../../transport/transport.ts'
+import type { ControlPlane } from '../control-plane.ts'
+import { whyNoController } from './missing-quorum.ts'
+import type { Vouching } from './vote-eligibility.ts'
 
 export interface RegistrationOptions {
   readonly control: ControlPlane

@@ -1,6 +1,6 @@
-import type { BrokerId } from '../types/ids.ts'
-import { SynodError } from '../errors.ts'
-import type { Engine } from './engine.ts'
+import type { BrokerId } from '../../types/ids.ts'
+import { SynodError } from '../../errors.ts'
+import type { Engine } from '../engine.ts'
 
 /** Groups that are handed over at once: each costs a moment in which nothing is admitted. */
 const CONCURRENT_MAX = 64

@@ -1,6 +1,6 @@
-import { SynodError } from '../errors.ts'
-import type { Replica as ReplicaId } from '../types/ids.ts'
-import { PeerSilent, PeerUnreachable, type Hello, type PeerAddress } from '../transport/transport.ts'
+import { SynodError } from '../../errors.ts'
+import type { Replica as ReplicaId } from '../../types/ids.ts'
+import { PeerSilent, PeerUnreachable, type Hello, type PeerAddress } from '../../transport/transport.ts'
 
 /** A broker may be starting just now. */
 const QUESTIONS_MAX = 3

@@ -1,9 +1,9 @@
 import { ClockWatch } from './clock-watch.ts'
-import type { BrokerConfig } from '../config.ts'
-import type { Metadata } from '../controller/metadata/metadata.ts'
+import type { BrokerConfig } from '../../config.ts'
+import type { Metadata } from '../../controller/metadata/metadata.ts'
 import { DamageWatch } from './damage-watch.ts'
 import { DiskWatch } from './disk-watch.ts'
-import type { Engine } from './engine.ts'
+import type { Engine } from '../engine.ts'
 import { FullDisk } from './full-disk.ts'
 import { SeedWatch, type SeedWatchOptions } from './seed-watch.ts'
 

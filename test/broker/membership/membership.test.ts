@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { ownAddress } from '../../src/broker/peer-addresses.ts'
-import { loadConfig } from '../../src/config.ts'
-import { CONTROLLER_GROUP } from '../../src/types/ids.ts'
-import { MemoryIdentityFile } from '../../src/storage/identity.ts'
-import { TestCluster } from '../support/cluster.ts'
-import { copyOf } from '../support/test-broker.ts'
+import { ownAddress } from '../../../src/broker/membership/peer-addresses.ts'
+import { loadConfig } from '../../../src/config.ts'
+import { CONTROLLER_GROUP } from '../../../src/types/ids.ts'
+import { MemoryIdentityFile } from '../../../src/storage/identity.ts'
+import { TestCluster } from '../../support/cluster.ts'
+import { copyOf } from '../../support/test-broker.ts'
 
 test('empty brokers form a cluster when all of them are there, whatever the order of their starts', async (t) => {
   const cluster = new TestCluster(t)

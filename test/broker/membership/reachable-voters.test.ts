@@ -2,10 +2,10 @@ import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { createServer, type AddressInfo } from 'node:net'
 import { test } from 'node:test'
-import { livingVoters } from '../../src/broker/living-voters.ts'
-import { askHello } from '../../src/transport/bootstrap-endpoints.ts'
-import { PeerUnreachable, type Hello, type PeerAddress } from '../../src/transport/transport.ts'
-import { brokerId } from '../../src/types/ids.ts'
+import { livingVoters } from '../../../src/broker/membership/reachable-voters.ts'
+import { askHello } from '../../../src/transport/bootstrap-endpoints.ts'
+import { PeerUnreachable, type Hello, type PeerAddress } from '../../../src/transport/transport.ts'
+import { brokerId } from '../../../src/types/ids.ts'
 
 const at = (port: number): PeerAddress => ({ host: '127.0.0.1', port })
 const silent = () => Promise.reject(new PeerUnreachable('Nobody answers.'))

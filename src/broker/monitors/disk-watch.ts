@@ -1,5 +1,5 @@
-import type { LoopClock } from '../partition/replica/loop.ts'
-import type { LogStore } from '../storage/log-store.ts'
+import type { LoopClock } from '../../partition/replica/loop.ts'
+import type { LogStore } from '../../storage/log-store.ts'
 
 const INTERVAL_MS = 2_000
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { DiskWatch } from '../../src/broker/disk-watch.ts'
-import { turns, VirtualClock } from '../support/virtual-clock.ts'
+import { DiskWatch } from '../../../src/broker/monitors/disk-watch.ts'
+import { turns, VirtualClock } from '../../support/virtual-clock.ts'
 
 function open() {
   const clock = new VirtualClock()
