@@ -1,4 +1,4 @@
-import { STALL_MS_MAX } from './reading/outflow.ts'
+import { STALL_MS_MAX } from './server/drain-monitor.ts'
 import { NO_STAGES, type Stages } from '../observability/stages.ts'
 
 /** What the gateway writes to the log with. The broker's logger fits. */

@@ -4,11 +4,11 @@ import { test } from 'node:test'
 import { parse } from 'yaml'
 
 import { ERROR_CODES } from '../../src/errors.ts'
-import { createAdmin } from '../../src/gateway/http/admin.ts'
-import { openapiYaml } from '../../src/gateway/http/document.ts'
-import { OPERATIONS } from '../../src/gateway/http/operations/all.ts'
-import { asyncapiDocument, asyncapiYaml } from '../../src/gateway/ws/asyncapi.ts'
-import { BINARY_FRAMES, CLIENT_FRAMES, SERVER_FRAMES } from '../../src/gateway/ws/session-frames.ts'
+import { createAdmin } from '../../src/gateway/admin/admin.ts'
+import { openapiYaml } from '../../src/gateway/docs/document.ts'
+import { OPERATIONS } from '../../src/gateway/api/all.ts'
+import { asyncapiDocument, asyncapiYaml } from '../../src/gateway/docs/asyncapi.ts'
+import { BINARY_FRAMES, CLIENT_FRAMES, SERVER_FRAMES } from '../../src/gateway/ws/session/session-frames.ts'
 import { openGateway } from '../gateway/support/open-gateway.ts'
 
 interface Operation {

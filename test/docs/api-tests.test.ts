@@ -4,7 +4,7 @@ import { describe, test } from 'node:test'
 import { parse } from 'yaml'
 import { ERROR_CODES } from '../../src/errors.ts'
 import { CLOSE_CODE } from '../../src/gateway/ws/close-code.ts'
-import { BINARY_FRAMES, CLIENT_FRAMES, SERVER_FRAMES } from '../../src/gateway/ws/session-frames.ts'
+import { BINARY_FRAMES, CLIENT_FRAMES, SERVER_FRAMES } from '../../src/gateway/ws/session/session-frames.ts'
 
 interface Row {
   readonly section: string

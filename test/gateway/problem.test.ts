@@ -3,7 +3,7 @@ import { test } from 'node:test'
 
 import { ERROR_CODES, SynodError } from '../../src/errors.ts'
 import { problemHeaders, PROBLEMS, toProblem } from '../../src/gateway/problem.ts'
-import { problemSchema } from '../../src/gateway/http/schemas.ts'
+import { problemSchema } from '../../src/gateway/api/schemas.ts'
 
 test('every code is shaped into a problem with a hint, and the table has no others', () => {
   assert.deepEqual(Object.keys(PROBLEMS).sort(), [...ERROR_CODES].sort())

@@ -1,8 +1,8 @@
 import type { CommittedBatch, RecordForm, StoredRecord } from '../../types/record.ts'
-import { recordsOf, type Chunk } from '../reading/follow.ts'
-import { encodedFrom, encodedOnce, type EncodedBatch } from '../reading/encoded-batch.ts'
-import { latestAnswer } from '../reading/latest-answer.ts'
-import { asBuffer, batchLines, recordJson, recordReferenceJson } from '../reading/record-json.ts'
+import { recordsOf, type Chunk } from '../follow/follow.ts'
+import { encodedFrom, encodedOnce, type EncodedBatch } from '../follow/encoded-batch.ts'
+import { latestAnswer } from '../follow/cached-encoding.ts'
+import { asBuffer, batchLines, recordJson, recordReferenceJson } from '../records/record-json.ts'
 import { SERVER_FRAME_BYTES_MAX } from './frame-size.ts'
 import { headerLength, textFrame, writeHeader, type Opcode } from './frame.ts'
 

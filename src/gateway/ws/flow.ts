@@ -1,8 +1,8 @@
 import type { StageTime } from '../../observability/stages.ts'
 import { invariant } from '../../types/invariant.ts'
 import type { CommittedBatch, StoredRecord } from '../../types/record.ts'
-import type { Chunk, TopicFollower } from '../reading/follow.ts'
-import { READER_TURNS } from '../reading/turns.ts'
+import type { Chunk, TopicFollower } from '../follow/follow.ts'
+import { READER_TURNS } from '../follow/fair-scheduler.ts'
 import type { WebSocketConnection } from './connection.ts'
 import { granted, recordsAllowed, spent, type Credit, type CreditGrant } from './credit.ts'
 

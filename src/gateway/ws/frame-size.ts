@@ -1,5 +1,5 @@
-import { draftBytes } from '../http/record-draft.ts'
-import { recordsOf, type Chunk } from '../reading/follow.ts'
+import { draftBytes } from '../records/record-draft.ts'
+import { recordsOf, type Chunk } from '../follow/follow.ts'
 
 /** The largest message that the broker sends. One record of 1 MiB fits even if JSON escapes each of its bytes. */
 export const SERVER_FRAME_BYTES_MAX = 8 * 1024 * 1024

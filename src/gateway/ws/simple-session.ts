@@ -1,6 +1,6 @@
 import type { StageTime } from '../../observability/stages.ts'
 import type { Problem } from '../problem.ts'
-import type { TopicFollower } from '../reading/follow.ts'
+import type { TopicFollower } from '../follow/follow.ts'
 import { chunkFrames, type FrameStyle } from './batch-frames.ts'
 import { closeCodeOf } from './close-code.ts'
 import type { WebSocketConnection } from './connection.ts'

@@ -1,7 +1,7 @@
 import type { Socket } from 'node:net'
 import type { WebSocket } from 'ws'
 import { invariant } from '../../types/invariant.ts'
-import type { ByteBudget } from '../http/byte-budget.ts'
+import type { ByteBudget } from '../server/byte-budget.ts'
 
 /** As much as one read of a socket brings; so much of each client needs no room in the budget. */
 const FREE_BYTES = 64 * 1024

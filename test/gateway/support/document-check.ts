@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict'
 
 import { SynodError } from '../../../src/errors.ts'
-import { OPERATIONS } from '../../../src/gateway/http/operations/all.ts'
-import { COMMON_CODES } from '../../../src/gateway/http/operations/responses.ts'
-import { RouteTable } from '../../../src/gateway/http/route-table.ts'
-import { problemSchema } from '../../../src/gateway/http/schemas.ts'
+import { OPERATIONS } from '../../../src/gateway/api/all.ts'
+import { COMMON_CODES } from '../../../src/gateway/api/responses.ts'
+import { RouteTable } from '../../../src/gateway/server/route-table.ts'
+import { problemSchema } from '../../../src/gateway/api/schemas.ts'
 
 const table = new RouteTable(OPERATIONS)
 

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import type { Chunk } from '../../../src/gateway/reading/follow.ts'
-import { recordJson } from '../../../src/gateway/reading/record-json.ts'
+import type { Chunk } from '../../../src/gateway/follow/follow.ts'
+import { recordJson } from '../../../src/gateway/records/record-json.ts'
 import { chunkFrames } from '../../../src/gateway/ws/batch-frames.ts'
-import { countedBatch, storedRecord } from '../reading/batches.ts'
+import { countedBatch, storedRecord } from '../follow/batches.ts'
 import type { CommittedBatch } from '../../../src/types/record.ts'
 
 function chunkOf(batches: readonly CommittedBatch[], fromOffset: number): Chunk {

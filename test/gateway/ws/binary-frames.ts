@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import { BINARY_FRAMES } from '../../../src/gateway/ws/session-frames.ts'
+import { BINARY_FRAMES } from '../../../src/gateway/ws/session/session-frames.ts'
 
 /** A message of `synod.v1.bin` as the documents have it, made and read without the broker's own code. */
 export interface BinaryMessage {

@@ -3,7 +3,7 @@ import { once } from 'node:events'
 import { connect, type Socket } from 'node:net'
 import { test, type TestContext } from 'node:test'
 import { eventually } from '../../support/eventually.ts'
-import { VirtualTimers } from '../reading/virtual-timers.ts'
+import { VirtualTimers } from '../follow/virtual-timers.ts'
 import { startSubscribeServer, type SubscribeServer } from './subscribe-server.ts'
 
 /** A subscriber that speaks the protocol by hand, so that it can stop reading and never answers a ping. */

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
-import type { Chunk, TopicFollower } from '../../../src/gateway/reading/follow.ts'
+import type { Chunk, TopicFollower } from '../../../src/gateway/follow/follow.ts'
 import type { WebSocketConnection } from '../../../src/gateway/ws/connection.ts'
 import { Flow } from '../../../src/gateway/ws/flow.ts'
-import { countedBatch, storedRecord } from '../reading/batches.ts'
+import { countedBatch, storedRecord } from '../follow/batches.ts'
 
 /** A log's end that grows when the test says so. */
 class FakeFollower {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
-import type { PlacedDraft } from '../../../src/gateway/http/append.ts'
-import type { SessionCodec } from '../../../src/gateway/ws/session-codec.ts'
+import type { PlacedDraft } from '../../../src/gateway/records/append.ts'
+import type { SessionCodec } from '../../../src/gateway/ws/session/session-codec.ts'
 
 /** The records of a message that is a produce frame. */
 export function producedRecords(

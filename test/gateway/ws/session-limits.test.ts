@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { SynodError } from '../../../src/errors.ts'
-import { SUBSCRIPTIONS_MAX } from '../../../src/gateway/ws/session.ts'
+import { SUBSCRIPTIONS_MAX } from '../../../src/gateway/ws/session/session.ts'
 import { eventually } from '../../support/eventually.ts'
-import { VirtualTimers } from '../reading/virtual-timers.ts'
+import { VirtualTimers } from '../follow/virtual-timers.ts'
 import { openSession, PLENTY } from './session-client.ts'
 import { startSubscribeServer } from './subscribe-server.ts'
 

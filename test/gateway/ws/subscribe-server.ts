@@ -3,17 +3,17 @@ import { createServer, type IncomingMessage } from 'node:http'
 import type { AddressInfo, Socket } from 'node:net'
 import type { TestContext } from 'node:test'
 import { WebSocket } from 'ws'
-import { OriginGuard } from '../../../src/gateway/http/cors.ts'
+import { OriginGuard } from '../../../src/gateway/server/cors.ts'
 import {
   createSubscribeUpgrade,
   type SubscribeDependencies,
   type SubscribeUpgrade,
 } from '../../../src/gateway/ws/subscribe.ts'
-import { ByteBudget } from '../../../src/gateway/http/byte-budget.ts'
-import type { GatewayContext } from '../../../src/gateway/http/context.ts'
-import { Admission } from '../../../src/gateway/http/admission.ts'
-import { PartitionTurns } from '../../../src/gateway/http/partition-choice.ts'
-import { TopicCreator } from '../../../src/gateway/http/topic-lookup.ts'
+import { ByteBudget } from '../../../src/gateway/server/byte-budget.ts'
+import type { GatewayContext } from '../../../src/gateway/server/context.ts'
+import { Admission } from '../../../src/gateway/server/admission.ts'
+import { PartitionTurns } from '../../../src/gateway/records/partition-choice.ts'
+import { TopicCreator } from '../../../src/gateway/records/topic-lookup.ts'
 import { DEFAULT_GATEWAY_OPTIONS } from '../../../src/gateway/options.ts'
 import { fakePorts, type FakePorts } from '../fakes.ts'
 

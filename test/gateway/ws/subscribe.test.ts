@@ -7,8 +7,8 @@ import { WebSocket } from 'ws'
 import { SynodError } from '../../../src/errors.ts'
 import { brokerId } from '../../../src/types/ids.ts'
 import { eventually } from '../../support/eventually.ts'
-import { countedBatch, storedRecord } from '../reading/batches.ts'
-import { VirtualTimers } from '../reading/virtual-timers.ts'
+import { countedBatch, storedRecord } from '../follow/batches.ts'
+import { VirtualTimers } from '../follow/virtual-timers.ts'
 import { refusal, startSubscribeServer, type Received } from './subscribe-server.ts'
 
 const text = (value: string) => [{ value: Buffer.from(value) }]

@@ -1,0 +1,53 @@
+import { SynodError } from '../../../errors.ts'
+import { PROBLEMS, toProblem, type Problem } from '../../problem.ts'
+import type { RequestContext } from '../../server/context.ts'
+import type { Entry, Receipts } from './receipts.ts'
+
+/** How an ingest ended. */
+export interface Ending {
+  /** Undefined: with the end of its body. */
+  readonly error: unknown
+  /** The log recognises what is sent again. */
+  readonly isRecognised: boolean
+}
+
+/**
+ * Why an ingest failed, or undefined if every line has its receipt. The problem counts the receipts (`accepted`) and names the first
+ * line without one. If later lines are stored, or may be, it is 'partial-append' and lists the result of each.
+ */
+export function ingestProblem(
+  context: RequestContext,
+  receipts: Receipts,
+  ending: Ending,
+): Problem | undefined {
+  const accepted = receipts.takenCount
+  const left = receipts.left()
+  const [first] = left
+  if (ending.error === undefined && first === undefined) return undefined
+  const problemOf = (error: unknown) => toProblem(error, context.requestId, context.path, ending.isRecognised)
+  const line = first === undefined ? {} : { line: first.line }
+  const lastTouched = left.findLastIndex((entry, index) => index > 0 && mayBeStored(entry))
+  if (first === undefined || lastTouched === -1)
+    return { ...problemOf(first?.error ?? ending.error), ...line, accepted }
+  const results = left
+    .slice(0, lastTouched + 1)
+    .map((entry): unknown =>
+      entry.receipt === undefined
+        ? { problem: problemOf(entry.error ?? ending.error) }
+        : JSON.parse(entry.receipt),
+    )
+  const partial = new SynodError(
+    'partial-append',
+    `Line ${first.line} was not stored, and lines after it may be.`,
+    {
+      hint: 'Look at `results`, which begin with this line: send again what has a problem there, and all lines after them.',
+      facts: { results },
+    },
+  )
+  return { ...problemOf(partial), ...line, accepted }
+}
+
+function mayBeStored({ receipt, error }: Entry): boolean {
+  if (receipt !== undefined) return true
+  return error instanceof SynodError && PROBLEMS[error.code].sideEffects === 'possible'
+}

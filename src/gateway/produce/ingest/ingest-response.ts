@@ -1,0 +1,107 @@
+import type { ServerResponse } from 'node:http'
+
+import { jsonLine } from '../../../types/json-line.ts'
+import type { GatewayOptions } from '../../options.ts'
+import type { Problem } from '../../problem.ts'
+import type { Timers } from '../../server/timers.ts'
+import { sendProblem } from '../../server/answer.ts'
+import type { ByteBudget } from '../../server/byte-budget.ts'
+import { abortWithProblem, streamHeaders } from '../../server/streamed-answer.ts'
+import { HeldReceipts, isBehindHalfDuplexProxy, tooManyHeldReceipts } from './held-receipts.ts'
+
+interface ResponseParts {
+  readonly options: GatewayOptions
+  readonly ingests: ByteBudget
+  readonly timers: Timers
+  /** False for clients and proxies that cannot read while they send: nothing is written before the end. */
+  readonly wantsReceipts: boolean
+}
+
+/**
+ * The response to an ingest. Its status waits for the first receipt or problem, because many clients look at nothing else.
+ *
+ * It does not add `Connection: close` to a 200: Node's `fetch` would take an aborted response for a complete one.
+ */
+export class IngestResponse {
+  readonly #response: ServerResponse
+  readonly #parts: ResponseParts
+  /** Set while receipts must wait for the end of the upload. */
+  #held: HeldReceipts | undefined
+  #cancelEarlyHead: (() => void) | undefined
+
+  constructor(response: ServerResponse, parts: ResponseParts) {
+    this.#response = response
+    this.#parts = parts
+    if (isBehindHalfDuplexProxy(response.req)) this.#held = new HeldReceipts(parts.ingests)
+  }
+
+  /**
+   * Asks for the body. Some streaming clients send no record until they have seen the head, so they get it after a silence. It must
+   * not follow `100 Continue` at once: HAProxy would take the pair for a response without a body.
+   */
+  invite(awaitsContinue: boolean): void {
+    const { req: request } = this.#response
+    if (awaitsContinue) this.#response.writeContinue()
+    if (!this.#parts.wantsReceipts || this.#held !== undefined) return
+    // A client that knows the length has its whole body at hand. It is slow, not waiting.
+    if (request.headers['content-length'] !== undefined) return
+    // After `100 Continue` the body needs another round trip.
+    const silenceMs = this.#parts.options.ingestSilenceMs * (awaitsContinue ? 2 : 1)
+    this.#cancelEarlyHead = this.#parts.timers.after(silenceMs, () => {
+      this.#sendHead()
+      this.#response.flushHeaders()
+    })
+  }
+
+  /** A record has arrived. Its outcome decides the status, however long that takes. */
+  holdHead(): void {
+    this.#cancelEarlyHead?.()
+    this.#cancelEarlyHead = undefined
+  }
+
+  sendReceipts(lines: string): void {
+    if (lines === '' || !this.#parts.wantsReceipts || this.#response.destroyed) return
+    const { complete, headers } = this.#response.req
+    // With a declared length, a proxy that drops lines at least makes the request fail.
+    const mayBegin = complete || (this.#held?.isFull === true && headers['content-length'] !== undefined)
+    if (this.#held !== undefined && !mayBegin) return this.#held.add(lines)
+    this.#sendHead()
+    this.#response.write(lines)
+  }
+
+  /** Errors: 'batch-too-large' if further receipts could be neither sent nor held. */
+  checkRoom(): void {
+    const { complete, headers } = this.#response.req
+    if (this.#held?.isFull === true && !complete && headers['content-length'] === undefined)
+      throw tooManyHeldReceipts()
+  }
+
+  end(accepted: number): void {
+    this.holdHead()
+    this.#sendHead()
+    this.#response.end(jsonLine({ end: true, accepted }))
+  }
+
+  /** `isIdempotent`: the request has idempotency fields, so the log recognises lines that are sent again. */
+  fail(problem: Problem, isIdempotent: boolean): void {
+    this.holdHead()
+    this.#held?.release()
+    const response = this.#response
+    if (response.headersSent) return abortWithProblem(response, problem, this.#parts.options)
+    // As a whole response the problem speaks for the whole request, including the lines that were stored.
+    const partly = { sideEffects: 'possible', retryable: problem.retryable && isIdempotent } as const
+    sendProblem(
+      response.req,
+      response,
+      problem['accepted'] === 0 ? problem : { ...problem, ...partly },
+      this.#parts.options,
+    )
+  }
+
+  #sendHead(): void {
+    if (this.#response.headersSent) return
+    this.#response.writeHead(200, streamHeaders('application/x-ndjson'))
+    for (const piece of this.#held?.release() ?? []) this.#response.write(piece)
+    this.#held = undefined
+  }
+}

@@ -1,0 +1,64 @@
+import { SynodError } from '../../errors.ts'
+import type { Ports } from '../ports.ts'
+import { resolveCursor, resolvePlan } from '../follow/resolve-plan.ts'
+import { CURSOR_PREFIX } from '../follow/start-position.ts'
+import { findTarget, type ReadTarget, type TargetRequest } from '../follow/target.ts'
+import type { Timers } from '../server/timers.ts'
+import type { FreshnessOf } from '../follow/read-level.ts'
+
+/** Why an event stream cannot continue at its cursor. */
+interface Reset {
+  readonly reason: 'offset-trimmed' | keyof typeof RESTARTS
+  readonly detail: string
+  /** The number of records that the reader missed, if it is known. */
+  readonly lost?: number
+}
+
+export interface EventsStart {
+  readonly target: ReadTarget
+  /** The next offset of each partition. */
+  readonly starts: ReadonlyMap<number, number>
+  readonly reset?: Reset
+}
+
+interface StartParts {
+  readonly ports: Pick<Ports, 'log' | 'topics'>
+  readonly timers: Timers
+  readonly freshnessOf: FreshnessOf
+}
+
+/** Errors that mean that a cursor belongs to another log than the current one. */
+const RESTARTS = {
+  'topic-deleted': 'The topic was deleted and created again. Its former records are gone.',
+  'offset-out-of-range': 'The topic ends before the cursor, as after a restore from a backup.',
+} as const
+
+/**
+ * Finds where an event stream begins. An EventSource cannot choose another cursor, so one that has gone stale leads to the first
+ * record that is left, with a reset. Errors: those of `findTarget` and `resolvePlan`.
+ */
+export async function findEventsStart(parts: StartParts, request: TargetRequest): Promise<EventsStart> {
+  const { ports, timers, freshnessOf } = parts
+  if (request.from?.startsWith(CURSOR_PREFIX) !== true) {
+    const target = await findTarget(ports.topics, request)
+    return { target, starts: await resolvePlan(ports.log, target.topic, target.plan, timers, freshnessOf) }
+  }
+  try {
+    const target = await findTarget(ports.topics, request)
+    const { starts, lostCount: lost } = await resolveCursor(
+      ports.log,
+      target.topic,
+      target.plan,
+      timers,
+      freshnessOf,
+    )
+    if (lost === 0) return { target, starts }
+    const detail = `${lost === 1 ? '1 record was' : `${lost} records were`} trimmed before this stream got there.`
+    return { target, starts, reset: { reason: 'offset-trimmed', lost, detail } }
+  } catch (error) {
+    const reason = error instanceof SynodError ? error.code : undefined
+    if (reason !== 'topic-deleted' && reason !== 'offset-out-of-range') throw error
+    const start = await findEventsStart(parts, { ...request, from: 'earliest' })
+    return { ...start, reset: { reason, detail: RESTARTS[reason] } }
+  }
+}

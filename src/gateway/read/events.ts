@@ -1,0 +1,140 @@
+import type { IncomingMessage, ServerResponse } from 'node:http'
+
+import { SynodError, type ErrorCode } from '../../errors.ts'
+import { jsonLine } from '../../types/json-line.ts'
+import { toProblem, type Problem } from '../problem.ts'
+import { encodeCursor } from '../follow/cursor.ts'
+import { TopicFollower, type Chunk } from '../follow/follow.ts'
+import { recordJson } from '../records/record-json.ts'
+import { CURSOR_PREFIX } from '../follow/start-position.ts'
+import type { ReadTarget } from '../follow/target.ts'
+import { systemTimers, type Timers } from '../server/timers.ts'
+import { leaving } from '../server/http-connection.ts'
+import type { RequestContext } from '../server/context.ts'
+import { findEventsStart, type EventsStart } from './events-start.ts'
+import { freshnessOf } from '../follow/read-level.ts'
+import { redirected } from '../server/redirect.ts'
+import { draining, pour } from './stream-records.ts'
+import type { Query } from '../server/query.ts'
+import { streamHeaders } from '../server/streamed-answer.ts'
+
+/** With an id of up to 8 KiB a record, a chunk is to stay small. */
+const CHUNK_BYTES_MAX = 64 * 1024
+const RETRY_MS = 1_000
+const HEADERS = streamHeaders('text/event-stream')
+/** Not retryable in general, but an open page should outlast them: the topic may be created a moment later. */
+const OUTLASTED: readonly ErrorCode[] = ['topic-not-found', 'topic-deleted', 'internal']
+
+/**
+ * GET /v1/topics/{topic}/events: server-sent events, one record each. The id of an event is the cursor after it.
+ *
+ * An EventSource reconnects when a stream ends, but stops for good at any status other than 200. So it gets a failure that may pass
+ * as an event `problem`, as every client does once the head is sent. Other failures reject with a SynodError.
+ */
+export async function handleEvents(
+  request: IncomingMessage,
+  response: ServerResponse,
+  call: EventsCall,
+): Promise<void> {
+  try {
+    await follow(request, response, call)
+  } catch (error) {
+    const { requestId, path, options } = call.context
+    const problem = toProblem(error, requestId, path)
+    if (!response.headersSent) {
+      const isEventSource = request.headers.accept?.includes('text/event-stream') === true
+      if (!isEventSource || !(problem.retryable || OUTLASTED.includes(problem.code))) throw error
+      response.writeHead(200, HEADERS)
+    }
+    if (!(error instanceof SynodError)) options.log.error({ error, requestId }, 'A stream failed')
+    response.end(`retry: ${RETRY_MS}\n${problemEvent(problem)}`)
+  }
+}
+
+function problemEvent(problem: Problem): string {
+  return `event: problem\ndata: ${jsonLine(problem)}\n`
+}
+
+/** The newest position wins: `from` is as old as the page, and a browser that reconnects updates only the header. */
+function fromOf({ headers }: IncomingMessage, query: Query): string | undefined {
+  const lastId = String(headers['last-event-id'] ?? '') || (query.get('lastEventId') ?? '')
+  return lastId === '' ? query.get('from') : `${CURSOR_PREFIX}${lastId}`
+}
+
+async function follow(
+  request: IncomingMessage,
+  response: ServerResponse,
+  { context, query, timers = systemTimers }: EventsCall,
+): Promise<void> {
+  const { ports, host } = context
+  const parts = { ports, timers, freshnessOf: freshnessOf(request, query) }
+  const asked = { topicName: context.params[0] ?? '', partition: query.get('partition'), host }
+  const find = (from: string | undefined) => findEventsStart(parts, { ...asked, from, fallback: 'latest' })
+  let start = await find(fromOf(request, query))
+  if (redirected(response, context, { query, topic: start.target.topic, partitions: start.starts.keys() }))
+    return
+  if (context.closing.aborted) throw draining()
+  response.writeHead(200, HEADERS)
+  if (request.method === 'HEAD') return void response.end()
+  const left = leaving(response)
+  while (!response.destroyed) {
+    const { target, starts } = start
+    const events = new Events(target, starts)
+    response.write(firstEvent(start, events.cursor))
+    const follower = new TopicFollower(ports.log, target.topic, starts, {
+      ends: undefined,
+      bytesMax: CHUNK_BYTES_MAX,
+      timers,
+      findTopic: target.isWholeTopic ? (name) => ports.topics.find(name) : undefined,
+    })
+    const pieces = (chunk: Chunk) => events.of(chunk)
+    const problem = await pour(follower, response, { context, timers, pieces, left, heartbeat: ': hb\n\n' })
+    if (problem === undefined) return void response.end()
+    const next =
+      problem.code === 'offset-trimmed' ? await find(`${CURSOR_PREFIX}${events.cursor}`) : undefined
+    if (next?.reset === undefined) return void response.end(problemEvent(problem))
+    start = next
+  }
+}
+
+/** Carries an id, so that a client that loses the connection before the first record resumes here. */
+function firstEvent({ reset, starts }: EventsStart, cursor: string): string {
+  if (reset === undefined) return `id: ${cursor}\n\n`
+  const resumeFrom = [...starts].map(([partition, nextOffset]) => ({ partition, nextOffset }))
+  return `id: ${cursor}\nevent: reset\ndata: ${jsonLine({ ...reset, resumeFrom, cursor })}\n`
+}
+
+export interface EventsCall {
+  readonly context: RequestContext
+  readonly query: Query
+  readonly timers?: Timers
+}
+
+/** Records as events, with the place after each of them. */
+class Events {
+  readonly #target: ReadTarget
+  readonly #places: Map<number, number>
+
+  constructor(target: ReadTarget, starts: ReadonlyMap<number, number>) {
+    this.#target = target
+    this.#places = new Map(starts)
+  }
+
+  get cursor(): string {
+    const { topic, isWholeTopic } = this.#target
+    return encodeCursor({ topicId: topic.id, isWholeTopic, places: this.#places, turn: 0 })
+  }
+
+  *of({ partition, batches, fromOffset }: Chunk): Generator<string> {
+    // Partitions that were added are followed from their first record, whichever of them has one first.
+    for (let added = this.#places.size; this.#target.isWholeTopic && added < partition; added++)
+      this.#places.set(added, 0)
+    for (const batch of batches) {
+      for (const record of batch.records) {
+        if (record.offset < fromOffset) continue
+        this.#places.set(partition, record.offset + 1)
+        yield `id: ${this.cursor}\ndata: ${recordJson(this.#target.topic.name, partition, record)}\n\n`
+      }
+    }
+  }
+}

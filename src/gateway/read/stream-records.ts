@@ -1,0 +1,107 @@
+import type { ServerResponse } from 'node:http'
+
+import { SynodError } from '../../errors.ts'
+import { toProblem, type Problem } from '../problem.ts'
+import { drained } from '../server/drained.ts'
+import type { Chunk, TopicFollower } from '../follow/follow.ts'
+import type { Timers } from '../server/timers.ts'
+import { READER_TURNS } from '../follow/fair-scheduler.ts'
+import type { RequestContext } from '../server/context.ts'
+
+/** Pieces of a chunk that wait to be written; beyond it the rest is not even encoded. */
+const WAITING_BYTES_MAX = 1024 * 1024
+const HEARTBEAT_MS = 15_000
+
+export interface Pouring {
+  readonly context: RequestContext
+  readonly timers: Timers
+  /** What is written for a chunk; asked for the next piece only when there is room for it. */
+  readonly pieces: (chunk: Chunk) => Iterable<Buffer | string>
+  /** Aborts when the client leaves; undefined for a stream that ends by itself. */
+  readonly left: AbortSignal | undefined
+  /** Written whenever nothing else was for 15 s. */
+  readonly heartbeat: string
+}
+
+/**
+ * Writes what the follower reads as fast as the client takes it, until either ends. The caller sends the head and ends the response.
+ * Resolves with the problem that stopped the reading, if any.
+ */
+export async function pour(
+  follower: TopicFollower,
+  response: ServerResponse,
+  pouring: Pouring,
+): Promise<Problem | undefined> {
+  const { context, left } = pouring
+  const stop = (): void => follower.stop()
+  response.once('close', stop)
+  if (response.listenerCount('error') === 0) response.on('error', () => response.destroy())
+  left?.addEventListener('abort', stop)
+  if (left?.aborted === true || context.closing.aborted) stop()
+  context.closing.addEventListener('abort', stop)
+  const pulse = startPulse(response, pouring)
+  try {
+    for (let chunk = await follower.next(); chunk !== undefined; chunk = await follower.next()) {
+      const readAtMs = performance.now()
+      const turn = READER_TURNS.enter(chunk.byteLength)
+      if (turn !== undefined) await turn
+      if (response.destroyed) break
+      await write(response, pouring.pieces(chunk))
+      context.options.stages.fanOut(performance.now() - readAtMs)
+      pulse.again()
+    }
+    if (context.closing.aborted) throw draining()
+    return undefined
+  } catch (error) {
+    if (!(error instanceof SynodError))
+      context.options.log.error({ error, requestId: context.requestId }, 'A stream failed')
+    return toProblem(error, context.requestId, context.path)
+  } finally {
+    pulse.end()
+    follower.stop()
+    context.closing.removeEventListener('abort', stop)
+    response.off('close', stop)
+    left?.removeEventListener('abort', stop)
+  }
+}
+
+async function write(response: ServerResponse, pieces: Iterable<Buffer | string>): Promise<void> {
+  response.cork()
+  for (const piece of pieces) {
+    response.write(piece)
+    if (response.writableLength < WAITING_BYTES_MAX) continue
+    response.uncork()
+    if (response.writableNeedDrain) await drained(response)
+    if (response.destroyed) return
+    response.cork()
+  }
+  response.uncork()
+  // Asked only now: newer versions of Node drain while they uncork.
+  if (response.writableNeedDrain) await drained(response)
+}
+
+/**
+ * Clients and proxies take silence for the end, and a connection whose client is gone breaks only when something is written. One
+ * that does not read what it has is left alone.
+ */
+function startPulse(
+  response: ServerResponse,
+  { timers, heartbeat }: Pouring,
+): { readonly again: () => void; readonly end: () => void } {
+  const beat = (): void => {
+    if (!response.destroyed && !response.writableNeedDrain) response.write(heartbeat)
+    cancel = timers.after(HEARTBEAT_MS, beat)
+  }
+  let cancel = timers.after(HEARTBEAT_MS, beat)
+  return {
+    again: () => {
+      cancel()
+      cancel = timers.after(HEARTBEAT_MS, beat)
+    },
+    end: () => cancel(),
+  }
+}
+
+export function draining(): SynodError {
+  return new SynodError('draining', 'This broker is about to stop.')
+}

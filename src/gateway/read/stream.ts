@@ -1,0 +1,89 @@
+import type { IncomingMessage, ServerResponse } from 'node:http'
+import type { Log } from '../ports.ts'
+import { ndjsonFrom } from '../follow/encoded-batch.ts'
+import { TopicFollower, type Chunk } from '../follow/follow.ts'
+import { resolvePlan } from '../follow/resolve-plan.ts'
+import { findTarget, type ReadTarget } from '../follow/target.ts'
+import { systemTimers, type Timers } from '../server/timers.ts'
+import { leaving } from '../server/http-connection.ts'
+import type { RequestContext } from '../server/context.ts'
+import { freshnessOf, type FreshnessOf } from '../follow/read-level.ts'
+import { redirected } from '../server/redirect.ts'
+import { draining, pour } from './stream-records.ts'
+import { choice, parseQuery } from '../server/query.ts'
+import { abortWithProblem, streamHeaders } from '../server/streamed-answer.ts'
+
+const PARAMETERS = ['from', 'follow', 'partition', 'consistency', 'redirect']
+const CHUNK_BYTES_MAX = 256 * 1024
+
+/**
+ * GET /v1/topics/{topic}/stream: NDJSON, one record a line, as it arrives; `follow=false` ends at what was readable when
+ * it began. A blank line comes every 15 s in which no record did. Rejects with a SynodError as long as nothing was sent; later
+ * failures abort it after a line {"problem"}. `context.params[0]` is the topic's name. A client that takes nothing of what
+ * waits is the server's socket timeout's matter, as for every answer; here it only stops the reading.
+ */
+export async function handleStream(
+  request: IncomingMessage,
+  response: ServerResponse,
+  context: RequestContext,
+  timers: Timers = systemTimers,
+): Promise<void> {
+  const { log, topics } = context.ports
+  const query = parseQuery(context.search, PARAMETERS)
+  const follows = choice(query, 'follow', ['true', 'false']) !== 'false'
+  const target = await findTarget(topics, {
+    topicName: context.params[0] ?? '',
+    partition: query.get('partition'),
+    from: query.get('from'),
+    fallback: follows ? 'latest' : 'earliest',
+    host: context.host,
+  })
+  if (redirected(response, context, { query, topic: target.topic, partitions: target.plan.keys() })) return
+  const wanted = freshnessOf(request, query)
+  const ends = follows ? undefined : await endsOf(log, target, timers, wanted)
+  const starts = await resolvePlan(log, target.topic, target.plan, timers, wanted)
+  if (context.closing.aborted) throw draining()
+  const follower = new TopicFollower(log, target.topic, starts, {
+    ends,
+    bytesMax: CHUNK_BYTES_MAX,
+    timers,
+    findTopic: follows && target.isWholeTopic ? (name) => topics.find(name) : undefined,
+  })
+  response.writeHead(200, streamHeaders('application/x-ndjson'))
+  response.flushHeaders()
+  if (request.method === 'HEAD' || response.destroyed) {
+    follower.stop()
+    response.end()
+    return
+  }
+  const topicName = target.topic.name
+  const problem = await pour(follower, response, {
+    context,
+    timers,
+    pieces: (chunk) => lines(topicName, chunk),
+    left: follows ? leaving(response) : undefined,
+    heartbeat: '\n',
+  })
+  if (problem === undefined) response.end()
+  else abortWithProblem(response, problem, context.options)
+}
+
+/** The high watermarks of this moment, for the partitions that are read. */
+function endsOf(
+  log: Log,
+  { topic, plan }: ReadTarget,
+  timers: Timers,
+  wanted: FreshnessOf,
+): Promise<ReadonlyMap<number, number>> {
+  return resolvePlan(
+    log,
+    topic,
+    new Map([...plan.keys()].map((partition) => [partition, { kind: 'latest' }])),
+    timers,
+    wanted,
+  )
+}
+
+function* lines(topicName: string, { partition, batches, fromOffset }: Chunk): Generator<Buffer> {
+  for (const batch of batches) yield ndjsonFrom(topicName, partition, batch, fromOffset)
+}

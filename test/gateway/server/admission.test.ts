@@ -1,0 +1,49 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+
+import { MEMORY_BYTES_MIN, memoryShares } from '../../../src/config/memory.ts'
+import { Admission } from '../../../src/gateway/server/admission.ts'
+
+const OVERLOADED = { code: 'overloaded', retryAfterMs: 1_000 }
+
+test('who reaches the bound has a quarter of it for five seconds, and then all of it again', () => {
+  let nowMs = 0
+  const admission = new Admission(100, () => nowMs)
+  const leave = admission.enter(80)
+  assert.throws(() => admission.check(21), OVERLOADED)
+  leave()
+  const leaveSmall = admission.enter(20)
+  admission.check(5)
+  assert.throws(() => admission.check(6), OVERLOADED)
+  nowMs = 4_999
+  assert.throws(() => admission.check(6), OVERLOADED)
+  nowMs = 5_000
+  admission.check(80)
+  leaveSmall()
+})
+
+test('a produce that is larger than the bound is stored alone', () => {
+  const admission = new Admission(100, () => 0)
+  const leave = admission.enter(500)
+  assert.throws(() => admission.check(1), OVERLOADED)
+  leave()
+  admission.enter(500)()
+})
+
+test('calm is when no more than one produce is being stored', () => {
+  const admission = new Admission(100, () => 0)
+  const leaves = [admission.enter(0), admission.enter(0)]
+  assert.equal(admission.isCalm, false)
+  leaves.pop()!()
+  assert.equal(admission.isCalm, true)
+})
+
+test('a large batch is stored among small ones with the least memory, and costs them nothing when it is refused', () => {
+  const { storingBytesMax } = memoryShares(MEMORY_BYTES_MIN)
+  const admission = new Admission(storingBytesMax, () => 0)
+  for (let small = 0; small < 32; small++) admission.enter(64 * 1024)
+  const leave = admission.enter(4 * 1024 * 1024)
+  assert.throws(() => admission.check(4 * 1024 * 1024), OVERLOADED)
+  leave()
+  admission.check(1024 * 1024)
+})

@@ -1,0 +1,35 @@
+import assert from 'node:assert/strict'
+import { EventEmitter } from 'node:events'
+import type { IncomingMessage, ServerResponse } from 'node:http'
+import { test } from 'node:test'
+import { ConnectionWatch } from '../../../src/gateway/server/http-connection.ts'
+
+const STALL_MS = 60_000
+const SWEEP_MS = 1_000
+
+test('an answer of which nothing leaves is given up; a standstill of the broker itself takes no time from it', (t) => {
+  let nowMs = 0
+  t.mock.method(performance, 'now', () => nowMs)
+  const watch = new ConnectionWatch(STALL_MS)
+  let isDestroyed = false
+  const socket = Object.assign(new EventEmitter(), {
+    bytesWritten: 100,
+    writableLength: 100,
+    destroy: () => (isDestroyed = true),
+  })
+  const response = new EventEmitter() as ServerResponse
+  void watch.begin({ socket } as unknown as IncomingMessage, response)
+  const pass = (forMs: number): void => {
+    for (const untilMs = nowMs + forMs; nowMs < untilMs;) {
+      nowMs += SWEEP_MS
+      watch.sweep()
+    }
+  }
+  pass(STALL_MS / 2)
+  nowMs += 2 * STALL_MS
+  watch.sweep()
+  pass(STALL_MS - SWEEP_MS)
+  assert.equal(isDestroyed, false)
+  pass(SWEEP_MS)
+  assert.equal(isDestroyed, true)
+})

@@ -1,0 +1,192 @@
+import assert from 'node:assert/strict'
+import { EventEmitter, getEventListeners } from 'node:events'
+import type { ServerResponse } from 'node:http'
+import { test } from 'node:test'
+
+import { DUE_ANSWERS_MAX, leaving } from '../../../src/gateway/server/http-connection.ts'
+import { eventually } from '../../support/eventually.ts'
+import { openGateway, rawConnection } from '../support/open-gateway.ts'
+
+const WAIT = 'GET /v1/topics/t/partitions/0/records?from=latest&wait=60s HTTP/1.1\r\nHost: x\r\n\r\n'
+const PRODUCE = 'POST /v1/topics/t/records HTTP/1.1\r\nHost: x\r\nContent-Length: 5\r\n\r\nhello'
+
+/** As SIGSTOP does, or a machine that is paused. */
+function standStill(ms: number): void {
+  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms)
+}
+
+test('a produce is answered as what it became, although what follows it is no HTTP', async (t) => {
+  const { ports, port } = await openGateway(t)
+  ports.topics.add('t')
+  let store: () => void = () => undefined
+  ports.log.beforeAppend = () => new Promise((resolve) => (store = resolve))
+  const { socket, received, closed } = await rawConnection(t, port)
+  socket.write(`${PRODUCE}\0garbage\r\n\r\n`)
+  await eventually(() => assert.equal(ports.log.appends.length, 1))
+  socket.write('and more garbage')
+  store()
+  await closed
+  const [first = '', second = ''] = received().split(/(?<=})(?=HTTP\/1\.1)/)
+  assert.match(first, /^HTTP\/1\.1 201 Created\r\n/)
+  assert.match(second, /^HTTP\/1\.1 400 Bad Request\r\n[^]*"code":"malformed-request"/)
+})
+
+test('a client that ends its side after its request gets the answer, and what may never come is not waited for', async (t) => {
+  const { ports, port, url } = await openGateway(t)
+  const topic = ports.topics.add('t')
+  let store: () => void = () => undefined
+  ports.log.beforeAppend = () => new Promise((resolve) => (store = resolve))
+  const producer = await rawConnection(t, port)
+  producer.socket.end(PRODUCE)
+  await eventually(() => assert.equal(ports.log.appends.length, 1))
+  // What was sent before has come when this is answered.
+  await fetch(`${url}/livez`)
+  store()
+  await producer.closed
+  assert.match(producer.received(), /^HTTP\/1\.1 201 Created\r\n/)
+  for (const path of [
+    'partitions/0/records?from=latest&wait=60s',
+    'records?from=latest&wait=60s',
+    'stream',
+    'events',
+  ]) {
+    const ask = `GET /v1/topics/t/${path} HTTP/1.1\r\nHost: x\r\n\r\n`
+    const hasty = await rawConnection(t, port)
+    hasty.socket.end(ask)
+    await hasty.closed
+    const reader = await rawConnection(t, port)
+    reader.socket.write(ask)
+    await eventually(() => assert.equal(ports.log.waitingCount, 1))
+    reader.socket.end()
+    await reader.closed
+    assert.match(reader.received(), /^HTTP\/1\.1 200 OK\r\n/, path)
+    assert.equal(ports.log.waitingCount, 0)
+  }
+  ports.log.beforeAppend = () => undefined
+  ports.log.put(topic, 0, [{ value: 'last' }])
+  const reader = await rawConnection(t, port)
+  reader.socket.end('GET /v1/topics/t/stream?follow=false HTTP/1.1\r\nHost: x\r\n\r\n')
+  await reader.closed
+  assert.match(reader.received(), /"text":"last"/)
+})
+
+test('a request that came while this process stood still is answered as what it became', async (t) => {
+  const { ports, port, url } = await openGateway(t, { headersTimeoutMs: 2_000, sweepMs: 10 })
+  ports.topics.add('t')
+  const { socket, received } = await rawConnection(t, port)
+  // Its connection is taken when this is answered.
+  await fetch(`${url}/livez`)
+  socket.write(PRODUCE)
+  standStill(2_100)
+  await eventually(() => assert.match(received(), /^HTTP\/1\.1 201 /))
+  assert.equal(ports.log.appends.length, 1)
+})
+
+test('a request that was refused because its head took too long is not done when the rest comes', async (t) => {
+  const { ports, port } = await openGateway(t, { headersTimeoutMs: 50, sweepMs: 10 })
+  ports.topics.add('t')
+  const { socket, received, closed } = await rawConnection(t, port)
+  // It goes on sending after the other side has ended.
+  socket.allowHalfOpen = true
+  socket.write(PRODUCE.slice(0, 50))
+  await eventually(() => assert.match(received(), /^HTTP\/1\.1 408 [^]*"sideEffects":"none"/))
+  socket.end(PRODUCE.slice(50))
+  await closed
+  assert.equal(ports.log.appends.length, 0)
+})
+
+test('nobody is told that nothing was done of what is being done when its body breaks off', async (t) => {
+  const { ports, port } = await openGateway(t)
+  ports.topics.add('t')
+  const broken = '\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\nZZ\r\n'
+  const remover = await rawConnection(t, port)
+  remover.socket.write(`DELETE /v1/topics/t HTTP/1.1${broken}`)
+  await remover.closed
+  assert.doesNotMatch(remover.received(), /"sideEffects":"none"/)
+  assert.equal(await ports.topics.find('t'), undefined)
+  // While the body is still awaited nothing was done, and that is said.
+  ports.topics.add('t')
+  const producer = await rawConnection(t, port)
+  producer.socket.write(`POST /v1/topics/t/records HTTP/1.1${broken}`)
+  await producer.closed
+  assert.match(producer.received(), /^HTTP\/1\.1 400 [^]*"sideEffects":"none"/)
+  assert.equal(ports.log.appends.length, 0)
+})
+
+test('requests of one connection are answered in turn, and produces share a sync all the same', async (t) => {
+  const { ports, port } = await openGateway(t)
+  ports.topics.add('t')
+  let reading = 0
+  let readingMost = 0
+  ports.log.beforeRead = async () => {
+    readingMost = Math.max(readingMost, ++reading)
+    await new Promise((resolve) => setImmediate(resolve))
+    reading--
+  }
+  let store: () => void = () => undefined
+  const stored = new Promise<void>((resolve) => (store = resolve))
+  ports.log.beforeAppend = () => stored
+  const { socket, received } = await rawConnection(t, port)
+  const page = 'GET /v1/topics/t/partitions/0/records HTTP/1.1\r\nHost: x\r\n\r\n'
+  socket.write(PRODUCE + PRODUCE + page.repeat(20))
+  await eventually(() => assert.equal(ports.log.appends.length, 2, 'both are under way at once'))
+  assert.equal(ports.log.reads.length, 0)
+  store()
+  await eventually(() => assert.equal(received().split('HTTP/1.1 200 OK').length, 21))
+  assert.equal(readingMost, 1)
+})
+
+test('a connection that asks for more and more answers than it can get ends', async (t) => {
+  const { ports, port, url } = await openGateway(t)
+  ports.topics.add('t')
+  const patient = await rawConnection(t, port)
+  patient.socket.write(WAIT.repeat(DUE_ANSWERS_MAX))
+  const greedy = await rawConnection(t, port)
+  greedy.socket.write(WAIT.repeat(DUE_ANSWERS_MAX + 1))
+  await greedy.closed
+  assert.equal(patient.socket.destroyed, false)
+  assert.equal((await fetch(`${url}/livez`)).status, 200)
+})
+
+test('a request without a Host is refused, unless it is of the time before there was one', async (t) => {
+  const { port } = await openGateway(t)
+  const without = await rawConnection(t, port)
+  without.socket.write('GET /livez HTTP/1.1\r\nConnection: close\r\n\r\n')
+  await without.closed
+  assert.match(without.received(), /^HTTP\/1\.1 400 [^]*"code":"malformed-request"/)
+  const old = await rawConnection(t, port)
+  old.socket.write('GET /livez HTTP/1.0\r\n\r\n')
+  await old.closed
+  assert.match(old.received(), /^HTTP\/1\.1 200 /)
+})
+
+test('what a client expects beyond 100-continue is left out of account', async (t) => {
+  const { ports, port } = await openGateway(t)
+  ports.topics.add('t')
+  const { socket, received, closed } = await rawConnection(t, port)
+  socket.write(PRODUCE.replace('\r\n\r\n', '\r\nExpect: pizza\r\nConnection: close\r\n\r\n'))
+  await closed
+  assert.match(received(), /^HTTP\/1\.1 201 /)
+})
+
+test('a wait ends with the broker, and leaves nothing behind on what outlives it', (t) => {
+  // A signal made by it is held by all that it depends on, for ever.
+  t.mock.method(AbortSignal, 'any', () => assert.fail('It would leave something behind.'))
+  const closing = new AbortController()
+  const respond = () =>
+    Object.assign(new EventEmitter(), { req: { socket: new EventEmitter() } }) as unknown as ServerResponse
+  for (let poll = 0; poll < 20; poll++) {
+    const response = respond()
+    const signal = leaving(response, closing.signal)
+    assert.equal(signal.aborted, false)
+    response.emit('close')
+    assert.equal(signal.aborted, true)
+  }
+  const gone = Object.assign(respond(), { destroyed: true })
+  assert.equal(leaving(gone, closing.signal).aborted, true)
+  assert.equal(getEventListeners(closing.signal, 'abort').length, 0)
+  const signal = leaving(respond(), closing.signal)
+  closing.abort()
+  assert.equal(signal.aborted, true)
+  assert.equal(leaving(respond(), closing.signal).aborted, true)
+})
