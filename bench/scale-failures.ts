@@ -1,8 +1,8 @@
-import { planChanges, type Picture } from '../src/controller/operations/operation-plan.ts'
+import { planChanges, type ClusterSnapshot } from '../src/controller/operations/operation-plan.ts'
 import { CHANGES_MAX } from '../src/controller/operations/operation-reconciler.ts'
 import {
   beginChange,
-  carriersOf,
+  assignedBrokers,
   recordConfiguration,
   switchOver,
 } from '../src/controller/placement/placement-change.ts'
@@ -120,7 +120,7 @@ function pictureOf(
   ids: readonly BrokerId[],
   domainOf: (id: BrokerId) => string,
   leaving: BrokerId,
-): Picture {
+): ClusterSnapshot {
   const topic = {
     id: topicId('t1'),
     name: 'load',
@@ -145,7 +145,7 @@ function loadsOf(
 ): BrokerLoad[] {
   const replicaCounts = new Map(ids.map((id) => [id, 0]))
   for (const placement of partitions)
-    for (const id of carriersOf(placement)) replicaCounts.set(id, replicaCounts.get(id)! + 1)
+    for (const id of assignedBrokers(placement)) replicaCounts.set(id, replicaCounts.get(id)! + 1)
   return ids.map((id) => ({
     id,
     failureDomain: domainOf(id),

@@ -91,7 +91,7 @@ export function encodedHeartbeat(brokerCount: number): Buffer {
       storeId,
       starts: Array.from({ length: STARTS_MAX }, () => ({ bootId, recovered: walSeq })),
       durableLsn: walSeq,
-      isOutsider: false,
+      isFenced: false,
       view: { bootId, lost: 0 },
       seen: Array.from({ length: TOLD_MAX }, () => ({ storeId, bootId, walSeq })),
     },

@@ -121,7 +121,7 @@ class Broker implements RunningBroker {
       wallMs: () => Date.now(),
       uptimeMs: () => uptime() * 1_000,
       bootId,
-      drawId: randomUUID,
+      newId: randomUUID,
       logger,
       stages,
       publicUrl: () => this.publicUrl,

@@ -19,9 +19,9 @@ import { handOverAll } from './membership/hand-over.ts'
 import { heldMetadata } from './recovery/held-metadata.ts'
 import { Membership, type MembershipOptions } from './membership/membership.ts'
 import { ownAddress } from './membership/peer-addresses.ts'
-import { gatewayPorts, whatStarts } from './gateway-ports.ts'
+import { gatewayPorts, startupPhase } from './gateway-ports.ts'
 import { Registration } from './membership/registration.ts'
-import { TwinWatch } from './monitors/duplicate-id-detector.ts'
+import { DuplicateIdDetector } from './monitors/duplicate-id-detector.ts'
 import { buildWatches, type Watches } from './monitors/watches.ts'
 
 /** All that reaches outside a broker: its disk, its peers, time and chance. Only what clients use to reach it is left out. */
@@ -40,7 +40,7 @@ export interface CompositionOptions {
   /** Drawn at each start of the process. */
   readonly bootId: string
   /** An id that nobody draws twice: of a cluster, of a request. */
-  readonly drawId: () => string
+  readonly newId: () => string
   readonly logger: Logger
   readonly stages: Stages
   /** Milliseconds between two comparisons of the replicas; a simulator has no time for the usual `EXCHANGE_MS`. */
@@ -71,7 +71,7 @@ export class Composition {
   readonly disk: DiskWatch
   readonly damage: DamageWatch
   readonly #watches: Watches
-  readonly #twin = new TwinWatch()
+  readonly #twin = new DuplicateIdDetector()
   /** What the gateway needs; it answers that the broker is starting until it belongs to a cluster. */
   readonly ports: Ports
   readonly #options: CompositionOptions
@@ -96,7 +96,7 @@ export class Composition {
       config,
       store,
       ...options.founding,
-      drawClusterId: options.drawId,
+      drawClusterId: options.newId,
       controllers: () => this.#control?.group.replica.paxos.configuration.voters,
       warn,
       isStopped: () => this.#isStopped,
@@ -149,7 +149,7 @@ export class Composition {
     } catch (error) {
       // A store that is damaged as a whole is not used again: the next start goes on with an empty one, and without a vote.
       const hasPeers = this.membership.seedAddresses.size > 0
-      if (error instanceof DamagedStoreError && hasPeers) await this.engine.vouching.condemn(error.message)
+      if (error instanceof DamagedStoreError && hasPeers) await this.engine.vouching.fence(error.message)
       throw error
     }
   }
@@ -193,7 +193,7 @@ export class Composition {
     this.#isReady = true
     this.damage.start()
     this.#watches.clock.start()
-    hosting.settleLeftovers(control.group.metadata)
+    hosting.reconcileOrphans(control.group.metadata)
   }
 
   #registrationOf(control: ControlPlane): Registration {
@@ -264,7 +264,7 @@ export class Composition {
    * Who is started by mistake under the id of another broker would wait until that one is restarted, and take its votes. One that
    * is part of the cluster goes on: then it is the other one that has to end.
    */
-  #refusedAsTwin(detail: string): void {
+  #refusedAsDuplicate(detail: string): void {
     if (this.#isReady || !this.#twin.refused(this.#options.clock.nowMs())) return
     const hint =
       'Stop that process if it is not wanted; else give this broker an id and a data folder of its own.'
@@ -300,7 +300,7 @@ export class Composition {
     if (reason !== undefined) return reason
     if (this.#isReady) return undefined
     if (this.#registration !== undefined) return this.#registration.whyWaiting
-    const phase = `The broker ${whatStarts(this.#options.store.identity.clusterId)}.`
+    const phase = `The broker ${startupPhase(this.#options.store.identity.clusterId)}.`
     const { obstacle } = this.membership
     return obstacle === undefined ? phase : `${phase} ${obstacle}`
   }
@@ -312,7 +312,7 @@ export class Composition {
       onHeartbeat: (from, heartbeat) => heartbeats.received(from, heartbeat),
       onDigest: (from, digest) => digests.received(from, digest),
       onRefused: (peer) => heartbeats.refused(peer),
-      onTwin: (detail) => this.#refusedAsTwin(detail),
+      onDuplicateBrokerId: (detail) => this.#refusedAsDuplicate(detail),
       onAddress: (peer, address) => {
         if (this.membership.addresses.announce(peer, address)) this.#control?.followAddresses()
       },

@@ -183,14 +183,14 @@ export class ControlPlane {
         router,
         produceTimeoutMs,
         isDiskFull: () => fullDisk.refusesWrites,
-        isDeleted: (id) => group.metadata.fateOf(id) === 'deleted',
+        isDeleted: (id) => group.metadata.groupStatus(id) === 'deleted',
         presentPlacement: (id) => group.metadata.partition(id)?.placement,
       }),
-      directory: new TopicDirectory({ group, calls, drawRequestId: engine.drawId }),
+      directory: new TopicDirectory({ group, calls, drawRequestId: engine.newId }),
       operations: new Operations({
         group,
         calls,
-        drawRequestId: engine.drawId,
+        drawRequestId: engine.newId,
         isAlive: (broker) => this.#isVoting(broker),
         isFull: (broker) => heartbeats.isFull(broker),
       }),
@@ -204,7 +204,7 @@ export class ControlPlane {
         router,
         clock: engine.loop.clock,
         diskFreeBytes: () => disk.freeBytes,
-        whyOutsider: () => engine.vouching.reason,
+        fencedReason: () => engine.vouching.reason,
       }),
     }
   }

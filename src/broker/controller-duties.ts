@@ -1,9 +1,9 @@
 import type { BrokerId } from '../types/ids.ts'
 import type { BrokerConfig } from '../config.ts'
-import { BalanceRounds } from '../controller/placement/leader-balancer.ts'
+import { LeaderBalancer } from '../controller/placement/leader-balancer.ts'
 import { askLeaderships, Leaderships } from '../controller/leaderships.ts'
 import type { MetadataGroup } from '../controller/metadata/metadata-group.ts'
-import { OperationRounds } from '../controller/operations/operation-reconciler.ts'
+import { OperationReconciler } from '../controller/operations/operation-reconciler.ts'
 import type { Logger } from '../observability/logger.ts'
 import type { Inspector } from '../partition/routing/inspect.ts'
 import { leaderState } from '../partition/routing/leader-state.ts'
@@ -30,8 +30,8 @@ export interface ControllerDutiesOptions {
 export class ControllerDuties {
   readonly leaderships: Leaderships
   readonly #options: ControllerDutiesOptions
-  readonly #balance: BalanceRounds
-  readonly #operations: OperationRounds
+  readonly #balance: LeaderBalancer
+  readonly #operations: OperationReconciler
 
   constructor(options: ControllerDutiesOptions) {
     this.#options = options
@@ -64,12 +64,12 @@ export class ControllerDuties {
     return broker === self.broker || heartbeats.isVoting(broker, present)
   }
 
-  #buildBalance(): BalanceRounds {
+  #buildBalance(): LeaderBalancer {
     const { engine, group, moves, logger } = this.#options
     const { router, loop, host } = engine
     const self = engine.self.broker
     const { metadata } = group
-    return new BalanceRounds({
+    return new LeaderBalancer({
       isController: () => group.isController,
       brokers: () =>
         metadata
@@ -90,11 +90,11 @@ export class ControllerDuties {
     })
   }
 
-  #buildOperations(): OperationRounds {
+  #buildOperations(): OperationReconciler {
     const { engine, group, inspector, reassignments, logger, config } = this.#options
     const { router, loop, host, time } = engine
     const self = engine.self.broker
-    return new OperationRounds({
+    return new OperationReconciler({
       self,
       metadata: group.metadata,
       isController: () => group.isController,
@@ -107,7 +107,7 @@ export class ControllerDuties {
       isFull: (broker) => engine.heartbeats.isFull(broker),
       nowMs: () => loop.clock.nowMs(),
       wallMs: () => time.nowMs(),
-      requestId: engine.drawId,
+      requestId: engine.newId,
       replaceAfterMs: config.replaceAfterMs,
       later: (run, delayMs) => loop.clock.later(run, delayMs),
       say: (facts, sentence) => logger.info(facts, sentence),

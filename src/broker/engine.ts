@@ -3,11 +3,11 @@ import type { BrokerId, Replica as ReplicaId } from '../types/ids.ts'
 import type { BrokerConfig } from '../config.ts'
 import { ClusterTime } from '../detector/cluster-time.ts'
 import { DEFAULT_DETECTOR_TUNING, Detector } from '../detector/detector.ts'
-import { Witness } from '../detector/storage-loss-detector.ts'
+import { StorageLossDetector } from '../detector/storage-loss-detector.ts'
 import type { Logger } from '../observability/logger.ts'
 import type { Stages } from '../observability/stages.ts'
 import { CatchUpPace } from '../partition/replica/catch-up-pace.ts'
-import { Digests } from '../partition/hosting/consistency-checks.ts'
+import { ConsistencyChecks } from '../partition/hosting/consistency-checks.ts'
 import { Heartbeats, type HeartbeatOptions } from '../partition/hosting/heartbeats.ts'
 import { Hosting } from '../partition/hosting/hosting.ts'
 import { Loop, type LoopClock } from '../partition/replica/loop.ts'
@@ -19,7 +19,7 @@ import { ReadAhead } from '../partition/log/read-ahead.ts'
 import { TailCache } from '../partition/log/tail-cache.ts'
 import type { LogStore } from '../storage/log-store.ts'
 import type { Transport } from '../transport/transport.ts'
-import { Vouching } from './membership/vote-eligibility.ts'
+import { VoteEligibility } from './membership/vote-eligibility.ts'
 
 /** What runs the groups of one broker: loop, detector, transport, router. It knows no topics and no HTTP. */
 export interface Engine {
@@ -29,14 +29,14 @@ export interface Engine {
   readonly registry: Registry
   readonly transport: Transport
   readonly heartbeats: Heartbeats
-  readonly vouching: Vouching
-  readonly digests: Digests
+  readonly vouching: VoteEligibility
+  readonly digests: ConsistencyChecks
   readonly router: Router
   readonly host: ReplicaHost
   readonly hosting: Hosting
   readonly time: ClusterTime
   /** An id that nobody draws twice. */
-  readonly drawId: () => string
+  readonly newId: () => string
 }
 
 export interface EngineOptions {
@@ -49,7 +49,7 @@ export interface EngineOptions {
   readonly uptimeMs?: () => number
   /** Drawn at each start of the process. */
   readonly bootId: string
-  readonly drawId: () => string
+  readonly newId: () => string
   readonly logger: Logger
   readonly stages: Stages
   readonly exchangeMs?: number
@@ -60,7 +60,7 @@ export interface EngineOptions {
 }
 
 export function buildEngine(options: EngineOptions): Engine {
-  const { config, store, transport, clock, drawId, logger } = options
+  const { config, store, transport, clock, newId, logger } = options
   const self: ReplicaId = { broker: config.brokerId, store: store.identity.storeId }
   const registry = new Registry()
   const loop = new Loop(clock, () => !store.isSyncing)
@@ -69,14 +69,14 @@ export function buildEngine(options: EngineOptions): Engine {
     wallMs: options.wallMs,
     uptimeMs: options.uptimeMs,
   })
-  const witness = new Witness({ storeId: self.store, bootId: options.bootId })
+  const witness = new StorageLossDetector({ storeId: self.store, bootId: options.bootId })
   const heartbeats: Heartbeats = buildHeartbeats(options, registry, {
     witness,
     time,
     onForgotten: () => vouching.forgotten(),
     linksChanged: () => router.linksChanged(),
   })
-  const vouching = new Vouching({
+  const vouching = new VoteEligibility({
     store,
     bootId: options.bootId,
     witness,
@@ -119,7 +119,7 @@ export function buildEngine(options: EngineOptions): Engine {
     host,
     hosting,
     time,
-    drawId,
+    newId,
   }
 }
 
@@ -144,9 +144,9 @@ function buildHost(
   }
 }
 
-function buildDigests(options: EngineOptions, registry: Registry, heartbeats: Heartbeats): Digests {
+function buildDigests(options: EngineOptions, registry: Registry, heartbeats: Heartbeats): ConsistencyChecks {
   const { config, transport, clock, logger, exchangeMs } = options
-  return new Digests({
+  return new ConsistencyChecks({
     self: config.brokerId,
     clock,
     ...(exchangeMs === undefined ? {} : { exchangeMs }),

@@ -35,7 +35,7 @@ export function gatewayPorts(options: {
   const services = () => {
     const found = options.services()
     if (found !== undefined) return found
-    throw new SynodError('no-leader', `This broker is starting: it ${whatStarts(options.clusterId())}.`, {
+    throw new SynodError('no-leader', `This broker is starting: it ${startupPhase(options.clusterId())}.`, {
       hint: 'Wait until /readyz answers 200; all founding brokers must be up when a cluster is made.',
       retryAfterMs: 1_000,
     })
@@ -147,6 +147,6 @@ function paxosState(state: GroupState): PaxosState {
 }
 
 /** What a broker does that has no services yet. `clusterId`: '' before it is part of a cluster. */
-export function whatStarts(clusterId: string): string {
+export function startupPhase(clusterId: string): string {
   return clusterId === '' ? 'is not part of a cluster yet' : 'still reads its data folder'
 }

@@ -23,7 +23,7 @@ export async function openBrokerStore(folder: string, options: OpenStoreOptions)
   const { hasPeers, canBeRebuilt, warn, ...storeOptions } = options
   await makeFolder(folder)
   const present = parseIdentity((await readText(join(folder, 'store.json'))) ?? '')
-  let damage = hasPeers ? await whyOutsider(folder, present?.storeId) : undefined
+  let damage = hasPeers ? await fencedReason(folder, present?.storeId) : undefined
   try {
     if (damage === undefined) return await LevelLogStore.open(folder, storeOptions)
   } catch (error) {
@@ -47,7 +47,7 @@ async function replace(folder: string, storeId: string): Promise<string> {
   return join(folder, await setStoreAside(folder, storeId))
 }
 
-async function whyOutsider(folder: string, present: string | undefined): Promise<string | undefined> {
+async function fencedReason(folder: string, present: string | undefined): Promise<string | undefined> {
   const { storeId, reason } = ((await new NotesOnDisk(folder).read('outsider')) ?? {}) as Record<
     string,
     unknown

@@ -9,7 +9,7 @@ interface Waiting {
 }
 
 /** Those who wait until this broker has applied the metadata up to a slot. */
-export class WaitingRoom {
+export class AppliedWaiters {
   readonly #waiting = new Set<Waiting>()
   #applied = 0
 

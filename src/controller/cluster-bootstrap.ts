@@ -18,7 +18,7 @@ export interface FirstConfiguration {
   readonly voters: readonly { readonly broker: BrokerId; readonly store: string }[]
 }
 
-export interface FormationOptions {
+export interface ClusterBootstrapOptions {
   readonly self: SeedStatus
   /** All seeds, this broker among them. */
   readonly seeds: readonly BrokerId[]
@@ -45,15 +45,15 @@ const QUIET_ROUNDS = 15
  * Forms a cluster once, out of empty stores only (consensus 1.16, 'Bootstrap'), or joins one that exists. The seed with the lowest id decides, and only
  * when *all* seeds answer 'empty': were a majority enough, two wiped brokers could form an empty cluster over the third's data.
  */
-export class Formation {
-  readonly #options: FormationOptions
+export class ClusterBootstrap {
+  readonly #options: ClusterBootstrapOptions
   readonly #said = new Set<string>()
   #adopted: FirstConfiguration | undefined
   #isAdopting = false
   #founder: BrokerId
   #obstacle: string | undefined
 
-  constructor(options: FormationOptions) {
+  constructor(options: ClusterBootstrapOptions) {
     this.#options = options
     this.#founder = lowest(options.seeds)
   }
@@ -186,7 +186,7 @@ function lowest(ids: readonly BrokerId[]): BrokerId {
  */
 export async function spreadConfiguration(
   configuration: FirstConfiguration,
-  options: Pick<FormationOptions, 'self' | 'ask' | 'tell' | 'pause' | 'isStopped'>,
+  options: Pick<ClusterBootstrapOptions, 'self' | 'ask' | 'tell' | 'pause' | 'isStopped'>,
 ): Promise<void> {
   const waiting = new Map(configuration.voters.map((voter) => [voter.broker, voter.store]))
   waiting.delete(options.self.brokerId)

@@ -43,7 +43,7 @@ interface Counted {
 }
 
 /** With 10,000 partitions a look takes some 30 ms, and `synod dev` asks each second: it is good for so many times as long. */
-const GOOD_FOR = 100
+const CACHE_FACTOR = 100
 /** A broker that stands still is not missed yet for so long, and who looks at the cluster should not wait for it. */
 const ASK_TIMEOUT_MS = 500
 
@@ -56,7 +56,7 @@ export class ClusterStatus {
   readonly #router: Router
   readonly #clock: LoopClock
   readonly #diskFreeBytes: () => number | undefined
-  readonly #whyOutsider: () => string | undefined
+  readonly #fencedReason: () => string | undefined
   #counted: Counted | undefined
 
   constructor(options: {
@@ -68,7 +68,7 @@ export class ClusterStatus {
     clock: LoopClock
     diskFreeBytes: () => number | undefined
     /** Of this broker. */
-    whyOutsider: () => string | undefined
+    fencedReason: () => string | undefined
   }) {
     this.#self = options.self
     this.#group = options.group
@@ -77,7 +77,7 @@ export class ClusterStatus {
     this.#router = options.router
     this.#clock = options.clock
     this.#diskFreeBytes = options.diskFreeBytes
-    this.#whyOutsider = options.whyOutsider
+    this.#fencedReason = options.fencedReason
   }
 
   /** Undefined when this broker misses it: without a majority a replica goes on following a leader that is dead. */
@@ -127,10 +127,10 @@ export class ClusterStatus {
 
   /** Why a broker that is there votes in nothing. */
   #reasonOf({ id, store }: BrokerInfo): string | undefined {
-    if (id === this.#self) return this.#whyOutsider()
+    if (id === this.#self) return this.#fencedReason()
     const peer = this.#heartbeats.view?.peers.get(id)
     if (peer === undefined || !peer.alive || peer.store === undefined) return undefined
-    if (peer.store.isOutsider)
+    if (peer.store.isFenced)
       return `The disk of broker ${id} (store ${peer.store.storeId}) has lost writes that it had confirmed. It takes part in no vote.`
     if (peer.store.storeId === store) return undefined
     return `Broker ${id} runs on store ${peer.store.storeId} and is registered with store ${store}: it takes part in no vote until its store is replaced.${this.#whoReplaces(id)}`
@@ -163,7 +163,7 @@ export class ClusterStatus {
     if (this.#counted !== undefined && beganMs < this.#counted.untilMs) return this.#counted
     const [leaderCounts, lags] = [this.#leaderCounts(), this.#lags()]
     const endedMs = this.#clock.nowMs()
-    this.#counted = { leaderCounts, lags, untilMs: endedMs + (endedMs - beganMs) * GOOD_FOR }
+    this.#counted = { leaderCounts, lags, untilMs: endedMs + (endedMs - beganMs) * CACHE_FACTOR }
     return this.#counted
   }
 

@@ -8,14 +8,20 @@ import type { MetadataGroup } from './metadata/metadata-group.ts'
 import type { MetadataOutcome } from './metadata/outcomes.ts'
 import { place } from './placement/placement.ts'
 import { checkAdmission } from './operations/operation-admission.ts'
-import { presentOf, type Sight } from './operations/operation-obstacles.ts'
+import { presentOf, type BrokerHealth } from './operations/operation-obstacles.ts'
 import type { ControllerAnswer, ControllerRequest } from './requests.ts'
-import { configError, configProblem, describeDifferences, isTopicName, mergeConfig } from './metadata/topic-config.ts'
+import {
+  configError,
+  configProblem,
+  describeDifferences,
+  isTopicName,
+  mergeConfig,
+} from './metadata/topic-config.ts'
 
 const REPLICATION_FACTOR_DEFAULT = 3
 const COMMAND_TIMEOUT_MS = 5_000
 
-export interface ControllerOptions extends Sight {
+export interface ControllerOptions extends BrokerHealth {
   readonly group: MetadataGroup
   readonly clusterId: () => string
   readonly wallMs: () => number

@@ -4,7 +4,7 @@ import type { LoopClock } from '../partition/replica/loop.ts'
 import { decodeJson, encodeJson } from '../partition/routing/forward.ts'
 import type { Registry } from '../partition/hosting/registry.ts'
 import type { Router } from '../partition/routing/router.ts'
-import type { LeadershipReport, Stray } from './placement/leader-moves.ts'
+import type { LeadershipReport, NonPreferredLeader } from './placement/leader-moves.ts'
 import type { Metadata } from './metadata/metadata.ts'
 
 /** Strays in one report: the controller moves no more than ten a second in all. */
@@ -44,7 +44,7 @@ export class Leaderships {
 
   report(): LeadershipReport {
     const { registry, heartbeats, clock } = this.#parts
-    const strays: Stray[] = []
+    const strays: NonPreferredLeader[] = []
     let ledCount = 0
     for (const { group, replica } of registry.partitions()) {
       if (!replica.isLeader) continue

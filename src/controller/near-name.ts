@@ -39,7 +39,7 @@ export function editDistance(a: string, b: string, limit: number): number {
 }
 
 /** The candidate that `name` was probably meant to be; undefined when none is near. */
-export function nearestName(name: string, candidates: Iterable<string>): string | undefined {
+export function suggestName(name: string, candidates: Iterable<string>): string | undefined {
   const wanted = name.toLowerCase()
   let limit = tolerance(name.length)
   let nearest: string | undefined

@@ -1,7 +1,7 @@
 import type { BrokerId, TopicId } from '../types/ids.ts'
 import type { BrokerInfo } from '../types/topic.ts'
 import type { TopicConfig } from '../types/topic-settings.ts'
-import type { OperationWish } from './metadata/operation-schema.ts'
+import type { OperationSpec } from './metadata/operation-schema.ts'
 
 /** What any broker asks of the controller, whichever broker that is at the moment. Travels as JSON. */
 export type ControllerRequest =
@@ -26,7 +26,7 @@ export type ControllerRequest =
   | { readonly kind: 'registerBroker'; readonly broker: BrokerInfo }
   | { readonly kind: 'replaceStore'; readonly broker: BrokerId; readonly store: string }
   /** `requestId` is drawn by the broker that asks, as above. */
-  | { readonly kind: 'startOperation'; readonly requestId: string; readonly wish: OperationWish }
+  | { readonly kind: 'startOperation'; readonly requestId: string; readonly wish: OperationSpec }
   | { readonly kind: 'cancelOperation'; readonly operation: string }
   | { readonly kind: 'activateBroker'; readonly broker: BrokerId }
   /** Up to where must the metadata be applied to know all that was decided before this was asked? */

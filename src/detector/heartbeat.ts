@@ -36,7 +36,7 @@ export interface StoreReport {
   /** Highest durable journal number. An assigned one would make every power cut look like a loss. */
   readonly durableLsn: number
   /** The sender's store forgot something: it votes in nothing, and its answer does not count. */
-  readonly isOutsider: boolean
+  readonly isFenced: boolean
   /**
    * The answer to the addressee's start `bootId`: the highest number seen of its store that its journal has lost since, 0 when
    * there is none. An empty `bootId` when the addressee has not been heard yet.

@@ -8,7 +8,7 @@ export const TOLD_MAX = 8
 /** Starts of one store of which is kept how far they came, those that came furthest. */
 export const SIGHTINGS_MAX = 4
 /** Stands for a store that was found to have forgotten: no start of it ever reaches this. */
-export const CONDEMNED = Number.MAX_SAFE_INTEGER
+export const FENCED = Number.MAX_SAFE_INTEGER
 
 /**
  * The highest durable journal numbers seen of each store, by its starts. What was seen in one start is held against what every
@@ -34,9 +34,9 @@ export class SeenStores {
   }
 
   /** The store was found to have forgotten. It grows again, so what was seen would not tell for long. */
-  condemn(storeId: StoreId): void {
-    if (this.#sightings.get(storeId)?.[0]?.walSeq === CONDEMNED) return
-    this.#put(storeId, [{ storeId, bootId: '', walSeq: CONDEMNED }])
+  fence(storeId: StoreId): void {
+    if (this.#sightings.get(storeId)?.[0]?.walSeq === FENCED) return
+    this.#put(storeId, [{ storeId, bootId: '', walSeq: FENCED }])
     this.#isUrgent = true
   }
 

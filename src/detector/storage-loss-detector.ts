@@ -1,10 +1,10 @@
 import type { BrokerId, StoreId } from '../types/ids.ts'
 import { invariant } from '../types/invariant.ts'
-import type { Standing } from '../paxos/may-vote.ts'
+import type { StoreStatus } from '../paxos/may-vote.ts'
 import type { Heartbeat, SeenStore, StoreReport, StoreStart } from './heartbeat.ts'
 import { SeenStores } from './seen-stores.ts'
 
-export interface WitnessOptions {
+export interface StorageLossDetectorOptions {
   readonly storeId: StoreId
   readonly bootId: string
 }
@@ -14,7 +14,7 @@ export interface WitnessedPeer {
   readonly storeId: StoreId
   readonly bootId: string
   readonly starts: readonly StoreStart[]
-  readonly isOutsider: boolean
+  readonly isFenced: boolean
 }
 
 /**
@@ -22,15 +22,15 @@ export interface WitnessedPeer {
  * Such a disk looks like one after a clean crash; but other brokers were told how far it had come. So each start is told to
  * all, with what it found, and each answers with what it saw in earlier starts. As pure as the failure detector.
  */
-export class Witness {
-  readonly #options: WitnessOptions
+export class StorageLossDetector {
+  readonly #options: StorageLossDetectorOptions
   readonly #seen = new SeenStores()
   readonly #peers = new Map<BrokerId, WitnessedPeer>()
   #starts: readonly StoreStart[] | undefined
-  #standing: Standing = { isOutsider: false, answers: new Set() }
+  #standing: StoreStatus = { isFenced: false, answers: new Set() }
   #lost: number | undefined
 
-  constructor(options: WitnessOptions) {
+  constructor(options: StorageLossDetectorOptions) {
     invariant(options.bootId !== '', 'A start has an id.')
     this.#options = options
   }
@@ -47,7 +47,7 @@ export class Witness {
   }
 
   /** Never changed, only replaced. */
-  get standing(): Standing {
+  get standing(): StoreStatus {
     return this.#standing
   }
 
@@ -63,8 +63,8 @@ export class Witness {
 
   /** The own store is known to have forgotten. True when that is news. */
   exclude(): boolean {
-    if (this.#standing.isOutsider) return false
-    this.#standing = { ...this.#standing, isOutsider: true }
+    if (this.#standing.isFenced) return false
+    this.#standing = { ...this.#standing, isFenced: true }
     return true
   }
 
@@ -77,12 +77,12 @@ export class Witness {
         ? { bootId: '', lost: 0 }
         : { bootId: peer.bootId, lost: this.#seen.lost(peer.storeId, peer.starts) }
     const { storeId } = this.#options
-    const { isOutsider } = this.#standing
+    const { isFenced } = this.#standing
     return {
       storeId,
       starts: this.#starts,
       durableLsn,
-      isOutsider,
+      isFenced,
       view,
       seen: this.#seen.some(storeId),
     }
@@ -90,11 +90,11 @@ export class Witness {
 
   /** True when the own standing changed. */
   onHeartbeat(from: BrokerId, { bootId, store }: Heartbeat): boolean {
-    const { storeId, durableLsn, isOutsider, seen, starts } = store
-    this.#peers.set(from, { storeId, bootId, starts, isOutsider })
+    const { storeId, durableLsn, isFenced, seen, starts } = store
+    this.#peers.set(from, { storeId, bootId, starts, isFenced })
     for (const each of seen) if (each.storeId !== this.#options.storeId) this.#seen.note(each)
     // Only its own word counts: a heartbeat that comes late is of an earlier start, which had indeed found less.
-    if (isOutsider) this.#seen.condemn(storeId)
+    if (isFenced) this.#seen.fence(storeId)
     else this.#seen.note({ storeId, bootId, walSeq: durableLsn })
     return this.#onView(store)
   }
@@ -110,14 +110,14 @@ export class Witness {
   }
 
   /** The answer to this start: an objection, or one voice more for it. */
-  #onView({ storeId, isOutsider, view }: StoreReport): boolean {
+  #onView({ storeId, isFenced, view }: StoreReport): boolean {
     if (this.#starts === undefined || view.bootId !== this.#options.bootId) return false
     if (view.lost > 0) {
       this.#lost = Math.max(this.#lost ?? 0, view.lost)
       return this.exclude()
     }
     const { answers } = this.#standing
-    if (isOutsider || answers.has(storeId)) return false
+    if (isFenced || answers.has(storeId)) return false
     this.#standing = { ...this.#standing, answers: new Set([...answers, storeId]) }
     return true
   }

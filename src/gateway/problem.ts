@@ -185,7 +185,7 @@ export function problemHeaders(problem: Problem): Record<string, string> {
 }
 
 /** Which of two failures matters more: not knowing (504, 500), then not being able to, then the rest. */
-export function gravity(status: number): number {
+export function severity(status: number): number {
   if (status === 504) return 1_000
   if (status === 500) return 999
   if (status === 503) return 998
@@ -198,8 +198,8 @@ function gravestStatus(results: unknown): number {
   let highest = -1
   for (const result of Array.isArray(results) ? results : []) {
     const status = statusOf(result)
-    if (status === undefined || gravity(status) <= highest) continue
-    highest = gravity(status)
+    if (status === undefined || severity(status) <= highest) continue
+    highest = severity(status)
     gravest = status
   }
   return gravest

@@ -7,7 +7,7 @@ import type { Message } from './messages.ts'
 import type { PaxosOptions, PaxosTuning } from './options.ts'
 import { ReplicaLog } from './log/replica-log.ts'
 import type { Rules } from './rules.ts'
-import { mayVote, type Standing } from './may-vote.ts'
+import { mayVote, type StoreStatus } from './may-vote.ts'
 import {
   VOTERS_MAX,
   type Checkpoint,
@@ -67,7 +67,7 @@ export class Core {
   role: Role = 'follower'
   status: ReplicaStatus = 'ok'
   /** Undefined until the host has told it: then nothing is voted on. */
-  standing: Standing | undefined
+  standing: StoreStatus | undefined
   /** Of the own candidacy or leadership, or of the leader that is followed. */
   ballot: Ballot = NO_BALLOT
   leader: BrokerId | undefined
@@ -315,14 +315,14 @@ export class Core {
   isVoterStore(broker: BrokerId, { store }: PeerView): boolean {
     if (store === undefined) return true
     const voter = this.configuration.voters.find((each) => each.broker === broker)
-    return !store.isOutsider && (voter === undefined || voter.store === store.storeId)
+    return !store.isFenced && (voter === undefined || voter.store === store.storeId)
   }
 
   /** A learner is the store that it was said to be, also while another one of its broker has the vote. */
   isLearnerAlive({ broker, store }: Replica): boolean {
     const view = this.links?.peers.get(broker)
     if (view === undefined || !view.alive) return false
-    return view.store === undefined || (!view.store.isOutsider && view.store.storeId === store)
+    return view.store === undefined || (!view.store.isFenced && view.store.storeId === store)
   }
 
   isAlive(broker: BrokerId): boolean {

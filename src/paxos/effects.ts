@@ -12,7 +12,7 @@ import type {
   StateRecord,
 } from './state.ts'
 import type { LinkView } from './link-view.ts'
-import type { Standing } from './may-vote.ts'
+import type { StoreStatus } from './may-vote.ts'
 
 /** Time and chance enter the core only here. `nowMs` is monotonic; `random` is uniform in [0, 1). */
 export interface Moment {
@@ -41,7 +41,7 @@ export type PaxosEvent =
   /** The failure detector's view changed for some broker of this group. */
   | { readonly kind: 'links'; readonly links: LinkView }
   /** More brokers have answered this start, or one objects. The first one opens the gate, so nothing is voted before it. */
-  | { readonly kind: 'standing'; readonly standing: Standing }
+  | { readonly kind: 'standing'; readonly standing: StoreStatus }
   | { readonly kind: 'readIndex'; readonly token: number }
   /** Another broker says that everything up to `commit` is chosen: a replica that nobody else told of it fetches it. */
   | { readonly kind: 'told'; readonly from: BrokerId; readonly commit: Slot }

@@ -31,7 +31,7 @@ export interface PeerView {
 export interface PeerStore {
   readonly storeId: StoreId
   /** It has forgotten what it had confirmed, and votes in nothing. */
-  readonly isOutsider: boolean
+  readonly isFenced: boolean
 }
 
 /** Whether a broker is heard, and neither about to stop nor short of its disk's time or room: then it may lead. */
@@ -40,7 +40,7 @@ export function isFitToLead(view: PeerView | undefined): boolean {
 }
 
 function isSameStore(a: PeerStore | undefined, b: PeerStore | undefined): boolean {
-  return a?.storeId === b?.storeId && a?.isOutsider === b?.isOutsider
+  return a?.storeId === b?.storeId && a?.isFenced === b?.isFenced
 }
 
 /** Whether two views say the same of the broker that has them. */

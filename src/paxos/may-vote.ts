@@ -6,9 +6,9 @@ import type { Configuration } from './state.ts'
  * what it had confirmed looks like one after a clean crash: only others can tell. So a replica votes in nothing before
  * enough of them were asked.
  */
-export interface Standing {
+export interface StoreStatus {
   /** The store forgot something that it had confirmed: it never votes again. */
-  readonly isOutsider: boolean
+  readonly isFenced: boolean
   /** Stores of the brokers that answered this start and saw no more of the own store than was recovered. Only grows. */
   readonly answers: ReadonlySet<StoreId>
 }
@@ -18,8 +18,8 @@ export interface Standing {
  * *other* voters have answered. So one dead broker does not block the others, and a lone voter asks nobody. Who answers has
  * to be the store that has the vote: one that came later remembers nothing of the own one.
  */
-export function mayVote(self: BrokerId, configuration: Configuration, standing: Standing): boolean {
-  if (standing.isOutsider) return false
+export function mayVote(self: BrokerId, configuration: Configuration, standing: StoreStatus): boolean {
+  if (standing.isFenced) return false
   const { voters } = configuration
   let answers = 0
   for (const { broker, store } of voters) if (broker !== self && standing.answers.has(store)) answers++

@@ -1,12 +1,20 @@
 import type { BrokerId, Slot } from '../types/ids.ts'
 import { invariant, unreachable } from '../types/invariant.ts'
-import { isSilenced, onStanding } from './election/voting-gate.ts'
+import { isSilenced, onStoreStatus } from './election/voting-gate.ts'
 import { onAccept, onAcceptSync, onLearn, onPrepare, passesGate } from './log/acceptor.ts'
 import { sameBallot, type Ballot } from './ballot.ts'
 import { candidateTick, onOwnPromiseDurable, onPromise } from './election/campaign.ts'
 import { Core, NEVER } from './core.ts'
 import type { Effect, Moment, PaxosEvent } from './effects.ts'
-import { electionTick, onCanvass, onEndorse, onLinks, onNack, onRefuse, onResign } from './election/election.ts'
+import {
+  electionTick,
+  onCanvass,
+  onEndorse,
+  onLinks,
+  onNack,
+  onRefuse,
+  onResign,
+} from './election/election.ts'
 import { assertStepInvariants } from './invariants.ts'
 import { restTick, serveChosen } from './log/learner.ts'
 import type { Message, MessageKind } from './messages.ts'
@@ -103,7 +111,7 @@ export class Paxos {
         onLinks(core, event.links)
         return watchTransfer(core)
       case 'standing':
-        return onStanding(core, event.standing)
+        return onStoreStatus(core, event.standing)
       case 'readIndex':
         return onReadIndex(core, event.token)
       case 'told':

@@ -8,7 +8,7 @@ import { encodeDeletion, encodePersist, encodeStart, partsOf } from './journal/j
 import { JournalWriter, type JournalItem } from './journal/journal-writer.ts'
 import type { KeyValue } from './key-value.ts'
 import { recordKey } from './keys.ts'
-import { FOR_GOOD, groupOf, Lives } from './gc/group-incarnations.ts'
+import { PERMANENT, groupOf, GroupIncarnations } from './gc/group-incarnations.ts'
 import { readMachineRows } from './index/machine-rows.ts'
 import { IndexFlusher } from './index/index-flusher.ts'
 import { IndexGuard } from './index/index-guard.ts'
@@ -64,7 +64,7 @@ export class JournaledStore implements LogStore {
   /** First LSN of every group that is there, also of writes that wait. */
   readonly #births = new Map<GroupId, number>()
   /** What a group is called below: journal and index know the lives of a group by a number each. */
-  readonly #lives = new Lives()
+  readonly #lives = new GroupIncarnations()
   #isRecovered = false
   #isClosed = false
   #failure: Error | undefined
@@ -133,7 +133,7 @@ export class JournaledStore implements LogStore {
     return this.#recoveredLsn
   }
 
-  get hasForgotten(): boolean {
+  get hasLostWrites(): boolean {
     return this.#recoveredLsn < this.#cleanLsn
   }
 
@@ -181,7 +181,7 @@ export class JournaledStore implements LogStore {
   async begin(): Promise<void> {
     this.#checkOpen()
     // A store that has forgotten keeps the proof of it.
-    if (!this.hasForgotten) await this.notes.remove('clean')
+    if (!this.hasLostWrites) await this.notes.remove('clean')
     const lsn = ++this.#assignedLsn
     const key = recordKey(lsn)
     const value = encodeStart(key)
@@ -248,7 +248,7 @@ export class JournaledStore implements LogStore {
     this.#checkOpen()
     if (this.#lives.isOverForGood(group)) return
     if (this.#lives.isOver(group)) this.#lives.begin(group)
-    await this.#end(this.#lives.numberOf(group), FOR_GOOD)
+    await this.#end(this.#lives.numberOf(group), PERMANENT)
   }
 
   async retireGroup(group: GroupId, minConfiguration: number): Promise<void> {
@@ -339,7 +339,7 @@ export class JournaledStore implements LogStore {
     await this.#flusher.stop(() => this.#writer.drained())
     await this.#files.journal.close()
     await this.#files.index.close()
-    if (this.#isRecovered && this.#failure === undefined && !this.hasForgotten) await this.#noteEnd()
+    if (this.#isRecovered && this.#failure === undefined && !this.hasLostWrites) await this.#noteEnd()
   }
 
   /** Without this note the next start knows less, and is as after a crash. */

@@ -76,11 +76,11 @@ export interface RecoveredGroup {
   /** Chosen by what the journal says, applied or not; never above what it holds. */
   readonly known: Slot
   /**
-   * Chosen entries (applied.slot, deferredTo] are too many to be in memory at once: who starts the group reads and applies them
+   * Chosen entries (applied.slot, replayedThrough] are too many to be in memory at once: who starts the group reads and applies them
    * first. They are whole, and never the last ones of the log. Mostly there are none, and it is `applied.slot`.
    */
-  readonly deferredTo: Slot
-  /** Entries (deferredTo, through], without those that are damaged. */
+  readonly replayedThrough: Slot
+  /** Entries (replayedThrough, through], without those that are damaged. */
   readonly tail: readonly Entry[]
   /** Entries that cannot be read back: all of the tail, of others those that the start came across. In slot order. */
   readonly damaged: readonly DamagedEntry[]
@@ -127,7 +127,7 @@ export interface LogStore {
   /** The `walSeq` that `recover` found; 0 before it. */
   readonly recoveredLsn: number
   /** The journal ends before the place where it ended when this store was closed: the disk forgot, and the store must not vote. */
-  readonly hasForgotten: boolean
+  readonly hasLostWrites: boolean
   readonly notes: Notes
 
   /** Writes the cluster's id, once; durable when it returns. */

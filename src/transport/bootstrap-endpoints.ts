@@ -14,7 +14,7 @@ import {
   PeerLost,
   PeerSilent,
   PeerUnreachable,
-  type Formation,
+  type ClusterBootstrap,
   type Hello,
   type PeerAddress,
   type TransportHandlers,
@@ -25,7 +25,7 @@ export const FORM_PATH = '/internal/v1/form'
 
 const VOTERS_MAX = 7
 
-export interface FormationOptions {
+export interface ClusterBootstrapOptions {
   /** Who asks. */
   readonly self: BrokerId
   readonly secret: Buffer | undefined
@@ -36,7 +36,7 @@ export interface FormationOptions {
  * Asks the broker at an address who it is, before there is a cluster. Rejects with `PeerUnreachable` when there is no
  * answer, with an Error that says why when the answer cannot be believed or is a refusal.
  */
-export async function askHello(address: PeerAddress, options: FormationOptions): Promise<Hello> {
+export async function askHello(address: PeerAddress, options: ClusterBootstrapOptions): Promise<Hello> {
   return (await exchangeHello(address, options)).hello
 }
 
@@ -47,8 +47,8 @@ export async function askHello(address: PeerAddress, options: FormationOptions):
  */
 export async function tellFormation(
   address: PeerAddress,
-  formation: Formation,
-  options: FormationOptions,
+  formation: ClusterBootstrap,
+  options: ClusterBootstrapOptions,
 ): Promise<void> {
   const { challenge } = await exchangeHello(address, options)
   const key = clusterKey(options.secret)
@@ -73,7 +73,7 @@ export async function tellFormation(
 }
 
 /** The answering side of both exchanges. */
-export class FormationEndpoints {
+export class BootstrapEndpoints {
   readonly #key: Buffer
   readonly #handlers: Pick<TransportHandlers, 'onHello' | 'onForm'>
   readonly #challenges = new Challenges()
@@ -122,7 +122,7 @@ export class FormationEndpoints {
 
   async #take(
     from: BrokerId,
-    formation: Formation,
+    formation: ClusterBootstrap,
   ): Promise<{ readonly status: number; readonly text: string }> {
     try {
       await this.#handlers.onForm(from, formation)
@@ -138,7 +138,7 @@ export class FormationEndpoints {
 
 async function exchangeHello(
   address: PeerAddress,
-  options: FormationOptions,
+  options: ClusterBootstrapOptions,
 ): Promise<{ readonly hello: Hello; readonly challenge: string }> {
   const key = clusterKey(options.secret)
   const nonce = freshNonce()
@@ -258,7 +258,7 @@ function helloFromJson(json: unknown): Hello {
 }
 
 /** Error: RequestProblem 400. */
-function formationFromJson(json: unknown): Formation {
+function formationFromJson(json: unknown): ClusterBootstrap {
   const bad = (detail: string): RequestProblem => new RequestProblem(400, 'Malformed formation', detail)
   if (!isObject(json)) throw bad('A formation is an object.')
   const { clusterId, voters } = json
@@ -275,9 +275,9 @@ function formationFromJson(json: unknown): Formation {
 }
 
 /** Undefined when it is no list of voters. */
-function votersFromJson(json: unknown): Formation['voters'] | undefined {
+function votersFromJson(json: unknown): ClusterBootstrap['voters'] | undefined {
   if (!Array.isArray(json) || json.length === 0 || json.length > VOTERS_MAX) return undefined
-  const voters: Formation['voters'][number][] = []
+  const voters: ClusterBootstrap['voters'][number][] = []
   for (const voter of json as readonly unknown[]) {
     if (!isObject(voter) || !isBrokerId(voter['broker']) || !isStoreId(voter['store'])) return undefined
     voters.push({ broker: voter['broker'], store: voter['store'] })

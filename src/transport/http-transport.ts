@@ -5,7 +5,7 @@ import { invariant } from '../types/invariant.ts'
 import type { Message } from '../paxos/messages.ts'
 import type { Heartbeat } from '../detector/heartbeat.ts'
 import { copyCounters, newCounters, type TransportCounters } from './counters.ts'
-import { FormationEndpoints } from './bootstrap-endpoints.ts'
+import { BootstrapEndpoints } from './bootstrap-endpoints.ts'
 import { FrameTooLargeError } from './codec/frames.ts'
 import { clusterKey } from './lanes/lane-handshake.ts'
 import { IncomingLanes } from './lanes/incoming-lanes.ts'
@@ -112,7 +112,7 @@ export class HttpTransport implements Transport {
       connectionsMax: Math.min(connectionsMax, CONNECTIONS_MAX),
       handlers,
       incoming: this.#incoming,
-      formation: new FormationEndpoints(secret, handlers),
+      formation: new BootstrapEndpoints(secret, handlers),
       checksum: crc32,
       counters: this.#counters,
       log: this.#log,
@@ -197,7 +197,7 @@ export class HttpTransport implements Transport {
         log: this.#log,
         onHeard: () => this.#handlers?.onHeard(broker),
         onRefused: () => this.#handlers?.onRefused(broker),
-        onTwin: (detail) => this.#handlers?.onTwin(detail),
+        onDuplicateBrokerId: (detail) => this.#handlers?.onDuplicateBrokerId(detail),
       })
       this.#links.set(broker, link)
       link.open()

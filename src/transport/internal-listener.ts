@@ -3,7 +3,7 @@ import { SynodError } from '../errors.ts'
 import { invariant, InvariantError } from '../types/invariant.ts'
 import type { Checksum } from '../paxos/state.ts'
 import type { TransportCounters } from './counters.ts'
-import { FORM_PATH, HELLO_PATH, type FormationEndpoints } from './bootstrap-endpoints.ts'
+import { FORM_PATH, HELLO_PATH, type BootstrapEndpoints } from './bootstrap-endpoints.ts'
 import { LANE_PATH } from './lanes/lane-handshake.ts'
 import { RequestProblem, sendJson, sendProblem } from './http-answers.ts'
 import type { IncomingLanes } from './lanes/incoming-lanes.ts'
@@ -18,7 +18,7 @@ export interface InternalListenerOptions {
   readonly connectionsMax: number
   readonly handlers: TransportHandlers
   readonly incoming: IncomingLanes
-  readonly formation: FormationEndpoints
+  readonly formation: BootstrapEndpoints
   readonly checksum: Checksum
   readonly counters: TransportCounters
   readonly log: QuietLog

@@ -28,7 +28,7 @@ export interface PeerLinkOptions {
   readonly log: QuietLog
   onHeard(): void
   onRefused(): void
-  onTwin(detail: string): void
+  onDuplicateBrokerId(detail: string): void
 }
 
 /** Every so many attempts the peer is looked for elsewhere: seldom enough that two refusals in a row tell that it is gone. */
@@ -193,7 +193,7 @@ export class PeerLink {
     if (!this.#isReached) this.#failures++
     this.#isReached = false
     for (const other of LANES) this.#lanes[other].giveUpWaiting()
-    if (end.kind === 'twin') this.#options.onTwin(end.detail)
+    if (end.kind === 'twin') this.#options.onDuplicateBrokerId(end.detail)
     if (end.kind !== 'refused') return this.#refusals.interrupted()
     if (this.#refusals.refused(performance.now())) this.#options.onRefused()
   }

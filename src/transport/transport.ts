@@ -58,7 +58,7 @@ export interface TransportHandlers {
   /** Two refused connections in a row, 50 ms apart, with nothing heard since before the first (consensus 1.9). */
   onRefused(peer: BrokerId): void
   /** A peer takes no lane of this broker, for another process has its id. Told at each attempt. */
-  onTwin(detail: string): void
+  onDuplicateBrokerId(detail: string): void
   /** A peer opened an authenticated lane and named the address at which it is reached. */
   onAddress?(peer: BrokerId, address: PeerAddress): void
   /** Anything at all came in from the peer. */
@@ -76,7 +76,7 @@ export interface TransportHandlers {
   onTypedMessage(from: BrokerId, group: GroupId, message: Message): Promise<readonly Message[]>
   /** Before a cluster is formed: this store's answer to 'who are you?', and taking a cluster from the one who forms it. */
   onHello(from: BrokerId): Hello
-  onForm(from: BrokerId, formation: Formation): Promise<void>
+  onForm(from: BrokerId, formation: ClusterBootstrap): Promise<void>
 }
 
 /** What a seed says of itself. `empty`: no cluster id yet, and a cluster may be founded with it. */
@@ -86,7 +86,7 @@ export interface Hello {
   readonly clusterId: string
   readonly empty: boolean
   /** Who votes on the metadata, as this broker knows; only from a member of a cluster. A new broker learns from them. */
-  readonly controllers?: Formation['voters'] | undefined
+  readonly controllers?: ClusterBootstrap['voters'] | undefined
   /** Whether this broker reaches a controller, so that its cluster has a working majority. */
   readonly hasController?: boolean
   /** The broker that this one expects to form the cluster. */
@@ -94,7 +94,7 @@ export interface Hello {
 }
 
 /** The first configuration, told by the seed with the lowest id after all seeds answered 'empty'. */
-export interface Formation {
+export interface ClusterBootstrap {
   readonly clusterId: string
   readonly voters: readonly { readonly broker: BrokerId; readonly store: string }[]
 }

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { WAITING_MAX, WaitingRoom } from '../../src/controller/applied-waiters.ts'
+import { WAITING_MAX, AppliedWaiters } from '../../src/controller/applied-waiters.ts'
 import { SynodError } from '../../src/errors.ts'
 import { VirtualClock } from '../support/virtual-clock.ts'
 
 function open() {
   const clock = new VirtualClock()
-  const room = new WaitingRoom()
+  const room = new AppliedWaiters()
   const reached = (slot: number, timeoutMs = 1_000) =>
     room.reached(slot, timeoutMs, (run, delayMs) => clock.later(run, delayMs))
   return { clock, room, reached }

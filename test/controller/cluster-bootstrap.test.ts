@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import {
-  Formation,
+  ClusterBootstrap,
   spreadConfiguration,
   type FirstConfiguration,
   type SeedStatus,
@@ -12,7 +12,7 @@ import { turns, VirtualClock } from '../support/virtual-clock.ts'
 /** A store that is formed by what is adopted. */
 interface Seed {
   status: SeedStatus
-  formation: Formation
+  formation: ClusterBootstrap
   readonly warnings: string[]
   readonly adopted: FirstConfiguration[]
   readonly learnsFrom: FirstConfiguration[]
@@ -89,11 +89,11 @@ class Seeds {
       isUp: true,
       isStopped: false,
     } as unknown as Seed
-    seed.formation = new Formation({
+    seed.formation = new ClusterBootstrap({
       self: status,
       seeds: this.ids.map(brokerId),
       ask: (id) => this.#ask(id),
-      tell: () => Promise.reject(new Error('Formation itself tells nobody.')),
+      tell: () => Promise.reject(new Error('ClusterBootstrap itself tells nobody.')),
       adopt: async (configuration) => {
         await turns(1)
         seed.adopted.push(configuration)

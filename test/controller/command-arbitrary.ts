@@ -5,7 +5,7 @@ import { DEFAULT_TOPIC_CONFIG, type TopicConfig } from '../../src/types/topic-se
 import { ENTRY_KIND, type Entry } from '../../src/paxos/state.ts'
 import { encodeCommand } from '../../src/controller/metadata/commands.ts'
 import type { AlterTopic, AskedTopic, Command, CreateTopic } from '../../src/controller/metadata/commands.ts'
-import type { OperationCommand, OperationWish } from '../../src/controller/metadata/operation-schema.ts'
+import type { OperationCommand, OperationSpec } from '../../src/controller/metadata/operation-schema.ts'
 import { entryAt, noopAt } from '../partition/entries.ts'
 
 export function brokerInfo(id: number, change: Partial<BrokerInfo> = {}): BrokerInfo {
@@ -93,7 +93,7 @@ const someBroker = fc.integer({ min: 1, max: 4 }).map(brokerId)
 
 const otherStore = fc.constantFrom(storeId('e'.repeat(32)), storeId('f'.repeat(32)))
 
-const wishArbitrary: fc.Arbitrary<OperationWish> = fc.oneof(
+const wishArbitrary: fc.Arbitrary<OperationSpec> = fc.oneof(
   {
     weight: 4,
     arbitrary: fc.record({

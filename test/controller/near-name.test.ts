@@ -1,21 +1,21 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
-import { editDistance, nearestName } from '../../src/controller/near-name.ts'
+import { editDistance, suggestName } from '../../src/controller/near-name.ts'
 
 test('a slip of the finger is found, another word is not', () => {
   const names = ['orders', 'payments', 'greetings', 'log']
-  assert.equal(nearestName('order', names), 'orders')
-  assert.equal(nearestName('oredrs', names), 'orders')
-  assert.equal(nearestName('ORDERS', names), 'orders')
-  assert.equal(nearestName('greetigns', names), 'greetings')
-  assert.equal(nearestName('lag', names), 'log')
-  assert.equal(nearestName('customers', names), undefined)
-  assert.equal(nearestName('x', []), undefined)
+  assert.equal(suggestName('order', names), 'orders')
+  assert.equal(suggestName('oredrs', names), 'orders')
+  assert.equal(suggestName('ORDERS', names), 'orders')
+  assert.equal(suggestName('greetigns', names), 'greetings')
+  assert.equal(suggestName('lag', names), 'log')
+  assert.equal(suggestName('customers', names), undefined)
+  assert.equal(suggestName('x', []), undefined)
 })
 
 test('the nearest of several is taken', () => {
-  assert.equal(nearestName('order', ['borders', 'orders']), 'orders')
+  assert.equal(suggestName('order', ['borders', 'orders']), 'orders')
 })
 
 test('the distance is that of the plain definition, and cut off above its limit', () => {

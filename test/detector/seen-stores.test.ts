@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { CONDEMNED, SeenStores, SIGHTINGS_MAX, STORES_MAX, TOLD_MAX } from '../../src/detector/seen-stores.ts'
+import { FENCED, SeenStores, SIGHTINGS_MAX, STORES_MAX, TOLD_MAX } from '../../src/detector/seen-stores.ts'
 import { storeId, type StoreId } from '../../src/types/ids.ts'
 
 function store(number: number): StoreId {
@@ -63,13 +63,13 @@ test('a store that was found to have forgotten is never trusted again, however f
   const seen = new SeenStores()
   seen.note({ storeId: A, bootId: 'first', walSeq: 5 })
   seen.takeNews()
-  seen.condemn(A)
+  seen.fence(A)
   assert.ok(seen.hasUrgentNews)
-  assert.deepEqual(seen.takeNews(), [{ storeId: A, bootId: '', walSeq: CONDEMNED }])
+  assert.deepEqual(seen.takeNews(), [{ storeId: A, bootId: '', walSeq: FENCED }])
   seen.note({ storeId: A, bootId: 'second', walSeq: 1_000 })
-  assert.equal(seen.lost(A, [{ bootId: 'second', recovered: 1_000 }]), CONDEMNED)
+  assert.equal(seen.lost(A, [{ bootId: 'second', recovered: 1_000 }]), FENCED)
   seen.takeNews()
-  seen.condemn(A)
+  seen.fence(A)
   assert.equal(seen.hasUrgentNews, false, 'That is no news.')
 })
 

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { Heartbeat, SeenStore, StoreStart } from '../../src/detector/heartbeat.ts'
-import { CONDEMNED } from '../../src/detector/seen-stores.ts'
+import { FENCED } from '../../src/detector/seen-stores.ts'
 import { hasShrunk, STARTS_MAX, withStart } from '../../src/detector/starts.ts'
-import { Witness } from '../../src/detector/storage-loss-detector.ts'
+import { StorageLossDetector } from '../../src/detector/storage-loss-detector.ts'
 import { brokerId, storeId, type BrokerId, type StoreId } from '../../src/types/ids.ts'
 import { sampleHeartbeat } from '../support/sample-messages.ts'
 
@@ -12,7 +12,7 @@ class Process {
   readonly id: BrokerId
   readonly storeId: StoreId
   readonly bootId: string
-  readonly witness: Witness
+  readonly witness: StorageLossDetector
   readonly starts: readonly StoreStart[]
   durableLsn: number
 
@@ -30,7 +30,7 @@ class Process {
     this.id = brokerId(id)
     this.storeId = storeId((options.store ?? String(id)).repeat(32))
     this.bootId = `${id}${boot}`
-    this.witness = new Witness({ storeId: this.storeId, bootId: this.bootId })
+    this.witness = new StorageLossDetector({ storeId: this.storeId, bootId: this.bootId })
     const { after, recovered } = options
     const noted = { storeId: this.storeId, starts: after?.starts ?? [] }
     this.starts = withStart(noted, this.storeId, { bootId: this.bootId, recovered }).starts
@@ -59,8 +59,8 @@ class Process {
     return [...this.witness.standing.answers]
   }
 
-  get isOutsider(): boolean {
-    return this.witness.standing.isOutsider
+  get isFenced(): boolean {
+    return this.witness.standing.isFenced
   }
 }
 
@@ -78,10 +78,10 @@ test('what a start wrote itself speaks for the next one, never against this one'
   one.durableLsn = 100
   one.meet(two)
   one.meet(two)
-  assert.equal(one.isOutsider, false)
+  assert.equal(one.isFenced, false)
   const next = new Process(1, 'b', { recovered: 100 })
   next.meet(two)
-  assert.deepEqual([next.isOutsider, next.answers], [false, [two.storeId]])
+  assert.deepEqual([next.isFenced, next.answers], [false, [two.storeId]])
 })
 
 test('a store that found less than somebody saw is an outsider, and everybody who hears so remembers it', () => {
@@ -91,13 +91,13 @@ test('a store that found less than somebody saw is an outsider, and everybody wh
   const old = new Process(1, 'b', { recovered: 99 })
   old.tell(two)
   assert.equal(two.tell(old), true)
-  assert.deepEqual([old.isOutsider, old.witness.lost, old.answers], [true, 100, []])
+  assert.deepEqual([old.isFenced, old.witness.lost, old.answers], [true, 100, []])
   old.tell(two)
-  assert.equal(two.witness.peer(old.id)?.isOutsider, true)
-  // It has grown beyond what was seen; a witness that was told condemns it all the same.
+  assert.equal(two.witness.peer(old.id)?.isFenced, true)
+  // It has grown beyond what was seen; a witness that was told fences it all the same.
   const grown = new Process(1, 'c', { recovered: 1_000 })
   grown.meet(two)
-  assert.deepEqual([grown.isOutsider, grown.witness.lost], [true, CONDEMNED])
+  assert.deepEqual([grown.isFenced, grown.witness.lost], [true, FENCED])
 })
 
 test('what a broker saw that is gone now is known to those whom it told', () => {
@@ -121,9 +121,9 @@ test('a witness that comes later objects too', () => {
   one.meet(three)
   const old = new Process(1, 'b', { recovered: 5 })
   old.meet(two)
-  assert.equal(old.isOutsider, false)
+  assert.equal(old.isFenced, false)
   old.meet(three)
-  assert.equal(old.isOutsider, true)
+  assert.equal(old.isFenced, true)
 })
 
 test('a witness that was started again knows what was noted', () => {
@@ -142,10 +142,10 @@ test("an outsider's answer does not count, its objection does", () => {
   assert.equal(two.witness.exclude(), true)
   assert.equal(two.witness.exclude(), false)
   one.meet(two)
-  assert.deepEqual([one.answers, one.isOutsider], [[], false])
+  assert.deepEqual([one.answers, one.isFenced], [[], false])
   const old = new Process(1, 'b', { recovered: 19 })
   old.meet(two)
-  assert.equal(old.isOutsider, true)
+  assert.equal(old.isFenced, true)
 })
 
 test('an answer to an earlier start is no answer to this one', () => {
@@ -166,7 +166,7 @@ test('a heartbeat of an earlier start that comes late accuses nobody', () => {
   next.meet(two)
   const third = new Process(1, 'c', { recovered: 50 })
   third.meet(two)
-  assert.deepEqual([next.isOutsider, third.isOutsider], [false, false])
+  assert.deepEqual([next.isFenced, third.isFenced], [false, false])
 })
 
 test('what was written since a loss does not hide it, however often the store starts before a witness is there', () => {
@@ -177,7 +177,7 @@ test('what was written since a loss does not hide it, however often the store st
   const second = new Process(1, 'b', { recovered: 1, after: one })
   const third = new Process(1, 'c', { recovered: 9, after: second })
   third.meet(two)
-  assert.deepEqual([third.isOutsider, third.witness.lost, third.answers], [true, 2, []])
+  assert.deepEqual([third.isFenced, third.witness.lost, third.answers], [true, 2, []])
 })
 
 test('a start that was lost as a whole with what it wrote is missed all the same', () => {
@@ -189,7 +189,7 @@ test('a start that was lost as a whole with what it wrote is missed all the same
   const second = new Process(1, 'c', { recovered: 4, after: first })
   const third = new Process(1, 'd', { recovered: 20, after: second })
   third.meet(two)
-  assert.deepEqual([third.isOutsider, third.witness.lost], [true, 8])
+  assert.deepEqual([third.isFenced, third.witness.lost], [true, 8])
 })
 
 test('a start that is older than all that its store tells of accuses nobody', () => {
@@ -202,7 +202,7 @@ test('a start that is older than all that its store tells of accuses nobody', ()
   }
   last.meet(two)
   assert.equal(last.starts.length, STARTS_MAX)
-  assert.deepEqual([last.isOutsider, last.answers], [false, [two.storeId]])
+  assert.deepEqual([last.isFenced, last.answers], [false, [two.storeId]])
 })
 
 test('a store that finds less than an earlier start of it had noted knows by itself that it has forgotten', () => {
@@ -229,11 +229,11 @@ test('a note of starts that is damaged or of another store is none', () => {
 })
 
 test('nothing is told and no answer counts before the store was read', () => {
-  const unread = new Witness({ storeId: storeId('1'.repeat(32)), bootId: 'a' })
+  const unread = new StorageLossDetector({ storeId: storeId('1'.repeat(32)), bootId: 'a' })
   assert.equal(unread.report(brokerId(2), 0), undefined)
   const two = new Process(2, 'a', { recovered: 0 })
   const heartbeat = two.heartbeat(new Process(1, 'a', { recovered: 0 }))
   const answer = { ...heartbeat, store: { ...heartbeat.store, view: { bootId: 'a', lost: 9 } } }
   assert.equal(unread.onHeartbeat(two.id, answer), false)
-  assert.equal(unread.standing.isOutsider, false)
+  assert.equal(unread.standing.isFenced, false)
 })

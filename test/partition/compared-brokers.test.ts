@@ -1,6 +1,11 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { EXCHANGE_MS, FULL_EXCHANGE_EVERY, LOOKS_MAX, LOOK_EVERY_MS } from '../../src/partition/hosting/consistency-checks.ts'
+import {
+  EXCHANGE_MS,
+  FULL_EXCHANGE_EVERY,
+  LOOKS_MAX,
+  LOOK_EVERY_MS,
+} from '../../src/partition/hosting/consistency-checks.ts'
 import { TestCluster } from '../support/cluster.ts'
 
 /** Until everything that was to be told of an idle group has been, or a difference is settled. */

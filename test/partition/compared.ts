@@ -1,4 +1,4 @@
-import { Digests, type ComparedReplica } from '../../src/partition/hosting/consistency-checks.ts'
+import { ConsistencyChecks, type ComparedReplica } from '../../src/partition/hosting/consistency-checks.ts'
 import type { Digest, Place } from '../../src/types/digest.ts'
 import { brokerId, groupId, slot, type BrokerId, type GroupId } from '../../src/types/ids.ts'
 import { VirtualClock } from '../support/virtual-clock.ts'
@@ -12,7 +12,7 @@ export interface Held {
 /** One broker with groups whose places the test sets; what it sends arrives at once, unless the test loses it. */
 class ComparedBroker {
   readonly id: BrokerId
-  readonly digests: Digests
+  readonly digests: ConsistencyChecks
   readonly groups = new Map<GroupId, Held>()
   readonly told: { readonly group: number; readonly from: number; readonly commit: number }[] = []
   readonly errors: string[] = []
@@ -23,7 +23,7 @@ class ComparedBroker {
   constructor(id: number, world: Compared) {
     this.id = brokerId(id)
     this.#world = world
-    this.digests = new Digests({
+    this.digests = new ConsistencyChecks({
       self: this.id,
       clock: world.clock,
       replicas: () => [...this.groups.keys()].map((group) => this.#replica(group)),
@@ -96,7 +96,7 @@ export class Compared {
     for (const [place, each] of held.entries()) this.brokers[place]!.groups.set(groupId(group), { ...each })
   }
 
-  /** Digests since the last call. */
+  /** ConsistencyChecks since the last call. */
   takeSent(): readonly Digest[] {
     return this.brokers.flatMap(({ sent }) => sent.splice(0).map(({ digest }) => digest))
   }

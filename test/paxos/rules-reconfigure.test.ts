@@ -424,7 +424,7 @@ test('1.12: a store that came in the place of a voter learns and takes over its 
   const peers = new Map(
     [2, 3].map((id) => {
       const links = new Set([1, 2, 3].map(brokerId))
-      const store = { storeId: id === 2 ? anew.store : replicaOf(3).store, isOutsider: false }
+      const store = { storeId: id === 2 ? anew.store : replicaOf(3).store, isFenced: false }
       return [
         brokerId(id),
         { alive: true, bootId: `${id}#1`, stalled: false, draining: false, full: false, links, store },

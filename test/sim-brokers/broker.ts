@@ -220,7 +220,7 @@ export class SimulatedBroker {
       clock,
       wallMs: () => this.#trueMs + this.#wallErrorMs,
       bootId: `boot-${this.id}-${life}`,
-      drawId: () => `id-${this.id}-${++this.#drawnIds}`,
+      newId: () => `id-${this.id}-${++this.#drawnIds}`,
       logger: this.#logger(),
       stages: NO_STAGES,
       exchangeMs: this.#scene.swarm.exchangeMs,
@@ -235,7 +235,7 @@ export class SimulatedBroker {
 
   async #openStore(life: number, clock: ProcessClock): Promise<JournaledStore> {
     const { queue } = this.#scene
-    await this.disk.setAsideOutsider()
+    await this.disk.setAsideFenced()
     const user: DiskUser = {
       nowMs: () => clock.nowMs(),
       schedule: (run, delayMs) => queue.after(delayMs / this.#clockRate, () => this.#inProcess(life, run)),

@@ -1,5 +1,5 @@
 import { DamageWatch } from '../../src/broker/monitors/damage-watch.ts'
-import { Vouching } from '../../src/broker/membership/vote-eligibility.ts'
+import { VoteEligibility } from '../../src/broker/membership/vote-eligibility.ts'
 import { Router } from '../../src/partition/routing/router.ts'
 import { JournaledStore } from '../../src/storage/journaled-store.ts'
 import { PeerUnreachable } from '../../src/transport/transport.ts'
@@ -44,7 +44,7 @@ export const DAMAGE_MUTANTS: readonly BrokersMutant[] = [
     name: 'never-noticed',
     about: 'A broker that is told that its disk has forgotten goes on as if nothing were.',
     swarm: { brokerCount: 3, harm: 'restore' },
-    install: () => replaced(Vouching.prototype, 'forgotten', () => () => {}),
+    install: () => replaced(VoteEligibility.prototype, 'forgotten', () => () => {}),
   },
   {
     name: 'starts-unaware',

@@ -2,7 +2,7 @@ import type { Effect } from '../../src/paxos/effects.ts'
 import { Detector } from '../../src/detector/detector.ts'
 import { SynodError } from '../../src/errors.ts'
 import { FormerRequests } from '../../src/controller/metadata/request-history.ts'
-import { WaitingRoom } from '../../src/controller/applied-waiters.ts'
+import { AppliedWaiters } from '../../src/controller/applied-waiters.ts'
 import { Heartbeats } from '../../src/partition/hosting/heartbeats.ts'
 import { Partition } from '../../src/partition/log/partition.ts'
 import { Proposals } from '../../src/partition/replica/proposals.ts'
@@ -230,7 +230,7 @@ export const MUTANTS: readonly BrokersMutant[] = [
     name: 'not-learned',
     about: 'A broker answers a change of topics before it knows of it itself.',
     swarm: { administratorCount: 2, administerEveryMs: 100 },
-    install: () => replaced(WaitingRoom.prototype, 'reached', () => () => Promise.resolve()),
+    install: () => replaced(AppliedWaiters.prototype, 'reached', () => () => Promise.resolve()),
   },
   {
     name: 'forgets-requests',

@@ -1,4 +1,4 @@
-import { OperationRounds } from '../../src/controller/operations/operation-reconciler.ts'
+import { OperationReconciler } from '../../src/controller/operations/operation-reconciler.ts'
 import { Hosting } from '../../src/partition/hosting/hosting.ts'
 import { Router } from '../../src/partition/routing/router.ts'
 import type { BrokerId, GroupId } from '../../src/types/ids.ts'
@@ -25,10 +25,10 @@ export const OPERATION_MUTANTS: readonly BrokersMutant[] = [
     install: () => {
       let isFirst = true
       return replaced(
-        OperationRounds.prototype,
+        OperationReconciler.prototype,
         'start',
         (start) =>
-          function (this: OperationRounds) {
+          function (this: OperationReconciler) {
             if (isFirst) start.call(this)
             isFirst = false
           },

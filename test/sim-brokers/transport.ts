@@ -16,7 +16,7 @@ import { decodeMessage } from '../../src/transport/codec/message-codec.ts'
 import { messageKindOf } from '../../src/transport/codec/message-fields.ts'
 import {
   PeerUnreachable,
-  type Formation,
+  type ClusterBootstrap,
   type Hello,
   type PeerAddress,
   type PeerRequest,
@@ -128,7 +128,7 @@ export class SimulatedTransport implements Transport {
   }
 
   /** As `tellFormation` of the real transport. */
-  tellFormation({ port }: PeerAddress, formation: Formation): Promise<void> {
+  tellFormation({ port }: PeerAddress, formation: ClusterBootstrap): Promise<void> {
     return this.#found(brokerId(port - BASE_PORT), (end) =>
       end.handlers.onForm(this.#id, structuredClone(formation)),
     )

@@ -1,6 +1,6 @@
 import type { BrokerId, GroupId } from '../../src/types/ids.ts'
 import type { Digest } from '../../src/types/digest.ts'
-import { Digests } from '../../src/partition/hosting/consistency-checks.ts'
+import { ConsistencyChecks } from '../../src/partition/hosting/consistency-checks.ts'
 import type { GroupHost } from './group-host.ts'
 import { Violation } from './judge.ts'
 import type { Scene } from './scene.ts'
@@ -17,10 +17,10 @@ export interface Comparing {
 }
 
 /** The production code that compares replicas, on a simulated broker. A difference is a finding, whoever would have to stop. */
-export function openDigests(broker: Comparing): Digests {
+export function openDigests(broker: Comparing): ConsistencyChecks {
   const { id, scene, hosts } = broker
   const { digestEveryMs } = scene.swarm
-  const digests = new Digests({
+  const digests = new ConsistencyChecks({
     self: id,
     exchangeMs: digestEveryMs,
     clock: {

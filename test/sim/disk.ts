@@ -181,7 +181,7 @@ export class Disk {
   }
 
   /** As the start of a broker does: a store that was found to have forgotten is not used again, an empty one takes its place. */
-  async setAsideOutsider(): Promise<void> {
+  async setAsideFenced(): Promise<void> {
     const { storeId: replaced } = this
     const { storeId: outsider } = ((await this.notes.read('outsider')) ?? {}) as { readonly storeId?: string }
     if (outsider === replaced) await this.setAside()

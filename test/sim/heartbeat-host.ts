@@ -2,7 +2,7 @@ import type { BrokerId, GroupId } from '../../src/types/ids.ts'
 import { Detector } from '../../src/detector/detector.ts'
 import type { Heartbeat, SeenStore, StoreStart } from '../../src/detector/heartbeat.ts'
 import { hasShrunk, withStart } from '../../src/detector/starts.ts'
-import { Witness } from '../../src/detector/storage-loss-detector.ts'
+import { StorageLossDetector } from '../../src/detector/storage-loss-detector.ts'
 import type { JournaledStore } from '../../src/storage/journaled-store.ts'
 import { ADMITTED } from '../support/admitted.ts'
 import type { GroupHost } from './group-host.ts'
@@ -26,7 +26,7 @@ export interface HeartbeatHostOptions {
 /** Drives the failure detector and the witness of one process, as `src/partition/hosting/heartbeats.ts` does. */
 export class HeartbeatHost {
   readonly detector: Detector
-  readonly witness: Witness
+  readonly witness: StorageLossDetector
   private readonly options: HeartbeatHostOptions
 
   constructor(options: HeartbeatHostOptions) {
@@ -37,19 +37,19 @@ export class HeartbeatHost {
       [...scene.brokers.keys()].filter((id) => id !== self),
       options.nowMs(),
     )
-    this.witness = new Witness({ storeId: store.identity.storeId, bootId })
+    this.witness = new StorageLossDetector({ storeId: store.identity.storeId, bootId })
     this.witness.began(options.starts, options.remembered)
-    if (store.hasForgotten || hasShrunk(options.starts)) this.witness.exclude()
+    if (store.hasLostWrites || hasShrunk(options.starts)) this.witness.exclude()
   }
 
-  tellStanding(): void {
+  publishStoreStatus(): void {
     const { self, scene, hosts } = this.options
     const { standing } = this.witness
-    if (standing.isOutsider) scene.oracles.excluded(self)
-    for (const host of hosts.values()) this.tellStandingTo(host)
+    if (standing.isFenced) scene.oracles.excluded(self)
+    for (const host of hosts.values()) this.sendStoreStatusTo(host)
   }
 
-  tellStandingTo(host: GroupHost): void {
+  sendStoreStatusTo(host: GroupHost): void {
     const { standing } = this.witness
     host.step(this.options.scene.mutant.isUnasked === true ? ADMITTED : { kind: 'standing', standing })
   }
@@ -76,12 +76,12 @@ export class HeartbeatHost {
   receive(from: BrokerId, heartbeat: Heartbeat): void {
     const { witness, detector, options } = this
     const isNewProcess = witness.peer(from)?.bootId !== heartbeat.bootId
-    const hasStandingChanged = witness.onHeartbeat(from, heartbeat)
+    const hasStoreStatusChanged = witness.onHeartbeat(from, heartbeat)
     const seen = witness.takeNews()
     if (seen !== undefined) options.remember(seen)
     detector.onHeartbeat(from, heartbeat, options.nowMs())
     if (isNewProcess) this.send(from)
-    if (hasStandingChanged) this.tellStanding()
+    if (hasStoreStatusChanged) this.publishStoreStatus()
   }
 
   private get toldLsn(): number {

@@ -138,7 +138,7 @@ export class Membership {
   private isLost({ broker, store }: Replica): boolean {
     const { atlas, brokers, oracles } = this.scene
     return (
-      broker === atlas.forgetful && oracles.hasForgotten(broker) && brokers.get(broker)?.self.store === store
+      broker === atlas.forgetful && oracles.hasLostWrites(broker) && brokers.get(broker)?.self.store === store
     )
   }
 

@@ -5,7 +5,7 @@ import { formatBallot } from '../../src/paxos/ballot.ts'
 import type { Write } from '../../src/paxos/effects.ts'
 import type { LinkView, PeerView } from '../../src/paxos/link-view.ts'
 import type { Message } from '../../src/paxos/messages.ts'
-import type { Digests } from '../../src/partition/hosting/consistency-checks.ts'
+import type { ConsistencyChecks } from '../../src/partition/hosting/consistency-checks.ts'
 import { DamagedStoreError } from '../../src/storage/storage-errors.ts'
 import type { JournaledStore } from '../../src/storage/journaled-store.ts'
 import { bootHosts, createHost } from './boot.ts'
@@ -29,7 +29,7 @@ const TICKS_AT_ONCE_MAX = 50
 /** What lives from a start to a crash. */
 interface Process {
   readonly heartbeats: HeartbeatHost
-  readonly digests: Digests
+  readonly digests: ConsistencyChecks
   readonly hosts: Map<GroupId, GroupHost>
   /** Replicas that are about to be gone from the disk. */
   readonly dropping: Map<GroupId, GroupHost>
@@ -173,8 +173,8 @@ export class SimulatedBroker {
   }
 
   /** It keeps its store, and votes in nothing. */
-  get isOutsider(): boolean {
-    return this.process?.heartbeats.witness.standing.isOutsider === true
+  get isFenced(): boolean {
+    return this.process?.heartbeats.witness.standing.isFenced === true
   }
 
   receiveDigest(from: BrokerId, digest: Digest): void {
@@ -264,7 +264,7 @@ export class SimulatedBroker {
     const host = process.create(group)
     process.hosts.set(group, host)
     host.step({ kind: 'links', links: process.heartbeats.detector.view })
-    process.heartbeats.tellStandingTo(host)
+    process.heartbeats.sendStoreStatusTo(host)
   }
 
   /** As a leader: marks, and trims up to the `place`th of the marks it knows, if there is one. */
@@ -320,7 +320,11 @@ export class SimulatedBroker {
     try {
       hosts = await bootHosts(options, () => this.life === life)
     } catch (error) {
-      if (!(error instanceof DamagedStoreError) || !scene.oracles.hasForgotten(this.id) || this.life !== life)
+      if (
+        !(error instanceof DamagedStoreError) ||
+        !scene.oracles.hasLostWrites(this.id) ||
+        this.life !== life
+      )
         throw error
       return this.replaceStore(life)
     }
@@ -359,7 +363,7 @@ export class SimulatedBroker {
       const host = this.host(group)
       if (host !== undefined) this.arrangeTick(host)
     }
-    heartbeats.tellStanding()
+    heartbeats.publishStoreStatus()
     queue.after(this.random.between(0, scene.swarm.heartbeatMs), () => this.beat(life))
   }
 
@@ -371,7 +375,11 @@ export class SimulatedBroker {
     await this.boot(life)
   }
 
-  private digests(life: number, hosts: Process['hosts'], detector: HeartbeatHost['detector']): Digests {
+  private digests(
+    life: number,
+    hosts: Process['hosts'],
+    detector: HeartbeatHost['detector'],
+  ): ConsistencyChecks {
     const { scene } = this
     return openDigests({
       id: this.id,
@@ -479,7 +487,6 @@ export class SimulatedBroker {
     host.tickAtMs = atMs
     queue.after(atMs - queue.nowMs, () => this.whenAwake(() => this.tick(host, atMs)))
   }
-
   private tick(host: GroupHost, atMs: number): void {
     if (host.tickAtMs !== atMs || this.host(host.group) !== host) return
     const { nowMs } = this.scene.queue

@@ -69,8 +69,8 @@ export class Oracles {
   }
 
   /** Its disk has lost what it had confirmed. */
-  hasForgotten(broker: BrokerId): boolean {
-    return [...this.groups.values()].some(({ truth }) => truth.hasForgotten(broker))
+  hasLostWrites(broker: BrokerId): boolean {
+    return [...this.groups.values()].some(({ truth }) => truth.hasLostWrites(broker))
   }
 
   /** The highest slot that anybody applied. */
@@ -183,7 +183,7 @@ export class Oracles {
   excluded(broker: BrokerId): void {
     for (const [group, { truth }] of this.groups)
       this.judge.demand(
-        truth.hasForgotten(broker),
+        truth.hasLostWrites(broker),
         'outsider',
         () => `broker ${broker} is called an outsider of g${group}, and has forgotten nothing`,
       )
@@ -244,7 +244,7 @@ export class Oracles {
   recovered(broker: BrokerId, found: RecoveredGroup, pending: readonly (readonly Write[])[]): void {
     const { judge } = this
     const { truth, outcomes } = this.of(found.group)
-    if (truth.hasForgotten(broker) && truth.foundAnew(broker, shadowOf(found, truth))) return
+    if (truth.hasLostWrites(broker) && truth.foundAnew(broker, shadowOf(found, truth))) return
     const expected = truth.durableOf(broker).copy()
     let count = 0
     while (!isFound(found, expected) && count < pending.length)

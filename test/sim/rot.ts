@@ -103,7 +103,7 @@ export async function scrub(scene: Scene, id: BrokerId): Promise<number> {
 export async function readBack(scene: Scene, id: BrokerId, group: GroupId): Promise<void> {
   const broker = scene.brokers.get(id)
   const host = broker?.host(group)
-  if (broker?.store === undefined || host === undefined || broker.isOutsider) return
+  if (broker?.store === undefined || host === undefined || broker.isFenced) return
   const { logStart, commit, role } = host.paxos
   if (logStart.slot > commit || role === 'retired') return
   scene.stir()

@@ -170,7 +170,7 @@ export class Truth {
     return outside.store === undefined || !this.isGivenVote({ broker, store: outside.store }, configuration)
   }
 
-  hasForgotten(broker: BrokerId): boolean {
+  hasLostWrites(broker: BrokerId): boolean {
     return this.outside.has(broker)
   }
 

@@ -262,7 +262,7 @@ class World implements Scene {
       for (const voter of newest.voters) {
         const broker = this.brokers.get(voter.broker) as SimulatedBroker
         // An outsider stays as it is until its store is replaced.
-        if (!broker.isUp || broker.isOutsider || this.isStranded(broker, voter, group)) continue
+        if (!broker.isUp || broker.isFenced || this.isStranded(broker, voter, group)) continue
         const paxos = broker.host(group)?.paxos
         if (paxos?.role === 'leader') leaderCount++
         if ((paxos?.damagedCount ?? 0) > 0) return false
@@ -286,7 +286,7 @@ class World implements Scene {
   private isIdle(): boolean {
     for (const broker of this.brokers.values()) {
       // Who has no vote asks for what is chosen, again and again; an outsider keeps the end of its log.
-      if (hasNewStore(this, broker.id, broker.disk.storeId) || broker.isOutsider) continue
+      if (hasNewStore(this, broker.id, broker.disk.storeId) || broker.isFenced) continue
       for (const host of broker.hosts) {
         const { deadlineMs, memoryBytes } = host.paxos
         if (isVoting(this, broker.id, host) && (deadlineMs !== undefined || memoryBytes > 0)) return false

@@ -68,24 +68,24 @@ export function logStoreSuite(name: string, newDisk: (t: TestContext) => OpenSto
       const { open, store, log } = await start(t)
       await persist(store, GROUP, [log.promise(1)])
       const { next: whole } = await restart(t, open, store)
-      assert.equal(whole.hasForgotten, false)
+      assert.equal(whole.hasLostWrites, false)
       const { storeId } = whole.identity
       const proof = { storeId, walSeq: whole.durableLsn + 1 }
       await whole.close()
       const lost = await open(new TestHost().options())
       await lost.notes.write('clean', proof)
       await lost.recover()
-      assert.equal(lost.hasForgotten, true)
+      assert.equal(lost.hasLostWrites, true)
       await lost.begin()
       const { next: later } = await restart(t, open, lost)
-      assert.equal(later.hasForgotten, true, 'The proof is kept.')
+      assert.equal(later.hasLostWrites, true, 'The proof is kept.')
     })
 
     test('a note that cannot be read is no note, and one of another store says nothing', async (t) => {
       const { open, store } = await start(t)
       await store.notes.write('clean', { storeId: 'f'.repeat(32), walSeq: 99 })
       const { next } = await restart(t, open, store)
-      assert.equal(next.hasForgotten, false)
+      assert.equal(next.hasLostWrites, false)
       await next.notes.write('seen', [1, 2, 3])
       assert.deepEqual(await next.notes.read('seen'), [1, 2, 3])
       await next.notes.remove('seen')

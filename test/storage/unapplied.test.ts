@@ -24,7 +24,7 @@ async function withoutIndex(known: number, ...groups: readonly GroupId[]): Promi
 async function handedOut(disk: MemoryDisk, unappliedBytesMax: number) {
   const store = await openMemoryStore(disk, new TestHost().options({ unappliedBytesMax }))
   const found = await store.recover()
-  return found.map(({ deferredTo, tail }) => [deferredTo, ...tail.map(({ body }) => String(body))])
+  return found.map(({ replayedThrough, tail }) => [replayedThrough, ...tail.map(({ body }) => String(body))])
 }
 
 test('a start leaves on the disk what is chosen and too much to be held, and hands out the rest', async () => {

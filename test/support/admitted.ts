@@ -11,5 +11,5 @@ class Everybody extends Set<StoreId> {
 /** The standing of a replica for tests that are about something else: all others have answered, and nobody objects. */
 export const ADMITTED: Extract<PaxosEvent, { kind: 'standing' }> = {
   kind: 'standing',
-  standing: { isOutsider: false, answers: new Everybody() },
+  standing: { isFenced: false, answers: new Everybody() },
 }

@@ -95,7 +95,7 @@ export const arbitraryHeartbeat: Arbitrary<Heartbeat> = fc.record({
     storeId: store,
     starts: fc.array(plain({ bootId, recovered: count }), { minLength: 1, maxLength: 8 }),
     durableLsn: count,
-    isOutsider: fc.boolean(),
+    isFenced: fc.boolean(),
     view: plain({ bootId, lost: count }),
     seen: fc.array(plain({ storeId: store, bootId, walSeq: count }), { maxLength: 8 }),
   }),

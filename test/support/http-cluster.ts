@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto'
 import type { TestContext } from 'node:test'
 import { HttpTransport } from '../../src/transport/http-transport.ts'
 import type {
-  Formation,
+  ClusterBootstrap,
   Hello,
   PeerAddress,
   PeerRequest,
@@ -26,7 +26,7 @@ export class RecordingHandlers implements TransportHandlers {
   readonly digests: { readonly from: BrokerId; readonly digest: Digest }[] = []
   readonly refused: { readonly peer: BrokerId; readonly atMs: number }[] = []
   readonly heard: BrokerId[] = []
-  readonly formations: Formation[] = []
+  readonly formations: ClusterBootstrap[] = []
   readonly typed: Received[] = []
   readonly twins: string[] = []
   hello: Hello | undefined
@@ -50,7 +50,7 @@ export class RecordingHandlers implements TransportHandlers {
     this.refused.push({ peer, atMs: performance.now() })
   }
 
-  onTwin(detail: string): void {
+  onDuplicateBrokerId(detail: string): void {
     this.twins.push(detail)
   }
 
@@ -76,7 +76,7 @@ export class RecordingHandlers implements TransportHandlers {
     return this.hello
   }
 
-  onForm(from: BrokerId, formation: Formation): Promise<void> {
+  onForm(from: BrokerId, formation: ClusterBootstrap): Promise<void> {
     this.formations.push(formation)
     return this.onFormDo(from, formation)
   }

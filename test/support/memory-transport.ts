@@ -16,7 +16,7 @@ import { messageKindOf } from '../../src/transport/codec/message-fields.ts'
 import {
   PeerLost,
   PeerUnreachable,
-  type Formation,
+  type ClusterBootstrap,
   type Hello,
   type PeerAddress,
   type PeerRequest,
@@ -100,7 +100,7 @@ export class MemoryNetwork {
   }
 
   /** As `tellFormation` of the real transport. */
-  async tellFormation(from: BrokerId, to: BrokerId, formation: Formation): Promise<void> {
+  async tellFormation(from: BrokerId, to: BrokerId, formation: ClusterBootstrap): Promise<void> {
     await nextTurn()
     await this.#reachable(from, to).handlers.onForm(from, structuredClone(formation))
   }

@@ -42,7 +42,7 @@ export function sampleReport(more: Partial<StoreReport> = {}): StoreReport {
     storeId: storeId('a'.repeat(32)),
     starts: [{ bootId: 'sample', recovered: 0 }],
     durableLsn: 0,
-    isOutsider: false,
+    isFenced: false,
     view: { bootId: '', lost: 0 },
     seen: [],
     ...more,

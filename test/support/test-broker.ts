@@ -110,7 +110,7 @@ export class TestBroker {
       clock,
       wallMs,
       bootId: randomUUID(),
-      drawId: randomUUID,
+      newId: randomUUID,
       logger: this.#logger(),
       stages: NO_STAGES,
       publicUrl: () => `http://broker-${this.id}`,

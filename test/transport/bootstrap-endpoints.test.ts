@@ -5,13 +5,13 @@ import { test } from 'node:test'
 import { SynodError } from '../../src/errors.ts'
 import { askHello, FORM_PATH, HELLO_PATH, tellFormation } from '../../src/transport/bootstrap-endpoints.ts'
 import { freshNonce, HEADER, prove } from '../../src/transport/lanes/lane-handshake.ts'
-import { PeerUnreachable, type Formation, type Hello } from '../../src/transport/transport.ts'
+import { PeerUnreachable, type ClusterBootstrap, type Hello } from '../../src/transport/transport.ts'
 import { brokerId } from '../../src/types/ids.ts'
 import { startBroker, TEST_SECRET } from '../support/http-cluster.ts'
 
 const STORE = 'ab'.repeat(16)
 const HELLO: Hello = { brokerId: brokerId(1), storeId: STORE, clusterId: '', empty: true }
-const FORMATION: Formation = { clusterId: 'c1', voters: [{ broker: brokerId(1), store: STORE }] }
+const FORMATION: ClusterBootstrap = { clusterId: 'c1', voters: [{ broker: brokerId(1), store: STORE }] }
 const ASKER = { self: brokerId(2), secret: TEST_SECRET, timeoutMs: 2_000 }
 
 interface Answer {

@@ -1,11 +1,15 @@
 import { CONTROLLER_GROUP, NO_SLOT, storeId, type BrokerId, type Replica } from '../../types/ids.ts'
 import type { BrokerConfig } from '../../config.ts'
-import { Formation, spreadConfiguration, type FirstConfiguration } from '../../controller/cluster-bootstrap.ts'
+import {
+  ClusterBootstrap,
+  spreadConfiguration,
+  type FirstConfiguration,
+} from '../../controller/cluster-bootstrap.ts'
 import type { StartOfGroup } from '../../partition/group.ts'
 import { initialState, type StateRecord } from '../../paxos/state.ts'
 import type { Replica as ReplicaId } from '../../types/ids.ts'
 import type { LogStore, RecoveredGroup } from '../../storage/log-store.ts'
-import type { Formation as ToldFormation, Hello, PeerAddress } from '../../transport/transport.ts'
+import type { ClusterBootstrap as ToldFormation, Hello, PeerAddress } from '../../transport/transport.ts'
 import { PeerAddresses } from './peer-addresses.ts'
 
 export interface MembershipOptions {
@@ -36,7 +40,7 @@ export class Membership {
   readonly seedAddresses: ReadonlyMap<BrokerId, PeerAddress>
   readonly addresses: PeerAddresses
   readonly #options: MembershipOptions
-  readonly #formation: Formation
+  readonly #formation: ClusterBootstrap
   #first: StateRecord | undefined
   /** The store is read: only now it takes writes, and is known to hold no group yet. */
   #isStoreRead = false
@@ -49,7 +53,7 @@ export class Membership {
     const others = config.seeds.filter((seed) => seed.id !== config.brokerId)
     this.seedAddresses = new Map(others.map((seed) => [seed.id, { host: seed.host, port: seed.port }]))
     this.addresses = new PeerAddresses(config.brokerId, this.seedAddresses)
-    this.#formation = new Formation({
+    this.#formation = new ClusterBootstrap({
       ...this.#calls(),
       seeds: [config.brokerId, ...this.seedAddresses.keys()],
       adopt: (configuration) => this.#adopt(configuration, FIRST_NUMBER),

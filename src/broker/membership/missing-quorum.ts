@@ -16,7 +16,7 @@ export interface MetadataReplica {
  * One sentence for an operator whose broker finds no controller: who of those that choose one is heard, and what is missing.
  * A broker that is heard and does not hear this one, or that runs on another store than the one with the vote, cannot help.
  */
-export function whyNoController({ self, configuration, leader, isVoter, view }: MetadataReplica): string {
+export function missingQuorumReason({ self, configuration, leader, isVoter, view }: MetadataReplica): string {
   const { voters } = configuration
   const majority = Math.floor(voters.length / 2) + 1
   const others = voters.filter(({ broker }) => broker !== self)
@@ -42,7 +42,7 @@ export function whyNoController({ self, configuration, leader, isVoter, view }: 
 
 function whyVoiceless(self: BrokerId, votingStore: string, peer: PeerView | undefined): string | undefined {
   if (peer === undefined || !peer.alive) return 'is not heard'
-  if (peer.store?.isOutsider === true) return 'has a disk that forgot'
+  if (peer.store?.isFenced === true) return 'has a disk that forgot'
   if (peer.store !== undefined && peer.store.storeId !== votingStore) return 'has another store'
   if (!peer.links.has(self)) return 'does not hear this one in time'
   return undefined

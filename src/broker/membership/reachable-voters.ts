@@ -10,7 +10,7 @@ const PAUSE_MS = 1_000
  * Which brokers of the cluster answer at these addresses, and with which stores. Only where nobody listens they are taken for dead:
  * whoever does may be a broker that stands still and goes on, and what it has acknowledged would be lost. Error: 'would-lose-quorum'.
  */
-export async function livingVoters(
+export async function reachableVoters(
   addresses: readonly PeerAddress[],
   clusterId: string,
   askHello: (address: PeerAddress) => Promise<Hello>,

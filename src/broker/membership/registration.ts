@@ -3,12 +3,12 @@ import type { Logger } from '../../observability/logger.ts'
 import type { LoopClock } from '../../partition/replica/loop.ts'
 import type { PeerAddress } from '../../transport/transport.ts'
 import type { ControlPlane } from '../control-plane.ts'
-import { whyNoController } from './missing-quorum.ts'
-import type { Vouching } from './vote-eligibility.ts'
+import { missingQuorumReason } from './missing-quorum.ts'
+import type { VoteEligibility } from './vote-eligibility.ts'
 
 export interface RegistrationOptions {
   readonly control: ControlPlane
-  readonly vouching: Vouching
+  readonly vouching: VoteEligibility
   readonly clock: LoopClock
   readonly logger: Logger
   /** Where clients and other brokers reach this one. */
@@ -41,7 +41,7 @@ export class Registration {
   get whyWaiting(): string {
     const { group, links, self } = this.#options.control
     const { configuration, leader, isVoter } = group.replica.paxos
-    return whyNoController({ self, configuration, leader, isVoter, view: links })
+    return missingQuorumReason({ self, configuration, leader, isVoter, view: links })
   }
 
   /** Tried until it succeeds: without a controller there is nobody to tell. Rejects with what must end the broker. */
@@ -49,7 +49,7 @@ export class Registration {
     const { control, vouching, logger, clock, addresses } = this.#options
     const startMs = clock.nowMs()
     // A broker that has forgotten learns nothing, so that it would wait for ever to see itself registered.
-    while (!this.#options.isStopped() && !vouching.hasForgotten) {
+    while (!this.#options.isStopped() && !vouching.hasLostWrites) {
       try {
         await control.register(addresses())
         if (vouching.reason !== undefined)

@@ -1,8 +1,8 @@
 import type { StoreId } from '../../types/ids.ts'
 import type { SeenStore } from '../../detector/heartbeat.ts'
-import { CONDEMNED } from '../../detector/seen-stores.ts'
+import { FENCED } from '../../detector/seen-stores.ts'
 import { hasShrunk, withStart, type NotedStarts } from '../../detector/starts.ts'
-import type { Witness } from '../../detector/storage-loss-detector.ts'
+import type { StorageLossDetector } from '../../detector/storage-loss-detector.ts'
 import type { Heartbeats } from '../../partition/hosting/heartbeats.ts'
 import type { LoopClock } from '../../partition/replica/loop.ts'
 import type { LogStore } from '../../storage/log-store.ts'
@@ -12,10 +12,10 @@ const NOTE_EVERY_MS = 10_000
 /** Sooner when a store was found to have forgotten. */
 const LOOK_EVERY_MS = 1_000
 
-export interface VouchingOptions {
-  readonly store: Pick<LogStore, 'begin' | 'recoveredLsn' | 'hasForgotten' | 'notes' | 'identity'>
+export interface VoteEligibilityOptions {
+  readonly store: Pick<LogStore, 'begin' | 'recoveredLsn' | 'hasLostWrites' | 'notes' | 'identity'>
   readonly bootId: string
-  readonly witness: Witness
+  readonly witness: StorageLossDetector
   readonly heartbeats: Pick<Heartbeats, 'exclude'>
   readonly clock: Pick<LoopClock, 'later' | 'nowMs'>
   error(sentence: string): void
@@ -26,8 +26,8 @@ export interface VouchingOptions {
  * Whether this broker's store may vote, and what this broker remembers of the others' (consensus 1.16, 'Silent loss of the
  * newest writes'): keeps the witness' knowledge over a restart, and a store out of every vote that forgot something.
  */
-export class Vouching {
-  readonly #options: VouchingOptions
+export class VoteEligibility {
+  readonly #options: VoteEligibilityOptions
   #reason: string | undefined
   #waiting: string | undefined
   #timer: { cancel(): void } | undefined
@@ -35,7 +35,7 @@ export class Vouching {
   #writing: Promise<void> = Promise.resolve()
   #isStopped = false
 
-  constructor(options: VouchingOptions) {
+  constructor(options: VoteEligibilityOptions) {
     this.#options = options
   }
 
@@ -44,7 +44,7 @@ export class Vouching {
     return this.#reason ?? this.#waiting
   }
 
-  get hasForgotten(): boolean {
+  get hasLostWrites(): boolean {
     return this.#reason !== undefined
   }
 
@@ -54,7 +54,7 @@ export class Vouching {
     await store.begin()
     const { starts } = await this.#noteStart()
     witness.began(starts, seenStores(await store.notes.read('seen')))
-    const isLost = store.hasForgotten || hasShrunk(starts)
+    const isLost = store.hasLostWrites || hasShrunk(starts)
     if (isLost || (await store.notes.read('outsider')) !== undefined) heartbeats.exclude()
     this.#look()
   }
@@ -97,7 +97,7 @@ export class Vouching {
   }
 
   /** The store is damaged as a whole: the next start sets it aside. */
-  async condemn(damage: string): Promise<void> {
+  async fence(damage: string): Promise<void> {
     const { store } = this.#options
     await this.#write(() =>
       store.notes.write('outsider', { storeId: store.identity.storeId, reason: damage }),
@@ -116,7 +116,7 @@ export class Vouching {
     const found = `this start found its journal up to number ${store.recoveredLsn}`
     const { lost } = witness
     if (lost === undefined) return `${subject}: ${found}, an earlier one knew it longer.`
-    return lost === CONDEMNED
+    return lost === FENCED
       ? `${subject}: other brokers found that out before.`
       : `${subject}: ${found}, another broker saw number ${lost}.`
   }

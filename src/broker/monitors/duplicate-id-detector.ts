@@ -4,7 +4,7 @@ const CERTAIN_AFTER_MS = 15_000
 const SERIES_GAP_MS = 3_000
 
 /** Finds out whether another process runs under the id of this broker, by how long the others refuse this one for it. */
-export class TwinWatch {
+export class DuplicateIdDetector {
   #sinceMs = -Infinity
   #lastMs = -Infinity
 

@@ -12,7 +12,7 @@ import { LevelLogStore } from '../../storage/leveldb/level-log-store.ts'
 import type { LogStore, RecoveredGroup } from '../../storage/log-store.ts'
 import type { Hello, PeerAddress } from '../../transport/transport.ts'
 import { heldMetadata } from './held-metadata.ts'
-import { livingVoters } from '../membership/reachable-voters.ts'
+import { reachableVoters } from '../membership/reachable-voters.ts'
 import { foundingCalls } from '../network.ts'
 import { lastHeld, writeRecovery, type RecoveryNote } from './write-recovery.ts'
 
@@ -90,13 +90,13 @@ async function recover(
   const own = found.find(({ group }) => group === CONTROLLER_GROUP)
   if (own === undefined || clusterId === '')
     throw refusal('The folder belongs to no cluster: there is nothing to recover.')
-  if (store.hasForgotten || (await store.notes.read('outsider')) !== undefined)
+  if (store.hasLostWrites || (await store.notes.read('outsider')) !== undefined)
     throw refusal('The disk has lost writes that it had confirmed: this folder is not to be trusted.')
   const rows = await store.recoverRows(CONTROLLER_GROUP)
   // All that is held counts as chosen from now on.
   const metadata = heldMetadata({ rows, applied: own.applied.slot, tail: own.tail })
   const { askHello = foundingCalls(config).askHello } = options
-  const living = await livingVoters(addressesOf(metadata, config), clusterId, askHello)
+  const living = await reachableVoters(addressesOf(metadata, config), clusterId, askHello)
   const lost = found.filter((each) => isVoter(each, self) && !hasMajority(each, [self, ...living]))
   if (!lost.includes(own)) {
     if (hasMajority(own, [self, ...living])) throw notNeeded(own, living)

@@ -142,7 +142,7 @@ async function untilEnded(
         heardAtMs = performance.now()
         failures = 0
       } catch (error) {
-        if (!isPassing(error) || performance.now() - heardAtMs > SILENCE_MS_MAX) throw error
+        if (!isTransient(error) || performance.now() - heardAtMs > SILENCE_MS_MAX) throw error
         turn++
         if (++failures === urls.length) output.note(`${error.message} Trying again.`)
       }
@@ -168,12 +168,12 @@ async function brokerUrls({ url }: ClientOptions): Promise<readonly string[]> {
     })
     return [url, ...items.map((broker) => broker.url)]
   } catch (error) {
-    if (isPassing(error)) return [url]
+    if (isTransient(error)) return [url]
     throw error
   }
 }
 
-function isPassing(error: unknown): error is Error {
+function isTransient(error: unknown): error is Error {
   return error instanceof NoAnswerError || (error instanceof ProblemError && error.problem.retryable === true)
 }
 

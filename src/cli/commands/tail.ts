@@ -82,7 +82,7 @@ export async function tail(
       if (!options.follow) return
     } catch (error) {
       if (signal?.aborted === true) return
-      if (!options.follow || !hasConnected || !isPassing(error)) throw error
+      if (!options.follow || !hasConnected || !isTransient(error)) throw error
       isBroken = error
     }
     // A stream that follows ends only when its broker stops.
@@ -165,7 +165,7 @@ function positionsText(positions: Positions): string {
 }
 
 /** Whether a new stream may go on where this one ended. */
-function isPassing(error: unknown): boolean {
+function isTransient(error: unknown): boolean {
   if (error instanceof NoAnswerError) return true
   return error instanceof ProblemError && error.problem.retryable === true && error.exitCode === EXIT.tryAgain
 }

@@ -198,7 +198,7 @@ async function* recordsOf(
         if (next >= untilOffset) return
       }
     } catch (error) {
-      if (!isPassing(error)) throw error
+      if (!isTransient(error)) throw error
       failure = error
       if (error instanceof NoAnswerError && !error.mayBeHeard && !hasWarned) {
         output.note(`${error.message} Trying again for up to ${options.retrySeconds} s.`)
@@ -235,7 +235,7 @@ function wantedOf(lines: readonly string[], next: number, untilOffset: number): 
   return wanted
 }
 
-function isPassing(error: unknown): boolean {
+function isTransient(error: unknown): boolean {
   if (error instanceof NoAnswerError) return true
   return error instanceof ProblemError && error.problem.retryable === true
 }

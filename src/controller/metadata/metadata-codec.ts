@@ -118,7 +118,7 @@ function readTopic({ topic, createdBy, alteredBy }: TopicEntry): TopicEntry {
   return { topic: { ...topic, id: topicId(topic.id), config, partitions }, createdBy, alteredBy }
 }
 
-function readPlacement(stored: Partial<PartitionPlacement> & PartitionPlacementOfBefore): PartitionPlacement {
+function readPlacement(stored: Partial<PartitionPlacement> & LegacyPartitionPlacement): PartitionPlacement {
   const { partition, group, replicas, configuration = 1, learners = [], change, voters } = stored
   return {
     partition,
@@ -135,4 +135,4 @@ function readVoter({ broker, store }: Replica): Replica {
   return { broker: brokerId(broker), store: storeId(store) }
 }
 
-type PartitionPlacementOfBefore = Pick<PartitionPlacement, 'partition' | 'group' | 'replicas'>
+type LegacyPartitionPlacement = Pick<PartitionPlacement, 'partition' | 'group' | 'replicas'>

@@ -11,7 +11,7 @@ import {
 import { decodeCommand, encodeCommand, type Command } from './commands.ts'
 import { Metadata } from './metadata.ts'
 import type { MetadataApplied, MetadataEvent, MetadataOutcome } from './outcomes.ts'
-import { WaitingRoom } from '../applied-waiters.ts'
+import { AppliedWaiters } from '../applied-waiters.ts'
 
 /** The metadata is small and everybody needs it, so a replica counts as behind sooner (consensus 1.10). */
 const TUNING: PaxosTuning = { ...DEFAULT_TUNING, maxLagSlots: 100 }
@@ -29,7 +29,7 @@ export interface MetadataGroupOptions {
 export class MetadataGroup {
   readonly metadata: Metadata
   readonly replica: Replica<MetadataApplied>
-  readonly waiting = new WaitingRoom()
+  readonly waiting = new AppliedWaiters()
   readonly #host: ReplicaHost
 
   constructor(options: MetadataGroupOptions) {

@@ -113,7 +113,7 @@ export class Metadata implements StateMachine<MetadataApplied> {
   }
 
   /** 'deleted' groups were named once; 'unknown' ones never, as far as this replica has applied. */
-  fateOf(group: GroupId): 'placed' | 'deleted' | 'unknown' {
+  groupStatus(group: GroupId): 'placed' | 'deleted' | 'unknown' {
     if (this.#topics.partition(group) !== undefined) return 'placed'
     return group >= 1 && group < this.#cluster.nextGroup ? 'deleted' : 'unknown'
   }

@@ -10,7 +10,7 @@ import type {
   ChangeReplicas,
   EndOperation,
   OperationCommand,
-  OperationWish,
+  OperationSpec,
   RecordConfiguration,
   RecoverUnsafely,
   StartOperation,
@@ -18,7 +18,13 @@ import type {
 } from './operation-schema.ts'
 import { OPERATIONS_RUNNING_MAX, type OperationTable } from './operation-table.ts'
 import { refused, without, type MetadataApplied, type MetadataEvent } from './outcomes.ts'
-import { beginChange, callOff, recordConfiguration, sameBrokers, switchOver } from '../placement/placement-change.ts'
+import {
+  beginChange,
+  cancelChange,
+  recordConfiguration,
+  sameBrokers,
+  switchOver,
+} from '../placement/placement-change.ts'
 import { recoverUnsafely } from './recovery-commands.ts'
 import {
   countReplaced,
@@ -86,7 +92,7 @@ function start(command: StartOperation, tables: OperationTables): MetadataApplie
 
 function startMove(
   command: StartOperation,
-  wish: Extract<OperationWish, { kind: 'move-replicas' }>,
+  wish: Extract<OperationSpec, { kind: 'move-replicas' }>,
   tables: OperationTables,
 ): MetadataApplied {
   const topic = tables.topics.get(wish.topic)?.topic
@@ -108,7 +114,7 @@ function startMove(
 
 function startOnBroker(
   command: StartOperation,
-  wish: Exclude<OperationWish, { kind: 'move-replicas' | 'replace-store' }>,
+  wish: Exclude<OperationSpec, { kind: 'move-replicas' | 'replace-store' }>,
   tables: OperationTables,
 ): MetadataApplied {
   const { members, operations, topics } = tables
@@ -177,7 +183,7 @@ function abandon(command: AbandonChange, tables: OperationTables): MetadataAppli
     return OUTDATED
   // A move that was asked for by itself has no other brokers to go to: it waits for these, or is cancelled.
   if (tables.operations.get(command.operation)?.subject.kind === 'move-replicas') return OUTDATED
-  return carriedOut(replace(callOff(placement)!, tables))
+  return carriedOut(replace(cancelChange(placement)!, tables))
 }
 
 function switchReplicas(command: SwitchReplicas, tables: OperationTables): MetadataApplied {
@@ -238,7 +244,7 @@ function cancel(command: CancelOperation, tables: OperationTables): MetadataAppl
     if (placement.change?.operation !== operation.id) continue
     // What switches on behalf of a broker is let through; a move that was asked for by itself turns round.
     if (placement.change.phase === 'switching' && operation.subject.kind !== 'move-replicas') continue
-    const after = callOff(placement)
+    const after = cancelChange(placement)
     if (after !== undefined) events.push(replace(after, tables))
   }
   const isTurning = topics.changing().some(({ change }) => change?.operation === operation.id)

@@ -3,7 +3,7 @@ import type { BrokerId, GroupId, StoreId } from '../../types/ids.ts'
 import { groupId, storeId } from '../../types/ids.ts'
 
 /** What an operation is to do, as a request asks for it. */
-export type OperationWish =
+export type OperationSpec =
   | {
       readonly kind: 'move-replicas'
       readonly topic: string
@@ -22,7 +22,7 @@ export interface StartOperation {
   readonly kind: 'startOperation'
   readonly requestId: string
   readonly startedAtMs: number
-  readonly wish: OperationWish
+  readonly wish: OperationSpec
 }
 
 /** For an operation on a broker: one of its partitions begins to move, if it is still in this configuration. */

@@ -3,7 +3,7 @@ import { invariant } from '../../types/invariant.ts'
 import type { Operation } from '../../types/operation.ts'
 import type { Member, PartitionPlacement } from '../../types/topic.ts'
 import { inProgress, noBroker } from './operation-checks.ts'
-import type { EndOperation, OperationWish, RecordConfiguration, StartOperation } from './operation-schema.ts'
+import type { EndOperation, OperationSpec, RecordConfiguration, StartOperation } from './operation-schema.ts'
 import type { OperationTable } from './operation-table.ts'
 import type { MemberTable } from './member-table.ts'
 import { refused, without, type MetadataApplied } from './outcomes.ts'
@@ -21,7 +21,7 @@ const OUTDATED = without({ kind: 'outdated' })
 
 /** A broker runs on another store than the registered one: `begin` makes the operation, with its number of steps. */
 export function startReplacement(
-  { wish }: StartOperation & { readonly wish: Extract<OperationWish, { kind: 'replace-store' }> },
+  { wish }: StartOperation & { readonly wish: Extract<OperationSpec, { kind: 'replace-store' }> },
   { topics, members, operations }: ReplacementTables,
   begin: (stepsTotal: number) => Operation,
 ): MetadataApplied {

@@ -2,8 +2,8 @@ import type { BrokerId, GroupId } from '../../types/ids.ts'
 import { invariant } from '../../types/invariant.ts'
 import type { PartitionPlacement, Topic } from '../../types/topic.ts'
 import type { TopicEntry } from './metadata-codec.ts'
-import { nearestName } from '../near-name.ts'
-import { carriersOf } from '../placement/placement-change.ts'
+import { suggestName } from '../near-name.ts'
+import { assignedBrokers } from '../placement/placement-change.ts'
 
 /**
  * Letters looked at for a suggestion, in the neighbours by name order: so a wrong name costs the same in any cluster, and long ones no
@@ -134,7 +134,7 @@ export class TopicTable {
   suggest(name: string): string | undefined {
     const place = this.#placeOf(name)
     const half = Math.ceil(SUGGESTION_LETTERS_MAX / 2 / Math.max(1, name.length))
-    return nearestName(name, this.#names.slice(Math.max(0, place - half), place + half))
+    return suggestName(name, this.#names.slice(Math.max(0, place - half), place + half))
   }
 
   /** Index of the first name that is not below `name`. */
@@ -159,7 +159,7 @@ export class TopicTable {
 
   #carry(placement: PartitionPlacement, sign: 1 | -1): void {
     const preferred = placement.replicas[0]
-    for (const broker of carriersOf(placement)) {
+    for (const broker of assignedBrokers(placement)) {
       const { replicaCount, leaderCount } = this.load(broker)
       const next = {
         replicaCount: replicaCount + sign,

@@ -1,7 +1,7 @@
 import type { BrokerId } from '../../types/ids.ts'
 
 /** Since when brokers are away, as the controller of the moment sees it: another one begins to count anew. */
-export class AbsentBrokers {
+export class DownBrokerTracker {
   readonly #afterMs: number | undefined
   /** Bounded by the brokers of the cluster: who is not named again is forgotten. */
   #since = new Map<BrokerId, number>()

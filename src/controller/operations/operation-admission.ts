@@ -1,13 +1,13 @@
 import type { BrokerId } from '../../types/ids.ts'
 import { SynodError } from '../../errors.ts'
 import { missingMajority, missingPlace, type Present } from './operation-obstacles.ts'
-import type { OperationWish } from '../metadata/operation-schema.ts'
+import type { OperationSpec } from '../metadata/operation-schema.ts'
 
 /**
  * What only the present shows, and so no command can check: whether an operation could come to its end now. Errors:
  * 'would-lose-quorum', 'not-enough-brokers', 'invalid-parameter'.
  */
-export function checkAdmission(wish: OperationWish, present: Present): void {
+export function checkAdmission(wish: OperationSpec, present: Present): void {
   const { metadata, isAlive } = present
   if (wish.kind === 'move-replicas') return checkTarget(wish, present)
   const { broker } = wish
@@ -42,7 +42,7 @@ function checkForce(broker: BrokerId, isForced: boolean, isBrokerAlive: boolean)
 
 /** New replicas copy the log: from the beginning nobody waits for a broker that is not there. */
 function checkTarget(
-  { topic: name, partition, target }: Extract<OperationWish, { kind: 'move-replicas' }>,
+  { topic: name, partition, target }: Extract<OperationSpec, { kind: 'move-replicas' }>,
   { metadata, isAlive }: Present,
 ): void {
   const present = metadata.topic(name)?.partitions[partition]?.replicas ?? []

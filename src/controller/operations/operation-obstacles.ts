@@ -4,24 +4,24 @@ import type { Operation } from '../../types/operation.ts'
 import type { PartitionPlacement, Topic } from '../../types/topic.ts'
 import type { Metadata } from '../metadata/metadata.ts'
 import { isNamedMove } from './operation-steps.ts'
-import { carriersOf } from '../placement/placement-change.ts'
+import { assignedBrokers } from '../placement/placement-change.ts'
 import { isOnOtherStore } from '../metadata/store-replacement.ts'
 
 /** What a broker sees of the others, and of itself, at this moment. */
-export interface Sight {
+export interface BrokerHealth {
   isAlive(broker: BrokerId): boolean
   /** Its disk is nearly full: it gets no more replicas. */
   isFull(broker: BrokerId): boolean
 }
 
 /** What only the present shows: the metadata, who is alive, and who has room. */
-export interface Present extends Sight {
+export interface Present extends BrokerHealth {
   readonly metadata: Metadata
   /** Brokers that may get replicas: looked up once, not for each of ten thousand partitions. */
   readonly places: readonly BrokerId[]
 }
 
-export function presentOf(metadata: Metadata, { isAlive, isFull }: Sight): Present {
+export function presentOf(metadata: Metadata, { isAlive, isFull }: BrokerHealth): Present {
   return { metadata, places: metadata.loads().map(({ id }) => id), isAlive, isFull }
 }
 
@@ -113,7 +113,7 @@ function isConcerned(placement: PartitionPlacement, { id, subject }: Operation, 
       return false
     default:
       // A replica that is on its way to the broker keeps it from leaving, too.
-      return carriersOf(placement).includes(subject.broker)
+      return assignedBrokers(placement).includes(subject.broker)
   }
 }
 

@@ -5,7 +5,7 @@ import type { PartitionPlacement, Topic } from '../../types/topic.ts'
 import type { BrokerLoad } from '../placement/placement.ts'
 
 /** What the next steps of an operation are decided from. Pure functions of it. */
-export interface Picture {
+export interface ClusterSnapshot {
   topics(): Iterable<Topic>
   /** Brokers that may get replicas, with what they carry. */
   readonly loads: readonly BrokerLoad[]
@@ -34,7 +34,11 @@ type BrokerOperation = Exclude<
  * broker is gone for good the partition does without it. A partition without a majority is left alone: it would keep a place
  * from those that can move.
  */
-export function planChanges(subject: BrokerOperation, picture: Picture, countMax: number): PlannedChange[] {
+export function planChanges(
+  subject: BrokerOperation,
+  picture: ClusterSnapshot,
+  countMax: number,
+): PlannedChange[] {
   const planned: PlannedChange[] = []
   const added = new Map<BrokerId, number>()
   for (const topic of picture.topics()) {
@@ -55,7 +59,7 @@ export function planChanges(subject: BrokerOperation, picture: Picture, countMax
 function targetWithout(
   subject: BrokerOperation,
   { replicas }: PartitionPlacement,
-  picture: Picture,
+  picture: ClusterSnapshot,
   added: ReadonlyMap<BrokerId, number>,
 ): BrokerId[] | undefined {
   const stay = replicas.filter((broker) => broker !== subject.broker)
@@ -80,7 +84,7 @@ function targetWithout(
 }
 
 /** Whether some replica of the broker has no other broker to go to, alive or not: waiting would not help. */
-export function isStuck(subject: BrokerOperation, picture: Picture): boolean {
+export function isStuck(subject: BrokerOperation, picture: ClusterSnapshot): boolean {
   for (const topic of picture.topics()) {
     for (const { replicas } of topic.partitions) {
       if (!replicas.includes(subject.broker)) continue

@@ -7,7 +7,7 @@ import type { GroupState } from '../../partition/routing/inspect.ts'
 import type { RoutedGroup } from '../../partition/routing/router.ts'
 import type { Command } from '../metadata/commands.ts'
 import type { Metadata } from '../metadata/metadata.ts'
-import { controllerVoters, isStuck, planChanges, type Picture } from './operation-plan.ts'
+import { controllerVoters, isStuck, planChanges, type ClusterSnapshot } from './operation-plan.ts'
 import {
   changesForBrokers,
   hasMajority,
@@ -16,10 +16,10 @@ import {
   recordOf,
   votersOnRecord,
 } from './operation-steps.ts'
-import { carriersOf } from '../placement/placement-change.ts'
-import { ReplacementRounds } from './store-replacer.ts'
+import { assignedBrokers } from '../placement/placement-change.ts'
+import { StoreReplacer } from './store-replacer.ts'
 import { isReplacement } from '../metadata/store-replacement.ts'
-import { AbsentBrokers } from './down-broker-tracker.ts'
+import { DownBrokerTracker } from './down-broker-tracker.ts'
 
 /** Between two rounds while something is on its way, and while nothing is. */
 const ROUND_MS = 200
@@ -31,7 +31,7 @@ const ABANDON_AFTER_MS = 10_000
 /** Partitions looked at in one round. */
 const LOOKS_MAX = 64
 
-export interface OperationRoundsOptions {
+export interface OperationReconcilerOptions {
   readonly self: BrokerId
   readonly metadata: Metadata
   /** Whether this broker leads the metadata now. Who does not, does nothing. */
@@ -63,20 +63,20 @@ export interface OperationRoundsOptions {
  * Carries operations on, on the broker that is the controller. All that it knows is in the metadata and in the groups, and each
  * step can be taken twice: another controller goes on where one died.
  */
-export class OperationRounds {
-  readonly #options: OperationRoundsOptions
-  readonly #absent: AbsentBrokers
-  readonly #replacements: ReplacementRounds
-  readonly #absentLearners = new AbsentBrokers(ABANDON_AFTER_MS)
+export class OperationReconciler {
+  readonly #options: OperationReconcilerOptions
+  readonly #absent: DownBrokerTracker
+  readonly #replacements: StoreReplacer
+  readonly #absentLearners = new DownBrokerTracker(ABANDON_AFTER_MS)
   #timer: { cancel(): void } | undefined
   #isStopped = false
   /** Where the next look begins when there are more changes than one round looks at. */
   #next = 0
 
-  constructor(options: OperationRoundsOptions) {
+  constructor(options: OperationReconcilerOptions) {
     this.#options = options
-    this.#absent = new AbsentBrokers(options.replaceAfterMs)
-    this.#replacements = new ReplacementRounds(options)
+    this.#absent = new DownBrokerTracker(options.replaceAfterMs)
+    this.#replacements = new StoreReplacer(options)
   }
 
   start(): void {
@@ -155,7 +155,7 @@ export class OperationRounds {
     const { stateOf, submit, order, wallMs } = this.#options
     const { group, configuration, change } = placement
     invariant(change !== undefined, 'Only a partition that changes is carried on.')
-    const routed = { group, replicas: this.#aliveFirst(carriersOf(placement)) }
+    const routed = { group, replicas: this.#aliveFirst(assignedBrokers(placement)) }
     const state = await stateOf(routed)
     if (state === undefined || !state.isElected) return
     if (state.configuration > configuration) {
@@ -201,7 +201,7 @@ export class OperationRounds {
   }
 
   /** Without a majority a change stands still, perhaps for ever: others take its place. */
-  #copyingCount(picture: Picture): number {
+  #copyingCount(picture: ClusterSnapshot): number {
     return changesForBrokers(this.#options.metadata).filter((placement) => picture.hasMajority(placement))
       .length
   }
@@ -283,7 +283,7 @@ export class OperationRounds {
     )
   }
 
-  #picture(): Picture {
+  #picture(): ClusterSnapshot {
     const { metadata, isAlive, isFull, self } = this.#options
     const isReachable = (broker: BrokerId) => broker === self || isAlive(broker)
     return {

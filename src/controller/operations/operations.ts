@@ -5,8 +5,8 @@ import type { Topic } from '../../types/topic.ts'
 import { SynodError } from '../../errors.ts'
 import type { ControllerCalls } from '../controller-calls.ts'
 import type { MetadataGroup } from '../metadata/metadata-group.ts'
-import { presentOf, whyWaiting, type Present, type Sight } from './operation-obstacles.ts'
-import type { OperationWish } from '../metadata/operation-schema.ts'
+import { presentOf, whyWaiting, type Present, type BrokerHealth } from './operation-obstacles.ts'
+import type { OperationSpec } from '../metadata/operation-schema.ts'
 import type { ControllerRequest } from '../requests.ts'
 
 /** Long changes as any broker offers them: seen in its own copy of the metadata, started and cancelled at the controller. */
@@ -14,10 +14,10 @@ export class Operations {
   readonly #group: MetadataGroup
   readonly #calls: ControllerCalls
   readonly #drawRequestId: () => string
-  readonly #sight: Sight
+  readonly #sight: BrokerHealth
 
   constructor(
-    options: { group: MetadataGroup; calls: ControllerCalls; drawRequestId: () => string } & Sight,
+    options: { group: MetadataGroup; calls: ControllerCalls; drawRequestId: () => string } & BrokerHealth,
   ) {
     this.#group = options.group
     this.#calls = options.calls
@@ -30,7 +30,7 @@ export class Operations {
     const { metadata } = this.#group
     const present = presentOf(metadata, this.#sight)
     const newest = metadata.operations().toReversed().slice(0, limit)
-    return newest.map((operation) => asItStands(operation, present))
+    return newest.map((operation) => withLiveStatus(operation, present))
   }
 
   /** One that was started on another broker a moment ago is asked for. */
@@ -38,7 +38,7 @@ export class Operations {
     if (this.#group.metadata.operation(id) === undefined) await this.#calls.catchUp()
     const operation = this.#group.metadata.operation(id)
     if (operation === undefined) return undefined
-    return asItStands(operation, presentOf(this.#group.metadata, this.#sight))
+    return withLiveStatus(operation, presentOf(this.#group.metadata, this.#sight))
   }
 
   moveReplicas(topic: Topic, partition: number, target: readonly BrokerId[]): Promise<Operation> {
@@ -68,7 +68,7 @@ export class Operations {
     return this.#change({ kind: 'cancelOperation', operation: id })
   }
 
-  #start(wish: OperationWish): Promise<Operation> {
+  #start(wish: OperationSpec): Promise<Operation> {
     return this.#change({ kind: 'startOperation', requestId: this.#drawRequestId(), wish })
   }
 
@@ -82,7 +82,7 @@ export class Operations {
 }
 
 /** What keeps one from going on is not in the metadata: it depends on who is alive. */
-function asItStands(operation: Operation, present: Present): Operation {
+function withLiveStatus(operation: Operation, present: Present): Operation {
   const problem = operation.problem ?? whyWaiting(operation, present)
   return problem === operation.problem ? operation : { ...operation, problem }
 }

@@ -1,10 +1,15 @@
 import { storeId, type BrokerId, type Replica as ReplicaId } from '../../types/ids.ts'
 import type { PartitionPlacement } from '../../types/topic.ts'
 import { SynodError } from '../../errors.ts'
-import type { OperationRoundsOptions } from './operation-reconciler.ts'
-import { carriersOf } from '../placement/placement-change.ts'
+import type { OperationReconcilerOptions } from './operation-reconciler.ts'
+import { assignedBrokers } from '../placement/placement-change.ts'
 import { isNear, recordOf, votersOnRecord } from './operation-steps.ts'
-import { isReplacement, onOtherStores, presentStore, type ReplaceOperation } from '../metadata/store-replacement.ts'
+import {
+  isReplacement,
+  onOtherStores,
+  presentStore,
+  type ReplaceOperation,
+} from '../metadata/store-replacement.ts'
 
 /** Partitions looked at in one round, of each broker whose store is replaced. */
 const LOOKS_MAX = 64
@@ -14,12 +19,12 @@ const LOOKS_MAX = 64
  * The new store learns by itself from the moment at which its broker told of it. A group's leader changes the configuration when
  * that has caught up and the others have a majority, and not before: a group that lacks one waits, and holds up no other.
  */
-export class ReplacementRounds {
-  readonly #options: OperationRoundsOptions
+export class StoreReplacer {
+  readonly #options: OperationReconcilerOptions
   /** Where the next look begins when there are more partitions than one round looks at. */
   #next = 0
 
-  constructor(options: OperationRoundsOptions) {
+  constructor(options: OperationReconcilerOptions) {
     this.#options = options
   }
 
@@ -89,7 +94,9 @@ export class ReplacementRounds {
     const { metadata, stateOf, submit, order, wallMs, isAlive, self } = this.#options
     const { group, configuration } = placement
     const isReachable = (broker: BrokerId) => broker === self || isAlive(broker)
-    const replicas = carriersOf(placement).toSorted((a, b) => Number(isReachable(b)) - Number(isReachable(a)))
+    const replicas = assignedBrokers(placement).toSorted(
+      (a, b) => Number(isReachable(b)) - Number(isReachable(a)),
+    )
     const routed = { group, replicas }
     const state = await stateOf(routed)
     if (state === undefined || !state.isElected) return

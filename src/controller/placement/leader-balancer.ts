@@ -1,7 +1,7 @@
 import type { BrokerId } from '../../types/ids.ts'
 import { SynodError } from '../../errors.ts'
 import { decideMoves, type LeadershipReport, type Move } from './leader-moves.ts'
-import { Setbacks } from './transfer-backoff.ts'
+import { TransferBackoff } from './transfer-backoff.ts'
 
 /** Between two looks while all is well, and while there is something to move. */
 const LOOK_MS = 10_000
@@ -28,9 +28,9 @@ export interface BalanceOptions {
  * Gives leaderships back to their preferred leaders, on the broker that is the controller. From round to round it keeps only who
  * did not keep them: another controller finds that out anew.
  */
-export class BalanceRounds {
+export class LeaderBalancer {
   readonly #options: BalanceOptions
-  readonly #setbacks = new Setbacks()
+  readonly #setbacks = new TransferBackoff()
   #timer: { cancel(): void } | undefined
   #isStopped = false
 

@@ -8,7 +8,7 @@ export const SETTLED_AFTER_MS = 60_000
 const TOLERATED_PERCENT = 110
 
 /** A partition that is led although another broker, its preferred leader, could lead it. */
-export interface Stray {
+export interface NonPreferredLeader {
   readonly group: GroupId
   readonly to: BrokerId
 }
@@ -22,10 +22,10 @@ export interface LeadershipReport {
   /** Partitions that it leads. */
   readonly ledCount: number
   /** Some of those that it would give back: the preferred leader is in sync and alive. Bounded by who reports. */
-  readonly strays: readonly Stray[]
+  readonly strays: readonly NonPreferredLeader[]
 }
 
-export interface Move extends Stray {
+export interface Move extends NonPreferredLeader {
   readonly from: BrokerId
 }
 

@@ -18,7 +18,7 @@ export function holdersOf({ replicas, learners }: PartitionPlacement): readonly 
 }
 
 /** Who holds a copy or is to: what counts as a broker's load. */
-export function carriersOf(placement: PartitionPlacement): readonly BrokerId[] {
+export function assignedBrokers(placement: PartitionPlacement): readonly BrokerId[] {
   const holders = holdersOf(placement)
   return [...holders, ...without(placement.change?.target ?? [], holders)]
 }
@@ -54,7 +54,7 @@ export function switchOver(placement: PartitionPlacement): PartitionPlacement {
  * Calls a change off. One that is switching may have happened already, so nobody's copy may go: it turns round, and ends
  * with one more configuration that has the replicas of before. Undefined: there is nothing left to call off.
  */
-export function callOff(placement: PartitionPlacement): PartitionPlacement | undefined {
+export function cancelChange(placement: PartitionPlacement): PartitionPlacement | undefined {
   const { change, replicas } = placement
   if (change === undefined) return undefined
   if (change.phase === 'learning') return { ...placement, learners: [], change: undefined }

@@ -22,7 +22,7 @@ interface Ordered extends Move {
  * Leaderships that were given back in vain. Each try stops the writes to a partition for up to a second, so there are fewer and
  * fewer; and a broker that loses most of what it gets, as with a disk that answers slowly, gets none at all for a while.
  */
-export class Setbacks {
+export class TransferBackoff {
   /** Bounded by the moves that are ordered within `KEPT_AFTER_MS`. */
   #ordered: readonly Ordered[] = []
   readonly #groups = new Pauses<GroupId>()

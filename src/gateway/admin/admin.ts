@@ -42,7 +42,7 @@ export function createAdmin(): Admin {
   })
   addTopics(app)
   addPartitions(app)
-  addOrders(app)
+  addPartitionRoutes(app)
   addCluster(app)
   addChanges(app)
   addProbes(app)
@@ -125,7 +125,7 @@ function addPartitions(app: Admin): void {
   })
 }
 
-function addOrders(app: Admin): void {
+function addPartitionRoutes(app: Admin): void {
   app.openapi(topics.moveLeader, async (c) => {
     const topic = await findTopic(c.env.context, c.req.valid('param').topic)
     const partition = findPartition(topic, c.req.valid('param').partition)

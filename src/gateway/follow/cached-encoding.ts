@@ -17,7 +17,7 @@ const answers = new WeakMap<CommittedBatch, Map<ChunkForm, Latest>>()
  * the chunk begins and ends, and `about` (a log never changes), and subscribers at the tail ask for the same: the latest answer
  * is kept. Its bytes are shared: not to be changed.
  */
-export function latestAnswer(
+export function cachedEncoding(
   chunk: Chunk,
   form: ChunkForm,
   about: string,

@@ -13,7 +13,7 @@ interface Waiting {
  * the loop busy for seconds, and a broker that is silent for so long is taken for dead. Who waits is served in order; there
  * is one who waits a connection, whose number is bounded.
  */
-export class Turns {
+export class FairScheduler {
   readonly #bytesMax: number
   #bytes = 0
   #waiting: Waiting[] = []
@@ -57,4 +57,4 @@ export class Turns {
 }
 
 /** A process has one event loop, so all its readers share these. */
-export const READER_TURNS = new Turns()
+export const READER_TURNS = new FairScheduler()

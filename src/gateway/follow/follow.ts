@@ -4,7 +4,7 @@ import type { CommittedBatch, StoredRecord } from '../../types/record.ts'
 import type { Topic } from '../../types/topic.ts'
 import { invariant } from '../../types/invariant.ts'
 import { SynodError } from '../../errors.ts'
-import { isPassing, retryDelayMs } from './retry.ts'
+import { isTransient, retryDelayMs } from './retry.ts'
 import type { Timers } from '../server/timers.ts'
 
 /** How long one read waits at the end of a partition; one pending read is all that an idle reader costs. */
@@ -243,7 +243,7 @@ export class TopicFollower {
   }
 
   #onError(place: Place, error: unknown): void {
-    if (!isPassing(error)) {
+    if (!isTransient(error)) {
       this.#failure ??= { error, partition: place.partition }
       return
     }

@@ -4,7 +4,7 @@ import type { Freshness, Log, StartPosition } from '../ports.ts'
 import type { Topic } from '../../types/topic.ts'
 import type { StartPlan } from './start-position.ts'
 import type { Timers } from '../server/timers.ts'
-import { withPatience } from './retry.ts'
+import { retryFor } from './retry.ts'
 
 /** As long as a write waits for a leader; then the client is told and may ask another broker. */
 const PATIENCE_MS = 1_500
@@ -30,7 +30,7 @@ export async function resolvePlan(
       const [partition, position] = next
       starts.set(
         partition,
-        await withPatience(PATIENCE_MS, timers, () =>
+        await retryFor(PATIENCE_MS, timers, () =>
           startOf(log, topic, [partition, position], freshnessOf(partition)),
         ),
       )

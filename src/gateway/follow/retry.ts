@@ -16,7 +16,7 @@ export const UNREADABLE_MS_MAX = 30_000
 const RETRY_FIRST_MS = 100
 const RETRY_MS_MAX = 2_000
 
-export function isPassing(error: unknown): boolean {
+export function isTransient(error: unknown): boolean {
   return error instanceof SynodError && PASSING.has(error.code)
 }
 
@@ -26,18 +26,14 @@ export function retryDelayMs(failures: number): number {
 }
 
 /** Tries again through passing errors until `patienceMs` is over; then the last error stands. */
-export async function withPatience<T>(
-  patienceMs: number,
-  timers: Timers,
-  attempt: () => Promise<T>,
-): Promise<T> {
+export async function retryFor<T>(patienceMs: number, timers: Timers, attempt: () => Promise<T>): Promise<T> {
   const giveUpAtMs = timers.nowMs() + patienceMs
   for (let failures = 1; ; failures++) {
     try {
       return await attempt()
     } catch (error) {
       const delayMs = retryDelayMs(failures)
-      if (!isPassing(error) || timers.nowMs() + delayMs > giveUpAtMs) throw error
+      if (!isTransient(error) || timers.nowMs() + delayMs > giveUpAtMs) throw error
       await new Promise<void>((resolve) => timers.after(delayMs, resolve))
     }
   }

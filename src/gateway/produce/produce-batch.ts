@@ -4,7 +4,7 @@ import { SynodError } from '../../errors.ts'
 import type { RecordDraft } from '../../types/record.ts'
 import type { Topic } from '../../types/topic.ts'
 import type { AppendReceipt } from '../ports.ts'
-import { gravity, toProblem } from '../problem.ts'
+import { severity, toProblem } from '../problem.ts'
 import type { Problem } from '../problem.ts'
 import { sendProduced } from '../server/answer.ts'
 import {
@@ -139,7 +139,7 @@ function failureOf(
   count: number,
 ): unknown {
   const gravest = failures.reduce((worst, failure) =>
-    gravity(failure.problem.status) > gravity(worst.problem.status) ? failure : worst,
+    severity(failure.problem.status) > severity(worst.problem.status) ? failure : worst,
   )
   if (outcomes.length === 1) return gravest.error
   const results: unknown[] = resultTexts(topic, outcomes, count).map((text): unknown => JSON.parse(text))

@@ -14,7 +14,7 @@ import { sendAnswer, sendJson } from '../server/answer.ts'
 import { leaving } from '../server/http-connection.ts'
 import type { RequestContext } from '../server/context.ts'
 import { freshnessOf, type FreshnessOf } from '../follow/read-level.ts'
-import { bytesOf, holdUntilSent, takeBytes } from '../server/reserve-until-sent.ts'
+import { bytesOf, reserveUntilSent, takeBytes } from '../server/reserve-until-sent.ts'
 import { cacheHeaders, isHeldByClient, type Unchanging } from '../server/caching.ts'
 import { redirected } from '../server/redirect.ts'
 import { PageLines, pageBounds, pageWaitMs, type PageBounds } from './page-bounds.ts'
@@ -70,7 +70,7 @@ export async function readPage(
     if (response.destroyed) return
     if (isHeldByClient(request, page.headers))
       return sendAnswer(response, { status: 304, headers: page.headers, body: '' })
-    holdUntilSent(context.answers, response, page.body.length)
+    reserveUntilSent(context.answers, response, page.body.length)
     sendJson(response, 200, page.body, page.headers)
   } catch (error) {
     if (!response.destroyed) throw error

@@ -6,7 +6,7 @@ import { timeText } from '../records/record-json.ts'
 import { sendAnswer } from '../server/answer.ts'
 import type { RequestContext } from '../server/context.ts'
 import { freshnessOf } from '../follow/read-level.ts'
-import { bytesOf, holdUntilSent } from '../server/reserve-until-sent.ts'
+import { bytesOf, reserveUntilSent } from '../server/reserve-until-sent.ts'
 import { cacheHeaders, isHeldByClient } from '../server/caching.ts'
 import type { Query } from '../server/query.ts'
 import { redirected } from '../server/redirect.ts'
@@ -52,7 +52,7 @@ export async function readRecord(
     if (isHeldByClient(request, headers)) return sendAnswer(response, { status: 304, headers, body: '' })
   }
   // The value is a view of its batch, which so stays whole.
-  holdUntilSent(context.answers, response, bytesOf(result))
+  reserveUntilSent(context.answers, response, bytesOf(result))
   sendAnswer(response, { status, headers, body: record.value })
 }
 

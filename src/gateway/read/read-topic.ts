@@ -12,7 +12,7 @@ import { sendJson } from '../server/answer.ts'
 import { leaving } from '../server/http-connection.ts'
 import type { RequestContext } from '../server/context.ts'
 import { freshnessOf, type FreshnessOf } from '../follow/read-level.ts'
-import { holdUntilSent } from '../server/reserve-until-sent.ts'
+import { reserveUntilSent } from '../server/reserve-until-sent.ts'
 import { PageLines, pageBounds, pageWaitMs, type PageBounds } from './page-bounds.ts'
 import type { Query } from '../server/query.ts'
 import { redirected } from '../server/redirect.ts'
@@ -45,7 +45,7 @@ export async function readTopic(
     if (!response.destroyed) page = await fill(context, reads, bounds)
   }
   if (response.destroyed) return
-  holdUntilSent(context.answers, response, page.body.length)
+  reserveUntilSent(context.answers, response, page.body.length)
   sendJson(response, 200, page.body)
 }
 

@@ -29,7 +29,7 @@ export class Standstill {
  * `writeQueueSize` is what Node's own socket timeout looks at: it falls while a single large write is taken in pieces,
  * which no public counter shows.
  */
-export class Outflow {
+export class DrainMonitor {
   readonly #socket: Socket
   #sentBytesMax = 0
   #queuedBytes = 0

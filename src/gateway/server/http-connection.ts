@@ -5,7 +5,7 @@ import type { Duplex } from 'node:stream'
 
 import { SynodError } from '../../errors.ts'
 import { problemHeaders, toProblem } from '../problem.ts'
-import { Outflow, Standstill } from './drain-monitor.ts'
+import { DrainMonitor, Standstill } from './drain-monitor.ts'
 
 /** Requests of one connection that were read and are not answered. Nobody pipelines so many in good faith. */
 export const DUE_ANSWERS_MAX = 1_000
@@ -14,7 +14,7 @@ interface Connection {
   /** Answers that are due, the oldest first. */
   readonly due: Set<ServerResponse>
   latest: ServerResponse | undefined
-  readonly outflow: Outflow
+  readonly outflow: DrainMonitor
   /** When it was last seen that a byte had left, or that none waited. */
   movedAtMs: number
 }
@@ -50,7 +50,7 @@ export class ConnectionWatch {
   }
 
   #open(socket: Socket): Connection {
-    const outflow = new Outflow(socket)
+    const outflow = new DrainMonitor(socket)
     const connection = {
       due: new Set<ServerResponse>(),
       latest: undefined,

@@ -19,7 +19,7 @@ export function takeBytes(answers: ByteBudget, byteCount: number): void {
 }
 
 /** As `takeBytes`; the bytes are given back when the answer has left or the client is gone. */
-export function holdUntilSent(answers: ByteBudget, response: ServerResponse, byteCount: number): void {
+export function reserveUntilSent(answers: ByteBudget, response: ServerResponse, byteCount: number): void {
   takeBytes(answers, byteCount)
   response.once('close', () => answers.give(byteCount))
 }

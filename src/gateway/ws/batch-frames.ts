@@ -1,7 +1,7 @@
 import type { CommittedBatch, RecordForm, StoredRecord } from '../../types/record.ts'
 import { recordsOf, type Chunk } from '../follow/follow.ts'
 import { encodedFrom, encodedOnce, type EncodedBatch } from '../follow/encoded-batch.ts'
-import { latestAnswer } from '../follow/cached-encoding.ts'
+import { cachedEncoding } from '../follow/cached-encoding.ts'
 import { asBuffer, batchLines, recordJson, recordReferenceJson } from '../records/record-json.ts'
 import { SERVER_FRAME_BYTES_MAX } from './frame-size.ts'
 import { headerLength, textFrame, writeHeader, type Opcode } from './frame.ts'
@@ -24,7 +24,7 @@ export function chunkFrames(topicName: string, chunk: Chunk, style: FrameStyle):
         encodedFrom(batch, recordFrames(topicName, chunk, batch), chunk.fromOffset),
       )
       if (shared.every((frames) => frames.length <= bytesMax)) return shared
-      return latestAnswer(chunk, 'boundedRecords', String(bytesMax), () => [
+      return cachedEncoding(chunk, 'boundedRecords', String(bytesMax), () => [
         Buffer.concat(linesWithin(bytesMax, topicName, chunk).map(textFrame)),
       ])
     }
@@ -32,7 +32,7 @@ export function chunkFrames(topicName: string, chunk: Chunk, style: FrameStyle):
       return chunk.batches.map((batch) => encodedFrom(batch, valueFrames(batch), chunk.fromOffset))
     case 'arrays': {
       const { batchMax, bytesMax = SERVER_FRAME_BYTES_MAX } = style
-      return latestAnswer(chunk, 'arrays', `${batchMax} ${bytesMax}`, () => [
+      return cachedEncoding(chunk, 'arrays', `${batchMax} ${bytesMax}`, () => [
         encodeArrays(linesWithin(bytesMax - '[]'.length, topicName, chunk), batchMax, bytesMax),
       ])
     }

@@ -2,7 +2,7 @@ import type { Socket } from 'node:net'
 import type { WebSocket } from 'ws'
 import type { ByteBudget } from '../server/byte-budget.ts'
 import { drained } from '../server/drained.ts'
-import { Outflow, STALL_MS_MAX, Standstill } from '../server/drain-monitor.ts'
+import { DrainMonitor, STALL_MS_MAX, Standstill } from '../server/drain-monitor.ts'
 import { CLOSE_CODE } from './close-code.ts'
 import { UnfinishedMessage } from './unfinished-message.ts'
 
@@ -24,7 +24,7 @@ const CONTROL_BACKLOG_BYTES_MAX = 64 * 1024
 export class WebSocketConnection {
   readonly #webSocket: WebSocket
   readonly #socket: Socket
-  readonly #outflow: Outflow
+  readonly #outflow: DrainMonitor
   #isCorked = false
   #isGivenUp = false
   /** Bytes that this side writes by itself: that they leave is no sign of life. */
@@ -42,7 +42,7 @@ export class WebSocketConnection {
   constructor(webSocket: WebSocket, socket: Socket, startedAtMs: number) {
     this.#webSocket = webSocket
     this.#socket = socket
-    this.#outflow = new Outflow(socket)
+    this.#outflow = new DrainMonitor(socket)
     this.#outflow.moved()
     this.#bytesRead = socket.bytesRead
     this.#pingedAtMs = startedAtMs

@@ -69,7 +69,7 @@ interface Dispute extends Difference {
  * replicas that are behind. Between calls of this class nothing is applied, and it is never called while one of its replicas is in
  * the middle of a step, `applied` excepted. Bounded by the groups that are hosted here and their voters.
  */
-export class Digests {
+export class ConsistencyChecks {
   readonly #options: DigestsOptions
   readonly #pages = new Map<GroupId, Page>()
   readonly #outbox = new Map<BrokerId, Map<DigestKind, Place[]>>()
@@ -85,7 +85,7 @@ export class Digests {
     this.#options = options
   }
 
-  /** Digests sent since the start. */
+  /** ConsistencyChecks sent since the start. */
   get sentCount(): number {
     return this.#sentCount
   }

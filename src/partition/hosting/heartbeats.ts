@@ -3,7 +3,7 @@ import type { ClusterTime } from '../../detector/cluster-time.ts'
 import type { Detector } from '../../detector/detector.ts'
 import type { Heartbeat } from '../../detector/heartbeat.ts'
 import { SlowDisk } from '../../detector/slow-disk.ts'
-import type { Witness } from '../../detector/storage-loss-detector.ts'
+import type { StorageLossDetector } from '../../detector/storage-loss-detector.ts'
 import { isFitToLead, isSamePeer, isSameSelf, type LinkView } from '../../paxos/link-view.ts'
 import type { StoreUsage } from '../../storage/log-store.ts'
 import type { LoopClock } from '../replica/loop.ts'
@@ -12,7 +12,7 @@ import type { Registry } from './registry.ts'
 export interface HeartbeatOptions {
   readonly self: BrokerId
   readonly detector: Detector
-  readonly witness: Witness
+  readonly witness: StorageLossDetector
   readonly time: ClusterTime
   readonly registry: Registry
   readonly clock: LoopClock
@@ -74,7 +74,7 @@ export class Heartbeats {
     if (!this.isAlive(broker)) return false
     const store = this.#view?.peers.get(broker)?.store
     if (store === undefined) return true
-    return !store.isOutsider && (registered === undefined || registered === store.storeId)
+    return !store.isFenced && (registered === undefined || registered === store.storeId)
   }
 
   setPeers(peers: readonly BrokerId[]): void {
@@ -85,7 +85,7 @@ export class Heartbeats {
 
   /** After the witness began. From here on who vouches for the own store is told to the groups. */
   start(): void {
-    this.#options.registry.standingChanged(this.#options.witness.standing)
+    this.#options.registry.storeStatusChanged(this.#options.witness.standing)
     this.#isStarted = true
     this.#beat()
   }
@@ -93,7 +93,7 @@ export class Heartbeats {
   /** The own store is known to have forgotten: no group votes any more, and the others are told. */
   exclude(): void {
     if (!this.#options.witness.exclude()) return
-    this.#tellStanding()
+    this.#publishStoreStatus()
     this.#sendAll()
   }
 
@@ -132,18 +132,18 @@ export class Heartbeats {
     const { detector, witness, time, clock } = this.#options
     time.heard(from, heartbeat.wallMs)
     const isNewProcess = witness.peer(from)?.bootId !== heartbeat.bootId
-    const hasStandingChanged = witness.onHeartbeat(from, heartbeat)
+    const hasStoreStatusChanged = witness.onHeartbeat(from, heartbeat)
     detector.onHeartbeat(from, heartbeat, clock.nowMs())
     // A start is answered at once: until then it may not vote.
     if (isNewProcess && this.#isStarted) this.#send(from)
-    if (hasStandingChanged) this.#tellStanding()
+    if (hasStoreStatusChanged) this.#publishStoreStatus()
     this.#look()
   }
 
-  #tellStanding(): void {
+  #publishStoreStatus(): void {
     const { registry, witness, onForgotten } = this.#options
-    if (this.#isStarted) registry.standingChanged(witness.standing)
-    if (witness.standing.isOutsider) onForgotten()
+    if (this.#isStarted) registry.storeStatusChanged(witness.standing)
+    if (witness.standing.isFenced) onForgotten()
   }
 
   #beat(): void {

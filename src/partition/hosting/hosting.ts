@@ -8,7 +8,7 @@ import { initialState, type RecoveredState, type StateRecord } from '../../paxos
 import type { LogStore, RecoveredGroup, Row } from '../../storage/log-store.ts'
 import { DamagedStoreError } from '../../storage/storage-errors.ts'
 import type { RecordTime } from '../log/checkpoint-ages.ts'
-import { withDeferred, type FoundPartition, type StartOfPartitions } from './replay-unapplied.ts'
+import { replayUnapplied, type FoundPartition, type StartOfPartitions } from './replay-unapplied.ts'
 import { topicDeleted } from '../log/partition-log.ts'
 import { Partition } from '../log/partition.ts'
 import type { ReadAhead } from '../log/read-ahead.ts'
@@ -34,7 +34,7 @@ export interface HostingOptions {
 /** The metadata, when this broker knows all of it that was decided before its start. */
 export interface KnownMetadata {
   topics(): Iterable<Topic>
-  fateOf(group: GroupId): 'placed' | 'deleted' | 'unknown'
+  groupStatus(group: GroupId): 'placed' | 'deleted' | 'unknown'
 }
 
 /**
@@ -59,7 +59,7 @@ export class Hosting {
   async addRecovered(groups: readonly RecoveredGroup[], start: StartOfPartitions): Promise<void> {
     for (const found of groups) {
       if (start.isStopped()) return
-      this.#recovered.set(found.group, await withDeferred(this.#options.store, found, start))
+      this.#recovered.set(found.group, await replayUnapplied(this.#options.store, found, start))
     }
   }
 
@@ -115,12 +115,12 @@ export class Hosting {
    * Groups of deleted topics, whose deletion a stop cut short, are freed; groups that no metadata ever named are reported,
    * never deleted (architecture, 'Group ids').
    */
-  settleLeftovers(metadata: KnownMetadata): void {
+  reconcileOrphans(metadata: KnownMetadata): void {
     this.#isMetadataKnown = true
     for (const topic of metadata.topics())
       for (const placement of topic.partitions) this.#follow(topic.config, placement)
     for (const group of [...this.#recovered.keys()]) {
-      if (metadata.fateOf(group) !== 'deleted') continue
+      if (metadata.groupStatus(group) !== 'deleted') continue
       this.#recovered.delete(group)
       this.#delete(group)
     }

@@ -1,7 +1,7 @@
 import type { BrokerId, GroupId } from '../../types/ids.ts'
 import type { LinkView } from '../../paxos/link-view.ts'
 import type { Message } from '../../paxos/messages.ts'
-import type { Standing } from '../../paxos/may-vote.ts'
+import type { StoreStatus } from '../../paxos/may-vote.ts'
 import type { Partition } from '../log/partition.ts'
 import type { Replica } from '../replica/replica.ts'
 import { Wakeups } from '../replica/wakeups.ts'
@@ -36,7 +36,7 @@ export class Registry {
   /** Of replicas that are gone: what was counted counts on. */
   #formerRepairedCount = 0
   #links: LinkView | undefined
-  #standing: Standing | undefined
+  #standing: StoreStatus | undefined
 
   get replicaCount(): number {
     return this.#partitions.size
@@ -114,7 +114,7 @@ export class Registry {
   }
 
   /** Who vouches for the own store, or that it has forgotten: it concerns every group. */
-  standingChanged(standing: Standing): void {
+  storeStatusChanged(standing: StoreStatus): void {
     this.#standing = standing
     for (const replica of this.#replicas.values()) replica.standing(standing)
   }

@@ -25,19 +25,19 @@ const PAGE_SLOTS = 8_192
  * log. Without the window of the topic nothing can be applied yet, and all is held in memory. Ends early when the broker stops: its
  * store is closed then.
  */
-export async function withDeferred(
+export async function replayUnapplied(
   store: LogStore,
   found: RecoveredGroup,
   start: StartOfPartitions,
 ): Promise<FoundPartition> {
   const rows = await store.recoverRows(found.group)
-  if (found.deferredTo === found.applied.slot) return { ...found, rows }
+  if (found.replayedThrough === found.applied.slot) return { ...found, rows }
   const window = start.windowOf(found.group)
   if (window !== undefined)
     return await applyDeferred(store, { ...found, rows }, { window, isStopped: () => start.isStopped() })
   const left: Entry[] = []
   for await (const page of deferredPages(store, found)) left.push(...page)
-  return { ...found, rows, deferredTo: found.applied.slot, tail: [...left, ...found.tail] }
+  return { ...found, rows, replayedThrough: found.applied.slot, tail: [...left, ...found.tail] }
 }
 
 async function applyDeferred(
@@ -69,9 +69,9 @@ async function applyDeferred(
 }
 
 async function* deferredPages(store: LogStore, found: RecoveredGroup): AsyncGenerator<readonly Entry[]> {
-  const { group, deferredTo } = found
-  for (let next: Slot = slot(found.applied.slot + 1); next <= deferredTo;) {
-    const to = slot(Math.min(next + PAGE_SLOTS - 1, deferredTo))
+  const { group, replayedThrough } = found
+  for (let next: Slot = slot(found.applied.slot + 1); next <= replayedThrough;) {
+    const to = slot(Math.min(next + PAGE_SLOTS - 1, replayedThrough))
     const page = await store.readEntries(group, next, to, PAGE_BYTES)
     next = slot(next + page.length)
     yield page

@@ -19,7 +19,7 @@ export interface FullAckPlace {
 }
 
 /** Those who wait with `acks=all` for more than a majority (consensus 1.7). */
-export class FullAcks {
+export class AllInSyncAcks {
   readonly #waiting = new Set<FullAck>()
   readonly #later: (run: () => void, delayMs: number) => { cancel(): void }
   #placeCount = 0

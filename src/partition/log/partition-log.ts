@@ -26,7 +26,13 @@ import type { Partition, PartitionRead, ReadBounds } from './partition.ts'
 import { encodeBatch } from '../records/record-batch.ts'
 import type { Registry } from '../hosting/registry.ts'
 import type { RoutedCall, Router } from '../routing/router.ts'
-import { askOthers, isUnreadable, READ_TIMEOUT_MS, replicaDamaged, unlessDamaged } from '../routing/other-replicas.ts'
+import {
+  askOthers,
+  isUnreadable,
+  READ_TIMEOUT_MS,
+  replicaDamaged,
+  unlessDamaged,
+} from '../routing/other-replicas.ts'
 
 export interface AppendCall {
   readonly topic: Topic

@@ -10,7 +10,7 @@ import type { OffsetMark, Row } from '../../storage/log-store.ts'
 import { TrimmedSlotError } from '../../storage/storage-errors.ts'
 import { outcomeOf, type AppendOutcome } from '../records/append-outcome.ts'
 import type { RecordTime } from './checkpoint-ages.ts'
-import { FullAcks } from './all-in-sync-acks.ts'
+import { AllInSyncAcks } from './all-in-sync-acks.ts'
 import { joined } from '../records/coalesce.ts'
 import { offsetTrimmed, outOfRange } from './offset-errors.ts'
 import { OwnLag } from './own-lag.ts'
@@ -69,7 +69,7 @@ export class Partition {
   readonly #options: PartitionOptions
   readonly #cache: TailCacheView
   readonly #waiters = new Waiters()
-  readonly #fullAcks: FullAcks
+  readonly #allInSyncAcks: AllInSyncAcks
   readonly #trimming: Trimming
   readonly #ownLag: OwnLag
   #stampedMs: number
@@ -90,7 +90,7 @@ export class Partition {
     this.#stampedMs = options.lastAppendedAtMs
     this.#toldHighWatermark = options.nextOffset
     const { clock } = options.host.loop
-    this.#fullAcks = new FullAcks((run, delayMs) => clock.later(run, delayMs))
+    this.#allInSyncAcks = new AllInSyncAcks((run, delayMs) => clock.later(run, delayMs))
     this.replica = new Replica<AppliedBatch>({
       group: options.group,
       self: options.self,
@@ -153,7 +153,7 @@ export class Partition {
     if (options.acks === 'majority') return outcomeOf((await this.#propose(value, options.timeoutMs)).result)
     const { clock } = this.#options.host.loop
     const deadlineMs = clock.nowMs() + options.timeoutMs
-    const place = this.#fullAcks.reserve()
+    const place = this.#allInSyncAcks.reserve()
     try {
       const { result, slot: at } = await this.#propose(value, options.timeoutMs)
       const outcome = outcomeOf(result)
@@ -206,7 +206,7 @@ export class Partition {
     this.#stopError = error
     this.replica.stop(error)
     this.#waiters.wakeAll()
-    this.#fullAcks.giveUp()
+    this.#allInSyncAcks.giveUp()
     this.#cache.clear()
   }
 
@@ -265,7 +265,7 @@ export class Partition {
   }
 
   #turnEnded(): void {
-    if (this.#fullAcks.count > 0) this.#checkFullAcks()
+    if (this.#allInSyncAcks.count > 0) this.#checkFullAcks()
     this.#ownLag.observe()
     this.#trimming.turnEnded()
     const highWatermark = this.highWatermark
@@ -324,10 +324,10 @@ export class Partition {
 
   /** A voter that leaves the in-sync set releases the wait; a leader that steps down or stops can no longer tell. */
   #checkFullAcks(): void {
-    if (!this.replica.isLeader || this.#stopError !== undefined) return this.#fullAcks.giveUp()
+    if (!this.replica.isLeader || this.#stopError !== undefined) return this.#allInSyncAcks.giveUp()
     const moment = this.#options.host.loop.clock.moment()
     const inSync = this.replica.paxos.progress(moment).filter((voter) => voter.inSync)
-    this.#fullAcks.reached(Math.min(...inSync.map((voter) => voter.acceptedSlot)))
+    this.#allInSyncAcks.reached(Math.min(...inSync.map((voter) => voter.acceptedSlot)))
   }
 }
 

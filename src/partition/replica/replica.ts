@@ -6,7 +6,7 @@ import { Paxos } from '../../paxos/paxos.ts'
 import type { Effect, Moment, PaxosEvent, Proposal } from '../../paxos/effects.ts'
 import type { LinkView } from '../../paxos/link-view.ts'
 import type { Message } from '../../paxos/messages.ts'
-import type { Standing } from '../../paxos/may-vote.ts'
+import type { StoreStatus } from '../../paxos/may-vote.ts'
 import { ENTRY_KIND, type Entry, type EntryKind } from '../../paxos/state.ts'
 import { decodeRows } from '../../storage/index/checkpoint-rows.ts'
 import type { DamageReport, OffsetMark, Row } from '../../storage/log-store.ts'
@@ -128,7 +128,7 @@ export class Replica<Result> implements TurnTaker {
   }
 
   /** Until it is told one that lets it vote it promises and accepts nothing. */
-  standing(standing: Standing): void {
+  standing(standing: StoreStatus): void {
     this.#push({ kind: 'standing', standing })
   }
 

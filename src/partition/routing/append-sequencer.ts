@@ -36,7 +36,7 @@ const HOLD_UP_MS = 250
  * leader refuses what then goes to the next one, and nothing that came later may be there first. Thousands may be on their way
  * then: each is woken when its own turn comes.
  */
-export class SendOrder {
+export class AppendSequencer {
   /** Who waits for its turn is woken when it may have come. */
   readonly turns = new Wakeups<Sending>()
   readonly #lines = new Map<GroupId, Line>()

@@ -5,7 +5,7 @@ import type { BrokerId } from '../../types/ids.ts'
  * A signal for each broker that something was asked of: it is given when the detector misses the broker. Silence ends no
  * connection, so without it a question to a broker that was cut off would wait until its own time is over.
  */
-export class Lifelines {
+export class PeerAbortSignals {
   readonly #controllers = new Map<BrokerId, AbortController>()
 
   /** Aborted when the broker is missed the next time. All questions to it share one. */

@@ -2,10 +2,10 @@ import type { BrokerId, GroupId } from '../../types/ids.ts'
 import { SynodError, type ErrorCode } from '../../errors.ts'
 import { majority } from '../../paxos/quorum.ts'
 import { PeerLost, PeerUnreachable, type Transport } from '../../transport/transport.ts'
-import { Lifelines } from './peer-abort-signals.ts'
+import { PeerAbortSignals } from './peer-abort-signals.ts'
 import type { LoopClock } from '../replica/loop.ts'
 import type { Registry } from '../hosting/registry.ts'
-import { SendOrder, type Sending } from './append-sequencer.ts'
+import { AppendSequencer, type Sending } from './append-sequencer.ts'
 
 /** A group as a caller knows it: its id and who holds it, the preferred leader first. */
 export interface RoutedGroup {
@@ -74,8 +74,8 @@ export class Router {
   readonly #clock: LoopClock
   readonly #isAlive: (broker: BrokerId) => boolean
   readonly #hints = new Map<GroupId, BrokerId>()
-  readonly #lifelines = new Lifelines()
-  readonly #order = new SendOrder((broker) => this.#reaches(broker))
+  readonly #abortSignals = new PeerAbortSignals()
+  readonly #order = new AppendSequencer((broker) => this.#reaches(broker))
 
   constructor(options: {
     self: BrokerId
@@ -96,7 +96,7 @@ export class Router {
    * What is not waits for its answer to the end: a pause may be all it was.
    */
   linksChanged(): void {
-    this.#lifelines.cut(this.#isAlive)
+    this.#abortSignals.cut(this.#isAlive)
   }
 
   /** Who leads, as far as this broker knows. A hint, never used for safety. */
@@ -224,7 +224,7 @@ export class Router {
     try {
       if (target === this.#self) return { answer: await call.local(timeoutMs) }
       const request = { kind: call.kind, group: routed.group, body: call.body() }
-      const signal = call.changes === 'each-time' ? undefined : this.#lifelines.of(target)
+      const signal = call.changes === 'each-time' ? undefined : this.#abortSignals.of(target)
       const answer = await this.#transport.request(target, request, { timeoutMs: timeoutMs + HOP_MS, signal })
       this.#hint(routed.group, target)
       return { answer: call.decode(answer, target) }

@@ -27,7 +27,7 @@ export function isQuorumConnected(core: Core): boolean {
  * heard, else by the reports of voters that hear it. The second clause keeps a chained partition quiet: who is merely cut
  * off from the leader does not disturb those who are not (consensus 1.9).
  */
-export function isLeaderHappy(core: Core): boolean {
+export function isLeaderQuorumConnected(core: Core): boolean {
   const { leader, links } = core
   if (leader === undefined) return false
   if (leader === core.self) return core.role === 'leader' && isQuorumConnected(core)
@@ -108,5 +108,5 @@ export function hasToPoll(core: Core): boolean {
   if (core.isRetired) return !isConfigurationKnown(core)
   const { leader, links } = core
   if (leader === undefined || leader === core.self || links === undefined) return false
-  return !isLinked(core, leader) && isLeaderHappy(core)
+  return !isLinked(core, leader) && isLeaderQuorumConnected(core)
 }

@@ -5,7 +5,7 @@ import {
   bootIdOf,
   isEligible,
   isLastChoice,
-  isLeaderHappy,
+  isLeaderQuorumConnected,
   isLinked,
   isQuorumConnected,
   mayLead,
@@ -75,7 +75,7 @@ export function electionTick(core: Core): void {
   if (canvassing !== undefined && core.nowMs >= canvassing.deadlineMs) failCanvass(core)
   if (core.nowMs < core.canvassAtMs) return
   core.canvassAtMs = NEVER
-  if (isLeaderHappy(core) || !isEligible(core)) return
+  if (isLeaderQuorumConnected(core) || !isEligible(core)) return
   if (beginsFresh(core)) return campaign(core)
   canvass(core)
 }
@@ -119,7 +119,7 @@ export function onCanvass(core: Core, from: BrokerId, message: Canvass): void {
   if (core.leader === from) forgetLeader(core)
   const { attempt } = message
   const isBehind = message.commit < log.commit - core.tuning.maxLagSlots && attempt < WAIVING_ATTEMPT
-  if (!isLeaderHappy(core) && !isBehind) {
+  if (!isLeaderQuorumConnected(core) && !isBehind) {
     core.send(from, { kind: 'endorse', configNumber: configuration.number, attempt, commit: log.commit }, 0)
     // Only for a first attempt: one that goes on failing must not keep the one who could succeed from trying.
     if (core.canvassing === undefined && attempt === 1)

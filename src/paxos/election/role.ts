@@ -1,6 +1,6 @@
 import { invariant } from '../../types/invariant.ts'
 import { NO_BALLOT, compareBallots, sameBallot, type Ballot } from '../ballot.ts'
-import { bootIdOf, hasToPoll, isEligible, isLeaderHappy, rank } from './connectivity.ts'
+import { bootIdOf, hasToPoll, isEligible, isLeaderQuorumConnected, rank } from './connectivity.ts'
 import { NEVER, type Core } from '../core.ts'
 import { noteRound } from './rounds.ts'
 
@@ -19,7 +19,7 @@ export function canvassDelayMs(core: Core): number {
  */
 export function reconsider(core: Core, graceMs = 0): void {
   if (core.role !== 'follower') return
-  if (isLeaderHappy(core)) {
+  if (isLeaderQuorumConnected(core)) {
     core.canvassAtMs = NEVER
     core.canvassing = undefined
     core.canvassCount = 0

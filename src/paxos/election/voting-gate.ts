@@ -1,6 +1,6 @@
 import { NEVER, type Core } from '../core.ts'
 import { forgetLeader, reconsider, stepDown } from './role.ts'
-import type { Standing } from '../may-vote.ts'
+import type { StoreStatus } from '../may-vote.ts'
 
 /**
  * Whether a vote may not be used. Then nothing is learned either: the journal stays as this start found it, which is the proof
@@ -11,7 +11,7 @@ export function isSilenced(core: Core): boolean {
 }
 
 /** The gate opens, or closes for good. */
-export function onStanding(core: Core, standing: Standing): void {
+export function onStoreStatus(core: Core, standing: StoreStatus): void {
   const wasVoter = core.isVoter
   core.standing = standing
   if (core.isVoter === wasVoter) return

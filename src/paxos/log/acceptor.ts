@@ -4,7 +4,7 @@ import { passesConfigGate } from '../membership/config-gate.ts'
 import type { Core } from '../core.ts'
 import type { Write } from '../effects.ts'
 import { areLinked, learnChosen } from './learner.ts'
-import { mendFrom } from '../repair/apply-repair.ts'
+import { repairFrom } from '../repair/apply-repair.ts'
 import type { Accept, AcceptSync, Learn, Prepare } from '../messages.ts'
 import { followLeader, forgetLeader, postponeCanvass, raisePromise, stepDown } from '../election/role.ts'
 import { isFar, noteRound } from '../election/rounds.ts'
@@ -165,7 +165,7 @@ function acceptPart(core: Core, from: BrokerId, { ballot, previous, entries, com
   const end = (previous + entries.length) as Slot
   if (core.rules.contradictsChosen(log, { base: previous, chainAtBase: undefined, entries })) return
   // One ballot has one value a slot, so these are copies of what stands here.
-  if (mendFrom(core, entries)) learnChosen(core, log.known, 'held')
+  if (repairFrom(core, entries)) learnChosen(core, log.known, 'held')
   // What went on may have been the stop-sign.
   if (!sameBallot(core.acceptedBallot, ballot)) return
   if (end > log.through) {

@@ -6,7 +6,7 @@ import { NEVER, type Core } from '../core.ts'
 import type { Write } from '../effects.ts'
 import { continues } from '../entry.ts'
 import { assertApplyOrder, assertCommitGround, assertLearned, assertSameChosen } from '../invariants.ts'
-import { mendFrom } from '../repair/apply-repair.ts'
+import { repairFrom } from '../repair/apply-repair.ts'
 import type { SyncChunk, SyncRequest } from '../messages.ts'
 import { reconsider, stepDown } from '../election/role.ts'
 import { ENTRY_KIND, type Entry } from '../state.ts'
@@ -109,7 +109,7 @@ function learnPart(core: Core, chunk: SyncChunk, end: number): boolean {
     if (log.chainAt(log.commit + agreeing + 1) !== fresh[agreeing]?.chain) break
     agreeing++
   }
-  mendFrom(core, fresh.slice(0, agreeing))
+  repairFrom(core, fresh.slice(0, agreeing))
   const before = { acceptedBallot: core.acceptedBallot, through: log.through }
   const differs = agreeing < fresh.length && log.commit + agreeing < log.through
   replaceAfter(core, log.commit + agreeing, fresh.slice(agreeing), end)

@@ -7,7 +7,7 @@ import type { Slot } from '../../types/ids.ts'
  * Whole copies of entries that are damaged here take their place, each written by itself (consensus 1.16). Whoever sent them,
  * and for whatever reason: what an entry is, its chain value says. Returns whether any did.
  */
-export function mendFrom(core: Core, entries: readonly Entry[]): boolean {
+export function repairFrom(core: Core, entries: readonly Entry[]): boolean {
   const { log } = core
   if (log.damage.count === 0) return false
   let hasMended = false

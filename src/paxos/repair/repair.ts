@@ -3,7 +3,7 @@ import { sameBallot } from '../ballot.ts'
 import { NEVER, type Core } from '../core.ts'
 import { DAMAGED_CHOSEN_MAX } from './damage.ts'
 import { learnChosen } from '../log/learner.ts'
-import { isBeingRepaired, mendFrom, writeRepair } from './apply-repair.ts'
+import { isBeingRepaired, repairFrom, writeRepair } from './apply-repair.ts'
 import type { RepairRequest, RepairResponse, RepairTrimmed, SyncReset } from '../messages.ts'
 import { resign } from '../log/replication.ts'
 import { reconsider } from '../election/role.ts'
@@ -111,7 +111,7 @@ export function onRepairRequest(core: Core, from: BrokerId, request: RepairReque
 }
 
 export function onRepairResponse(core: Core, { entry }: RepairResponse): void {
-  if (mendFrom(core, [entry])) goOn(core)
+  if (repairFrom(core, [entry])) goOn(core)
 }
 
 /**

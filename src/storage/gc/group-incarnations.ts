@@ -7,7 +7,7 @@ export const LIVES_MAX = 0xffffff
 const NUMBERS_PER_LIFE = GROUP_ID_MAX + 1
 
 /** Ended for good: the group is gone everywhere. */
-export const FOR_GOOD = 0
+export const PERMANENT = 0
 
 /**
  * A replica that was deleted here may be made anew, while the rows of the one before are still being freed. So each life of a
@@ -15,10 +15,10 @@ export const FOR_GOOD = 0
  * before in the upper 24. Below this class nothing knows that two numbers are one group, so nothing of one life can be taken
  * for a part of another.
  */
-export class Lives {
+export class GroupIncarnations {
   /** The number of a group's newest life, where that is not its first. */
   readonly #newest = new Map<GroupId, GroupId>()
-  /** Lives that have ended, by number: FOR_GOOD, or the configuration above which the next one votes. */
+  /** GroupIncarnations that have ended, by number: PERMANENT, or the configuration above which the next one votes. */
   readonly #ended = new Map<GroupId, number>()
 
   /** The number of the group's newest life. */
@@ -32,7 +32,7 @@ export class Lives {
     if (number > this.numberOf(group)) this.#newest.set(group, number)
   }
 
-  /** The newest life of the group is over. `minConfiguration` FOR_GOOD: there will be no other. */
+  /** The newest life of the group is over. `minConfiguration` PERMANENT: there will be no other. */
   end(number: GroupId, minConfiguration: number): void {
     this.#ended.set(number, minConfiguration)
   }
@@ -43,7 +43,7 @@ export class Lives {
   }
 
   isOverForGood(group: GroupId): boolean {
-    return this.#ended.get(this.numberOf(group)) === FOR_GOOD
+    return this.#ended.get(this.numberOf(group)) === PERMANENT
   }
 
   /** The configuration above which a replica that begins now votes; 0 when none was here before. */

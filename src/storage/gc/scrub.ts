@@ -1,7 +1,7 @@
 import type { GroupId } from '../../types/ids.ts'
 import { isDamaged } from '../read/entry-reader.ts'
 import { firstSlotOf } from '../group-log.ts'
-import { groupOf, type Lives } from './group-incarnations.ts'
+import { groupOf, type GroupIncarnations } from './group-incarnations.ts'
 import type { LogIndex } from '../index/log-index.ts'
 import type { ScrubResult } from '../log-store.ts'
 import { TrimmedSlotError } from '../storage-errors.ts'
@@ -18,7 +18,7 @@ const BUSY_RESTS_MAX = 20
 export interface ScrubOptions {
   readonly index: LogIndex
   readonly reader: StoreReader
-  readonly lives: Lives
+  readonly lives: GroupIncarnations
   /** Age of the oldest write that waits for its sync. */
   readonly oldestPendingMs: () => number
   readonly schedule: (run: () => void, delayMs: number) => void

@@ -2,7 +2,14 @@ import type { Ballot } from '../../paxos/ballot.ts'
 import type { StateRecord } from '../../paxos/state.ts'
 import { asBuffer, readU64, writeU64 } from '../keys.ts'
 import { isSealed, seal, SEAL_BYTES } from '../journal/seal.ts'
-import { BALLOT_BYTES, readBallot, readState, stateBytes, writeBallot, writeState } from '../journal/state-codec.ts'
+import {
+  BALLOT_BYTES,
+  readBallot,
+  readState,
+  stateBytes,
+  writeBallot,
+  writeState,
+} from '../journal/state-codec.ts'
 
 /* Values of the index and of the journal's floor. Each `read…` gives undefined when the seal does not hold. */
 

@@ -5,7 +5,7 @@ import { isDamaged, readSlots, readValue, type LogSource, type ReadSlot } from '
 import { firstSlotOf, type GroupLog } from '../group-log.ts'
 import type { IndexGuard } from '../index/index-guard.ts'
 import { decodeRecord } from '../journal/journal-record.ts'
-import type { Lives } from '../gc/group-incarnations.ts'
+import type { GroupIncarnations } from '../gc/group-incarnations.ts'
 import type { KeyValue } from '../key-value.ts'
 import { recordKey } from '../keys.ts'
 import type { LogIndex } from '../index/log-index.ts'
@@ -20,7 +20,7 @@ export interface StoreReaderOptions {
   readonly index: LogIndex
   readonly guard: IndexGuard
   readonly isRecovered: () => boolean
-  readonly lives: Lives
+  readonly lives: GroupIncarnations
   readonly onDamaged: (report: DamageReport) => void
 }
 

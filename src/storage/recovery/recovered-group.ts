@@ -16,7 +16,7 @@ const PAGE_SLOTS = 8_192
 const ENTRY_BYTES = 800
 
 interface ReadTail {
-  readonly deferredTo: Slot
+  readonly replayedThrough: Slot
   readonly tail: readonly Entry[]
   readonly damaged: readonly DamagedEntry[]
 }
@@ -56,14 +56,18 @@ export async function recoverGroup(
     const chainAtApplied = isWhole ? (log.chain ?? 0) : await chainAt(index, log, applied.slot)
     const older = await readSuspects(source, found.suspects)
     const known = await readKnown(source)
-    const { deferredTo, tail, damaged } = await readTail(source, { chainAtApplied, known, room: found.room })
+    const { replayedThrough, tail, damaged } = await readTail(source, {
+      chainAtApplied,
+      known,
+      room: found.room,
+    })
     return {
       group,
       state,
       applied: { ...applied, slot: applied.slot as Slot },
       chainAtApplied,
       known,
-      deferredTo,
+      replayedThrough,
       tail,
       damaged: [...older, ...damaged],
     }
@@ -118,7 +122,7 @@ async function readTail(
   const { log } = source
   // What the metadata says has effects beyond its own machine, and it is small.
   const deferrable = log.group === CONTROLLER_GROUP ? 0 : Math.min(known, log.through - 1)
-  let deferredTo = log.applied.slot
+  let replayedThrough = log.applied.slot
   let tail: Entry[] = []
   const damaged: DamagedEntry[] = []
   let chain = chainAtApplied
@@ -137,12 +141,12 @@ async function readTail(
     slot += part.length
     chain = part.at(-1)?.chain ?? chain
     // Who applies what was left cannot go on at a damaged entry: what follows one is handed out.
-    if (damaged.length > 0 || deferredTo >= deferrable || bytesOf(tail) <= room.bytes) continue
-    deferredTo = Math.max(deferredTo, Math.min(slot - 1, deferrable))
-    tail = tail.filter((entry) => entry.slot > deferredTo)
+    if (damaged.length > 0 || replayedThrough >= deferrable || bytesOf(tail) <= room.bytes) continue
+    replayedThrough = Math.max(replayedThrough, Math.min(slot - 1, deferrable))
+    tail = tail.filter((entry) => entry.slot > replayedThrough)
   }
   room.bytes -= bytesOf(tail)
-  return { deferredTo: deferredTo as Slot, tail, damaged }
+  return { replayedThrough: replayedThrough as Slot, tail, damaged }
 }
 
 function bytesOf(entries: readonly Entry[]): number {

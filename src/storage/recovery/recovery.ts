@@ -1,6 +1,12 @@
 import type { GroupId, Slot } from '../../types/ids.ts'
 import { followsLog, groupLogOf, indexedPersist, indexedRows } from '../group-log.ts'
-import { decodeRecord, entryOf, linksTo, type JournalRecord, type PersistRecord } from '../journal/journal-record.ts'
+import {
+  decodeRecord,
+  entryOf,
+  linksTo,
+  type JournalRecord,
+  type PersistRecord,
+} from '../journal/journal-record.ts'
 import { scanPages, type KeyValue } from '../key-value.ts'
 import { FLOOR_KEY, INDEX_TAG, JOURNAL_TAG, numberOf, recordKey, tagRange } from '../keys.ts'
 import type { RecoveredGroup } from '../log-store.ts'

@@ -50,7 +50,7 @@ export function encodeHeartbeat(writer: ByteWriter, heartbeat: Heartbeat): void 
 
 function flagsOf({ stalled, draining, full, store }: Heartbeat): number {
   const pulse = (stalled ? STALLED : 0) | (draining ? DRAINING : 0) | (full ? FULL : 0)
-  return pulse | (store.isOutsider ? OUTSIDER : 0)
+  return pulse | (store.isFenced ? OUTSIDER : 0)
 }
 
 /** Throws `MalformedFrameError`. */
@@ -79,7 +79,7 @@ export function decodeHeartbeat(reader: ByteReader): Heartbeat {
   }
 }
 
-function readStore(reader: ByteReader, isOutsider: boolean): StoreReport {
+function readStore(reader: ByteReader, isFenced: boolean): StoreReport {
   const store = readStoreId(reader)
   const starts: StoreStart[] = []
   for (let left = reader.u8(); left > 0; left--)
@@ -90,7 +90,7 @@ function readStore(reader: ByteReader, isOutsider: boolean): StoreReport {
   const seen: SeenStore[] = []
   for (let left = reader.u8(); left > 0; left--)
     seen.push({ storeId: readStoreId(reader), bootId: reader.shortText(), walSeq: reader.count() })
-  return { storeId: store, starts, durableLsn, isOutsider, view, seen }
+  return { storeId: store, starts, durableLsn, isFenced, view, seen }
 }
 
 function readStoreId(reader: ByteReader): StoreId {

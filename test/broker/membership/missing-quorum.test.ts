@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { whyNoController, type MetadataReplica } from '../../../src/broker/membership/missing-quorum.ts'
+import { missingQuorumReason, type MetadataReplica } from '../../../src/broker/membership/missing-quorum.ts'
 import type { PeerView } from '../../../src/paxos/link-view.ts'
 import { brokerId, storeId, type BrokerId } from '../../../src/types/ids.ts'
 
@@ -18,7 +18,7 @@ function peer(broker: BrokerId, changes: Partial<PeerView> = {}): PeerView {
     draining: false,
     full: false,
     links: new Set([ONE, TWO, THREE]),
-    store: { storeId: storeOf(broker), isOutsider: false },
+    store: { storeId: storeOf(broker), isFenced: false },
     ...changes,
   }
 }
@@ -29,7 +29,7 @@ function reasonOf(
 ): string {
   const voters = [ONE, TWO, THREE].map((broker) => ({ broker, store: storeOf(broker) }))
   const own = { selfStalled: false, selfDraining: false, selfFull: false }
-  return whyNoController({
+  return missingQuorumReason({
     self: ONE,
     configuration: {
       number: 1,
@@ -52,7 +52,7 @@ test('who waits for a controller says whom it does not hear, and how many are ne
 })
 
 test('brokers that are heard and cannot help are told apart', () => {
-  const forgot = peer(TWO, { store: { storeId: storeOf(2), isOutsider: true } })
+  const forgot = peer(TWO, { store: { storeId: storeOf(2), isFenced: true } })
   const deaf = peer(THREE, { links: new Set([THREE]) })
   assert.equal(
     reasonOf([
@@ -61,7 +61,7 @@ test('brokers that are heard and cannot help are told apart', () => {
     ]),
     `${KNOWN}: 2 has a disk that forgot, 3 does not hear this one in time; a majority is 2. None is chosen.`,
   )
-  const other = peer(TWO, { store: { storeId: storeOf(9), isOutsider: false } })
+  const other = peer(TWO, { store: { storeId: storeOf(9), isFenced: false } })
   assert.match(reasonOf([[TWO, other]]), /: 2 has another store, 3 is not heard/)
 })
 

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { createServer, type AddressInfo } from 'node:net'
 import { test } from 'node:test'
-import { livingVoters } from '../../../src/broker/membership/reachable-voters.ts'
+import { reachableVoters } from '../../../src/broker/membership/reachable-voters.ts'
 import { askHello } from '../../../src/transport/bootstrap-endpoints.ts'
 import { PeerUnreachable, type Hello, type PeerAddress } from '../../../src/transport/transport.ts'
 import { brokerId } from '../../../src/types/ids.ts'
@@ -24,7 +24,7 @@ test('who is silent each time is dead; who misses one question, or has moved to 
     if (port === 2 && count === 2) return Promise.resolve(hello(2))
     return port === 33 ? Promise.resolve(hello(3)) : silent()
   }
-  const living = await livingVoters([at(2), at(3), at(33), at(2)], 'c', ask, 0)
+  const living = await reachableVoters([at(2), at(3), at(33), at(2)], 'c', ask, 0)
   assert.deepEqual(living, [
     { broker: 2, store: '2'.repeat(32) },
     { broker: 3, store: '3'.repeat(32) },
@@ -33,12 +33,12 @@ test('who is silent each time is dead; who misses one question, or has moved to 
 })
 
 test('brokers of another cluster do not count', async () => {
-  assert.deepEqual(await livingVoters([at(2)], 'c', () => Promise.resolve(hello(2, 'another')), 0), [])
+  assert.deepEqual(await reachableVoters([at(2)], 'c', () => Promise.resolve(hello(2, 'another')), 0), [])
 })
 
 test('whoever answers anything else is not taken for dead', async () => {
   const ask = () => Promise.reject(new Error('The broker has another cluster secret.'))
-  await assert.rejects(livingVoters([at(2)], 'c', ask, 0), {
+  await assert.rejects(reachableVoters([at(2)], 'c', ask, 0), {
     code: 'would-lose-quorum',
     message: /^Somebody is alive at 127\.0\.0\.1:2\. .*another cluster secret/,
   })
@@ -60,5 +60,5 @@ for (const [what, answer] of [
     const { port } = server.address() as AddressInfo
     const ask = (address: PeerAddress) =>
       askHello(address, { self: brokerId(1), secret: undefined, timeoutMs: 200 })
-    await assert.rejects(livingVoters([at(port)], 'c', ask, 0), { code: 'would-lose-quorum' })
+    await assert.rejects(reachableVoters([at(port)], 'c', ask, 0), { code: 'would-lose-quorum' })
   })

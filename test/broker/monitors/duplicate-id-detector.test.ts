@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { TwinWatch } from '../../../src/broker/monitors/duplicate-id-detector.ts'
+import { DuplicateIdDetector } from '../../../src/broker/monitors/duplicate-id-detector.ts'
 import { TestCluster } from '../../support/cluster.ts'
 
 const DIAL_MS = 250
 
 test('it is certain when the others have refused for longer than they may take a process of before for present', () => {
-  const watch = new TwinWatch()
+  const watch = new DuplicateIdDetector()
   for (let atMs = 0; atMs < 15_000; atMs += DIAL_MS) assert.equal(watch.refused(atMs), false)
   assert.equal(watch.refused(15_000), true)
   // Somebody let it in meanwhile.
@@ -18,7 +18,7 @@ test('a second broker with the id of another one ends; one that is part of the c
   const { clock } = cluster
   const refuse = (id: number): void => {
     for (let atMs = 0; atMs <= 15_000; atMs += DIAL_MS) {
-      cluster.broker(id).transport.handlers.onTwin('Another process runs as broker 1.')
+      cluster.broker(id).transport.handlers.onDuplicateBrokerId('Another process runs as broker 1.')
       clock.advance(DIAL_MS)
     }
   }

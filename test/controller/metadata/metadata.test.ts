@@ -138,7 +138,7 @@ test('the fate of a group is known for ever', () => {
   run(createTopic({ name: 'b' }))
   run({ kind: 'deleteTopic', name: 'a' })
   assert.deepEqual(
-    [0, 1, 2, 3].map((id) => metadata.fateOf(groupId(id))),
+    [0, 1, 2, 3].map((id) => metadata.groupStatus(groupId(id))),
     ['unknown', 'deleted', 'placed', 'unknown'],
   )
 })

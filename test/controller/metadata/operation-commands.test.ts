@@ -5,8 +5,11 @@ import { brokerId, groupId, type GroupId } from '../../../src/types/ids.ts'
 import type { PartitionPlacement } from '../../../src/types/topic.ts'
 import type { Command } from '../../../src/controller/metadata/commands.ts'
 import { Metadata } from '../../../src/controller/metadata/metadata.ts'
-import type { OperationWish } from '../../../src/controller/metadata/operation-schema.ts'
-import { OPERATIONS_KEPT_MAX, OPERATIONS_RUNNING_MAX } from '../../../src/controller/metadata/operation-table.ts'
+import type { OperationSpec } from '../../../src/controller/metadata/operation-schema.ts'
+import {
+  OPERATIONS_KEPT_MAX,
+  OPERATIONS_RUNNING_MAX,
+} from '../../../src/controller/metadata/operation-table.ts'
 import type { MetadataApplied } from '../../../src/controller/metadata/outcomes.ts'
 import { holdersOf, sameBrokers } from '../../../src/controller/placement/placement-change.ts'
 import { ENTRY_KIND } from '../../../src/paxos/state.ts'
@@ -23,7 +26,7 @@ function open(brokerCount = 5) {
   const run = (command: Command): MetadataApplied => metadata.apply(commandAt(++at, command))
   for (const command of formed(brokerCount)) run(command)
   run(createTopic({ name: 'a' }))
-  const start = (wish: OperationWish, requestId = `r${++requestCount}`) =>
+  const start = (wish: OperationSpec, requestId = `r${++requestCount}`) =>
     run({ kind: 'startOperation', requestId, startedAtMs: 1_000, wish })
   const move = (...target: number[]) =>
     start({ kind: 'move-replicas', topic: 'a', topicId: 't1', partition: 0, target: ids(...target) })

@@ -3,13 +3,13 @@ import { test } from 'node:test'
 import type { Command } from '../../../src/controller/metadata/commands.ts'
 import { Metadata } from '../../../src/controller/metadata/metadata.ts'
 import { presentOf, whyWaiting } from '../../../src/controller/operations/operation-obstacles.ts'
-import type { OperationWish } from '../../../src/controller/metadata/operation-schema.ts'
+import type { OperationSpec } from '../../../src/controller/metadata/operation-schema.ts'
 import { brokerId, storeId } from '../../../src/types/ids.ts'
 import { commandAt, createTopic, formed } from '../command-arbitrary.ts'
 
 /** Brokers 1 to 4, and a partition on the first three whose replicas change as wished. */
 function changing(
-  wish: OperationWish,
+  wish: OperationSpec,
   { before = [], after = [] }: Partial<Record<'before' | 'after', Command[]>> = {},
   { operation = 'op1', full = [] }: { operation?: string; full?: readonly number[] } = {},
 ) {

@@ -4,7 +4,12 @@ import fc from 'fast-check'
 import { brokerId, topicId, type BrokerId } from '../../../src/types/ids.ts'
 import type { Topic } from '../../../src/types/topic.ts'
 import { DEFAULT_TOPIC_CONFIG } from '../../../src/types/topic-settings.ts'
-import { controllerVoters, isStuck, planChanges, type Picture } from '../../../src/controller/operations/operation-plan.ts'
+import {
+  controllerVoters,
+  isStuck,
+  planChanges,
+  type ClusterSnapshot,
+} from '../../../src/controller/operations/operation-plan.ts'
 import { placedOn } from '../command-arbitrary.ts'
 
 const ids = (...numbers: number[]) => numbers.map(brokerId)
@@ -16,7 +21,7 @@ interface Scene {
   readonly dead?: readonly number[]
 }
 
-function pictureOf({ partitions, brokers, dead = [] }: Scene): Picture {
+function pictureOf({ partitions, brokers, dead = [] }: Scene): ClusterSnapshot {
   const topic: Topic = {
     id: topicId('t1'),
     name: 'a',

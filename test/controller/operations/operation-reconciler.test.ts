@@ -4,8 +4,8 @@ import { SynodError } from '../../../src/errors.ts'
 import { brokerId, storeId, type BrokerId, type GroupId, type Replica } from '../../../src/types/ids.ts'
 import type { Command } from '../../../src/controller/metadata/commands.ts'
 import { Metadata } from '../../../src/controller/metadata/metadata.ts'
-import { CHANGES_MAX, OperationRounds } from '../../../src/controller/operations/operation-reconciler.ts'
-import type { OperationWish } from '../../../src/controller/metadata/operation-schema.ts'
+import { CHANGES_MAX, OperationReconciler } from '../../../src/controller/operations/operation-reconciler.ts'
+import type { OperationSpec } from '../../../src/controller/metadata/operation-schema.ts'
 import { holdersOf } from '../../../src/controller/placement/placement-change.ts'
 import type { GroupState } from '../../../src/partition/routing/inspect.ts'
 import { turns, VirtualClock } from '../../support/virtual-clock.ts'
@@ -51,15 +51,15 @@ class FakeCluster {
     return applied
   }
 
-  start(wish: OperationWish): void {
+  start(wish: OperationSpec): void {
     const requestId = `r${++this.#requests}`
     const { outcome } = this.run({ kind: 'startOperation', requestId, startedAtMs: 0, wish })
     assert.equal(outcome.kind, 'operation', JSON.stringify(outcome))
   }
 
   /** Rounds of the controller of that name, as long as it is the controller. */
-  rounds(name: string): OperationRounds {
-    const rounds = new OperationRounds({
+  rounds(name: string): OperationReconciler {
+    const rounds = new OperationReconciler({
       self: brokerId(1),
       metadata: this.metadata,
       isController: () => this.controllers.includes(name),
@@ -141,7 +141,7 @@ class FakeCluster {
 }
 
 const everywhere = (count: number, ...replicas: number[]) => Array.from({ length: count }, () => replicas)
-const move = (target: readonly number[], partition = 0): OperationWish => ({
+const move = (target: readonly number[], partition = 0): OperationSpec => ({
   kind: 'move-replicas',
   topic: 'a',
   topicId: 't1',

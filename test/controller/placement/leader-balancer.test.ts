@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { BalanceRounds, type BalanceOptions } from '../../../src/controller/placement/leader-balancer.ts'
+import { LeaderBalancer, type BalanceOptions } from '../../../src/controller/placement/leader-balancer.ts'
 import { SETTLED_AFTER_MS } from '../../../src/controller/placement/leader-moves.ts'
 import { SynodError } from '../../../src/errors.ts'
 import { brokerId, groupId, type GroupId } from '../../../src/types/ids.ts'
@@ -72,7 +72,7 @@ async function balance(
 ): Promise<void> {
   const [giver, taker] = [brokerId(1), brokerId(2)]
   const fatal: unknown[] = []
-  const rounds = new BalanceRounds({
+  const rounds = new LeaderBalancer({
     isController: () => true,
     brokers: () => [giver, taker],
     shares: () =>

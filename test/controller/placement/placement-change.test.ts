@@ -3,8 +3,8 @@ import { test } from 'node:test'
 import { brokerId } from '../../../src/types/ids.ts'
 import {
   beginChange,
-  callOff,
-  carriersOf,
+  cancelChange,
+  assignedBrokers,
   holdersOf,
   recordConfiguration,
   sameBrokers,
@@ -19,7 +19,7 @@ test('the new replicas learn first, and the old ones go when the new configurati
   const learning = beginChange(PLACED, 'op1', ids(4, 2, 3))
   assert.deepEqual(learning.replicas, [1, 2, 3])
   assert.deepEqual(learning.learners, [4])
-  assert.deepEqual(carriersOf(learning), [1, 2, 3, 4])
+  assert.deepEqual(assignedBrokers(learning), [1, 2, 3, 4])
   const switching = switchOver(learning)
   assert.deepEqual(holdersOf(switching), [1, 2, 3, 4])
   const recorded = recordConfiguration(switching, 2, ids(2, 3, 4))
@@ -31,16 +31,16 @@ test('another order of the same brokers needs no new configuration', () => {
 })
 
 test('a change that learns is called off without a trace', () => {
-  assert.deepEqual(callOff(beginChange(PLACED, 'op1', ids(4, 5, 6))), PLACED)
-  assert.equal(callOff(PLACED), undefined)
+  assert.deepEqual(cancelChange(beginChange(PLACED, 'op1', ids(4, 5, 6))), PLACED)
+  assert.equal(cancelChange(PLACED), undefined)
 })
 
 test('a change that switches turns round, and nobody loses a copy before another configuration is recorded', () => {
   const switching = switchOver(beginChange(PLACED, 'op1', ids(4, 5, 3)))
-  const turned = callOff(switching)!
+  const turned = cancelChange(switching)!
   assert.deepEqual(turned.change, { operation: 'op1', target: ids(1, 2, 3), phase: 'switching' })
   assert.deepEqual(holdersOf(turned), [1, 2, 3, 4, 5])
-  assert.equal(callOff(turned), undefined)
+  assert.equal(cancelChange(turned), undefined)
   // The order to change had been carried out already when it was called off.
   const there = recordConfiguration(turned, 2, ids(3, 4, 5))
   assert.deepEqual([there.replicas, there.learners], [ids(3, 4, 5), ids(1, 2)])

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { Turns } from '../../../src/gateway/follow/fair-scheduler.ts'
+import { FairScheduler } from '../../../src/gateway/follow/fair-scheduler.ts'
 
 const nextTurn = () => new Promise((resolve) => setImmediate(resolve))
 
 test('goes on at once while a turn has room, and the last to fit may be large', async () => {
-  const turns = new Turns(100)
+  const turns = new FairScheduler(100)
   assert.equal(turns.enter(60), undefined)
   assert.equal(turns.enter(1_000), undefined)
   assert.notEqual(turns.enter(1), undefined)
@@ -16,7 +16,7 @@ test('goes on at once while a turn has room, and the last to fit may be large', 
 })
 
 test('lets in what waits in its order, a turn’s worth each turn', async () => {
-  const turns = new Turns(100)
+  const turns = new FairScheduler(100)
   void turns.enter(100)
   const entered: number[] = []
   for (const id of [0, 1, 2, 3, 4]) void turns.enter(50)?.then(() => entered.push(id))
@@ -31,7 +31,7 @@ test('lets in what waits in its order, a turn’s worth each turn', async () => 
 })
 
 test('who comes later waits behind those who wait', async () => {
-  const turns = new Turns(10)
+  const turns = new FairScheduler(10)
   void turns.enter(10)
   const entered: string[] = []
   const large = turns.enter(10)?.then(() => entered.push('first'))

@@ -1,7 +1,11 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 
-import { namedPartition, partitionOfKey, PartitionTurns } from '../../../src/gateway/records/partition-choice.ts'
+import {
+  namedPartition,
+  partitionOfKey,
+  PartitionTurns,
+} from '../../../src/gateway/records/partition-choice.ts'
 import { fakePorts } from '../fakes.ts'
 
 test('a key goes where zlib’s crc32 of its UTF-8 says, in every client', () => {

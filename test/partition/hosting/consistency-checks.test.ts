@@ -1,6 +1,11 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { EXCHANGE_MS, FULL_EXCHANGE_EVERY, LOOKS_MAX, LOOK_EVERY_MS } from '../../../src/partition/hosting/consistency-checks.ts'
+import {
+  EXCHANGE_MS,
+  FULL_EXCHANGE_EVERY,
+  LOOKS_MAX,
+  LOOK_EVERY_MS,
+} from '../../../src/partition/hosting/consistency-checks.ts'
 import { DIGEST_PLACES_MAX } from '../../../src/types/digest.ts'
 import { brokerId } from '../../../src/types/ids.ts'
 import { at, Compared, placeOf } from '../compared.ts'

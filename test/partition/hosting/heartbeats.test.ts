@@ -3,11 +3,11 @@ import { test } from 'node:test'
 import { ClusterTime } from '../../../src/detector/cluster-time.ts'
 import { DEFAULT_DETECTOR_TUNING, Detector } from '../../../src/detector/detector.ts'
 import type { Heartbeat } from '../../../src/detector/heartbeat.ts'
-import { Witness } from '../../../src/detector/storage-loss-detector.ts'
+import { StorageLossDetector } from '../../../src/detector/storage-loss-detector.ts'
 import type { LinkView } from '../../../src/paxos/link-view.ts'
 import { changedBrokers, Heartbeats } from '../../../src/partition/hosting/heartbeats.ts'
 import { Registry, type AnyReplica } from '../../../src/partition/hosting/registry.ts'
-import type { Standing } from '../../../src/paxos/may-vote.ts'
+import type { StoreStatus } from '../../../src/paxos/may-vote.ts'
 import { brokerId, groupId, storeId, type BrokerId } from '../../../src/types/ids.ts'
 import { sampleReport } from '../../support/sample-messages.ts'
 import { turns, VirtualClock } from '../../support/virtual-clock.ts'
@@ -21,7 +21,7 @@ function open() {
   const sent: { readonly to: BrokerId; readonly heartbeat: Heartbeat }[] = []
   const views: LinkView[] = []
   const usage = { oldestPendingMs: 0 }
-  const witness = new Witness({ storeId: OWN, bootId: 'boot' })
+  const witness = new StorageLossDetector({ storeId: OWN, bootId: 'boot' })
   witness.began([{ bootId: 'boot', recovered: 40 }], [])
   const forgotten: string[] = []
   const registry = new Registry()
@@ -192,12 +192,12 @@ test('only brokers that differ are told as changed, and this one concerns all gr
 
 test('a start is answered at once, and who vouches for the own store is told to the groups', () => {
   const { sent, heartbeats, registry, witness, forgotten } = open()
-  const standings: Standing[] = []
+  const standings: StoreStatus[] = []
   const replica = {
     group: groupId(1),
     paxos: { concerns: () => true },
     links: () => {},
-    standing: (standing: Standing) => void standings.push(standing),
+    standing: (standing: StoreStatus) => void standings.push(standing),
   }
   registry.addReplica(replica as unknown as AnyReplica)
   heartbeats.received(TWO, from('two', 1))
@@ -217,8 +217,8 @@ test('a start is answered at once, and who vouches for the own store is told to 
   assert.deepEqual([...standings.at(-1)!.answers], [sampleReport().storeId])
   heartbeats.received(THREE, from('three', 3, answer(41)))
   assert.deepEqual(forgotten, ['after 41'])
-  assert.equal(standings.at(-1)!.isOutsider, true)
-  assert.equal(witness.report(TWO, 42)?.isOutsider, true)
+  assert.equal(standings.at(-1)!.isFenced, true)
+  assert.equal(witness.report(TWO, 42)?.isFenced, true)
   heartbeats.stop()
 })
 
@@ -226,7 +226,7 @@ test('a store that knows by itself that it has forgotten says so to everybody at
   const { sent, heartbeats, forgotten } = open()
   heartbeats.exclude()
   assert.deepEqual(
-    sent.map(({ to, heartbeat }) => [to, heartbeat.store.isOutsider]),
+    sent.map(({ to, heartbeat }) => [to, heartbeat.store.isFenced]),
     [
       [TWO, true],
       [THREE, true],

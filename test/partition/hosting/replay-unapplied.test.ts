@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { withDeferred } from '../../../src/partition/hosting/replay-unapplied.ts'
+import { replayUnapplied } from '../../../src/partition/hosting/replay-unapplied.ts'
 import { MemoryKeyValue } from '../../../src/storage/memory-key-value.ts'
 import { memoryDisk, openMemoryStore } from '../../../src/storage/memory-log-store.ts'
 import { DEFAULT_TOPIC_CONFIG } from '../../../src/types/topic-settings.ts'
@@ -58,7 +58,7 @@ test('of small records, too, few are in memory at once', async (t) => {
   )
   const [found] = await store.recover()
   const start = { windowOf: () => DEFAULT_TOPIC_CONFIG, isStopped: () => false }
-  const { applied, tail } = await withDeferred(store, found!, start)
+  const { applied, tail } = await replayUnapplied(store, found!, start)
   assert.deepEqual([applied.slot, tail.length], [count - 1, 1])
   const most = Math.max(...read.mock.calls.map(({ arguments: [keys] }) => keys.length))
   assert.ok(most <= 8_192, `${most} at once`)
@@ -76,7 +76,7 @@ test('a broker that is stopped while it applies its log leaves its closed store 
   const store = await openMemoryStore(again, new TestHost().options({ unappliedBytesMax: 0 }))
   const [found] = await store.recover()
   let isStopped = false
-  const applying = withDeferred(store, found!, {
+  const applying = replayUnapplied(store, found!, {
     windowOf: () => DEFAULT_TOPIC_CONFIG,
     isStopped: () => isStopped,
   })

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { SynodError } from '../../../src/errors.ts'
-import { FULL_ACKS_MAX, FullAcks } from '../../../src/partition/log/all-in-sync-acks.ts'
+import { FULL_ACKS_MAX, AllInSyncAcks } from '../../../src/partition/log/all-in-sync-acks.ts'
 import { VirtualClock } from '../../support/virtual-clock.ts'
 
 function open() {
   const clock = new VirtualClock()
-  return { clock, acks: new FullAcks((run, delayMs) => clock.later(run, delayMs)) }
+  return { clock, acks: new AllInSyncAcks((run, delayMs) => clock.later(run, delayMs)) }
 }
 
 const hasCode = (code: string) => (error: unknown) => error instanceof SynodError && error.code === code

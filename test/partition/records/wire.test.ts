@@ -1,7 +1,13 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
-import { asBuffer, MalformedBatchError, readInt53, readUint53, writeInt53 } from '../../../src/partition/records/wire.ts'
+import {
+  asBuffer,
+  MalformedBatchError,
+  readInt53,
+  readUint53,
+  writeInt53,
+} from '../../../src/partition/records/wire.ts'
 
 test('every safe whole number comes back', () => {
   const into = Buffer.alloc(10)

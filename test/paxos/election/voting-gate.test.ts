@@ -15,12 +15,12 @@ function storesOf(size: number, ids: readonly number[]): ReadonlySet<StoreId> {
   return new Set(voters.filter(({ broker }) => ids.includes(broker)).map(({ store }) => store))
 }
 
-function standing(size: number, answered: readonly number[], isOutsider = false) {
-  return { isOutsider, answers: storesOf(size, answered) }
+function standing(size: number, answered: readonly number[], isFenced = false) {
+  return { isFenced, answers: storesOf(size, answered) }
 }
 
-function stand(replica: LoneReplica, answered: readonly number[], isOutsider = false): void {
-  replica.step({ kind: 'standing', standing: standing(3, answered, isOutsider) })
+function stand(replica: LoneReplica, answered: readonly number[], isFenced = false): void {
+  replica.step({ kind: 'standing', standing: standing(3, answered, isFenced) })
 }
 
 /** What asks a replica for its vote, or tells it what to write. */
@@ -50,7 +50,7 @@ test('a group votes when half of its other voters have answered, so one that is 
 test('the own answer, and one of a store that has no vote, do not count', () => {
   const configuration = configurationOf(3)
   const answers = new Set([...storesOf(3, [1]), storeId('e'.repeat(32))])
-  assert.equal(mayVote(brokerId(1), configuration, { isOutsider: false, answers }), false)
+  assert.equal(mayVote(brokerId(1), configuration, { isFenced: false, answers }), false)
 })
 
 test('until it is admitted a replica promises, accepts, endorses and writes nothing, and does not campaign', () => {
@@ -82,7 +82,7 @@ test('once it is admitted a replica asks whom it promised last, and answers', ()
 
 test('a lone voter asks nobody, and begins when it is told that its start is durable', () => {
   const replica = new LoneReplica({ self: 1, size: 1 })
-  replica.step({ kind: 'standing', standing: { isOutsider: false, answers: new Set() } })
+  replica.step({ kind: 'standing', standing: { isFenced: false, answers: new Set() } })
   replica.step({ kind: 'tick' })
   assert.equal(replica.paxos.role, 'candidate')
 })
@@ -92,7 +92,7 @@ test('a leader that turns out to have forgotten leads no more and answers nothin
   replica.step({ kind: 'tick' })
   replica.step({ kind: 'persisted', id: 1 })
   assert.equal(replica.paxos.role, 'leader')
-  replica.step({ kind: 'standing', standing: { isOutsider: true, answers: new Set() } })
+  replica.step({ kind: 'standing', standing: { isFenced: true, answers: new Set() } })
   assert.deepEqual([replica.paxos.role, replica.paxos.leader], ['follower', undefined])
   assert.equal(replica.paxos.deadlineMs === undefined || replica.paxos.deadlineMs > replica.nowMs, true)
   replica.step({ kind: 'tick' })
@@ -102,9 +102,9 @@ test('a leader that turns out to have forgotten leads no more and answers nothin
 test('links to a broker whose store is another one, or has forgotten, make no quorum', () => {
   const { voters } = configurationOf(3)
   const stores = [
-    { store: { storeId: storeId('e'.repeat(32)), isOutsider: false }, leads: false },
-    { store: { storeId: voters[2]!.store, isOutsider: true }, leads: false },
-    { store: { storeId: voters[2]!.store, isOutsider: false }, leads: true },
+    { store: { storeId: storeId('e'.repeat(32)), isFenced: false }, leads: false },
+    { store: { storeId: voters[2]!.store, isFenced: true }, leads: false },
+    { store: { storeId: voters[2]!.store, isFenced: false }, leads: true },
   ]
   for (const { store, leads } of stores) {
     const replica = new LoneReplica({ self: 2 })

@@ -1,12 +1,17 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { GROUP_ID_MAX, groupId, type GroupId } from '../../../src/types/ids.ts'
-import { FOR_GOOD, groupOf, Lives, LIVES_MAX } from '../../../src/storage/gc/group-incarnations.ts'
+import {
+  PERMANENT,
+  groupOf,
+  GroupIncarnations,
+  LIVES_MAX,
+} from '../../../src/storage/gc/group-incarnations.ts'
 
 const GROUP = groupId(GROUP_ID_MAX)
 
 test('each life of a group has a number of its own, the first one the group id', () => {
-  const lives = new Lives()
+  const lives = new GroupIncarnations()
   const numbers = new Set([lives.begin(GROUP)])
   assert.ok(numbers.has(GROUP))
   // More than a drain each night for three years.
@@ -26,18 +31,18 @@ test('each life of a group has a number of its own, the first one the group id',
 })
 
 test('begins no life while one lasts, and none after an end for good', () => {
-  const lives = new Lives()
+  const lives = new GroupIncarnations()
   assert.equal(lives.begin(GROUP), lives.begin(GROUP))
-  lives.end(GROUP, FOR_GOOD)
+  lives.end(GROUP, PERMANENT)
   assert.ok(lives.isOverForGood(GROUP))
   assert.throws(() => lives.begin(GROUP), /deleted/)
 })
 
 test('a start that finds several lives in any order knows the newest', () => {
-  const before = new Lives()
+  const before = new GroupIncarnations()
   before.end(before.begin(GROUP), 2)
   const second = before.begin(GROUP)
-  const lives = new Lives()
+  const lives = new GroupIncarnations()
   lives.found(second)
   lives.found(GROUP)
   lives.end(GROUP, 2)

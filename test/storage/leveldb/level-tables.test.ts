@@ -3,7 +3,12 @@ import { readdir, readFile, truncate, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { test, type TestContext } from 'node:test'
 import { LevelKeyValue } from '../../../src/storage/leveldb/level-key-value.ts'
-import { findCutTables, findDamagedTables, isWholeTable, tablesIn } from '../../../src/storage/leveldb/level-tables.ts'
+import {
+  findCutTables,
+  findDamagedTables,
+  isWholeTable,
+  tablesIn,
+} from '../../../src/storage/leveldb/level-tables.ts'
 import { tempDir } from '../../support/temp-dir.ts'
 
 /** A folder with one table of several blocks. */

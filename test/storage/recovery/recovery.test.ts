@@ -15,7 +15,11 @@ import { memoryDisk, openMemoryStore, type MemoryDisk } from '../../../src/stora
 import { MemoryKeyValue } from '../../../src/storage/memory-key-value.ts'
 import type { StoreTuning } from '../../../src/storage/options.ts'
 import { encodeFloor, readFloor } from '../../../src/storage/index/rows.ts'
-import { DamagedEntryError, DamagedIndexError, DamagedStoreError } from '../../../src/storage/storage-errors.ts'
+import {
+  DamagedEntryError,
+  DamagedIndexError,
+  DamagedStoreError,
+} from '../../../src/storage/storage-errors.ts'
 import type { Slot } from '../../../src/types/ids.ts'
 import { CrashingKeyValue } from '../crashing-disk.ts'
 import {
@@ -484,7 +488,6 @@ test('frees nothing more, and goes on, when the rows that say what is garbage ca
   const [group] = await recover(await crash())
   assert.equal(group?.state.promised.round, 4)
 })
-
 test('a log that begins anew just behind its end has the chain value of the checkpoint there', async () => {
   const { store, crash } = await startOn(memoryDisk())
   const log = new SampleLog()

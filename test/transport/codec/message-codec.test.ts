@@ -2,7 +2,11 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { crc32 } from 'node:zlib'
 import fc from 'fast-check'
-import { ByteReader, DamagedBodyError, MalformedFrameError } from '../../../src/transport/codec/byte-reader.ts'
+import {
+  ByteReader,
+  DamagedBodyError,
+  MalformedFrameError,
+} from '../../../src/transport/codec/byte-reader.ts'
 import { ByteWriter } from '../../../src/transport/codec/byte-writer.ts'
 import { decodeMessage, encodeMessage } from '../../../src/transport/codec/message-codec.ts'
 import type { Message } from '../../../src/paxos/messages.ts'

@@ -123,9 +123,9 @@ export class Lane {
         // The one answer that tells what became of an earlier try.
         // But if the log forgot the producer meanwhile, it does not tell, and beginning anew might store the lines twice.
         if (error.code === 'sequence-gap') throw (this.#isForgotten(error) ? lost : undefined) ?? error
-        const isPassing = isUnknown ? isRecognised : PASSING.has(error.code)
+        const isTransient = isUnknown ? isRecognised : PASSING.has(error.code)
         // What an earlier try may have stored is not told to be missing because the last one was refused.
-        if (!isPassing || timers.nowMs() >= endMs || this.#parts.isStopped()) throw lost ?? error
+        if (!isTransient || timers.nowMs() >= endMs || this.#parts.isStopped()) throw lost ?? error
         await new Promise<void>((resolve) => timers.after(error.retryAfterMs ?? PAUSE_MS, resolve))
       }
     }

@@ -2,7 +2,7 @@ import { SynodError } from '../../../errors.ts'
 import type { CommittedBatch, RecordDraft, StoredRecord } from '../../../types/record.ts'
 import type { Topic } from '../../../types/topic.ts'
 import type { Freshness, Log, ReadResult } from '../../ports.ts'
-import { withPatience } from '../../follow/retry.ts'
+import { retryFor } from '../../follow/retry.ts'
 import type { Timers } from '../../server/timers.ts'
 
 /** Records looked through in one step back from the end. */
@@ -131,7 +131,7 @@ export class StoredLines {
   }
 
   #patiently<T>(attempt: () => Promise<T>): Promise<T> {
-    return withPatience(this.#parts.patienceMs, this.#parts.timers, attempt)
+    return retryFor(this.#parts.patienceMs, this.#parts.timers, attempt)
   }
 
   #ownOf(batch: CommittedBatch): OwnBatch | undefined {

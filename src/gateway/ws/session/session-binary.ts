@@ -6,7 +6,7 @@ import type { PlacedDraft } from '../../records/append.ts'
 import { placeHeads } from '../../records/batch-body.ts'
 import { isJson } from '../../records/json-slices.ts'
 import { recordsOf, type Chunk } from '../../follow/follow.ts'
-import { latestAnswer } from '../../follow/cached-encoding.ts'
+import { cachedEncoding } from '../../follow/cached-encoding.ts'
 import { asBuffer } from '../../records/record-json.ts'
 import { headerLength, writeHeader } from '../frame.ts'
 import type { RecordsHead, SessionCodec } from './session-codec.ts'
@@ -43,7 +43,7 @@ export const BINARY_CODEC: SessionCodec = {
 /** Clients mostly give their subscriptions the same names: those at the same place share a message. */
 function recordsMessage(chunk: Chunk, head: RecordsHead): readonly Buffer[] {
   const { sid, epoch, cursor } = head
-  return latestAnswer(chunk, 'binaryFrame', `${epoch} ${cursor} ${sid}`, () => {
+  return cachedEncoding(chunk, 'binaryFrame', `${epoch} ${cursor} ${sid}`, () => {
     const values = recordsOf(chunk).map(({ value }) => asBuffer(value))
     return message(recordsJson(chunk, head, 'heads'), values)
   })
