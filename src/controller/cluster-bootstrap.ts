@@ -42,7 +42,7 @@ const RETRY_MS = 200
 const QUIET_ROUNDS = 15
 
 /**
- * Forms a cluster once, out of empty stores only (consensus 1.16, 'Bootstrap'), or joins one that exists. The seed with the lowest id decides, and only
+ * Forms a cluster once, out of empty stores only (docs/protocol.md#lost-writes, 'Bootstrap'), or joins one that exists. The seed with the lowest id decides, and only
  * when *all* seeds answer 'empty': were a majority enough, two wiped brokers could form an empty cluster over the third's data.
  */
 export class ClusterBootstrap {
@@ -133,7 +133,7 @@ export class ClusterBootstrap {
   /**
    * A cluster exists, and this store is not in it: it must not vote, whatever its broker's id was. It joins without a vote and
    * learns what was decided: as a broker of which nobody knew before, or to be given the votes of the store that its id had
-   * (consensus 1.16, 'Identity').
+   * (docs/protocol.md#lost-writes, 'Identity').
    */
   async #meetMembers(members: readonly SeedStatus[]): Promise<string | undefined> {
     const { self, adoptAsLearner } = this.#options

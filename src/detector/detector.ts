@@ -3,7 +3,7 @@ import { invariant } from '../types/invariant.ts'
 import { isSamePeer, isSameSelf, type LinkView, type PeerStore, type PeerView } from '../paxos/link-view.ts'
 import type { Pulse } from './heartbeat.ts'
 
-/** Milliseconds of the host's monotonic clock (consensus 1.9). */
+/** Milliseconds of the host's monotonic clock (docs/protocol.md#leader-election). */
 export interface DetectorTuning {
   readonly heartbeatMs: number
   /** Silence after which a broker is not alive. */

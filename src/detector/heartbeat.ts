@@ -1,6 +1,6 @@
 import type { BrokerId, StoreId } from '../types/ids.ts'
 
-/** The part of a heartbeat by which brokers know who is alive (consensus 1.9). */
+/** The part of a heartbeat by which brokers know who is alive (docs/protocol.md#leader-election). */
 export interface Pulse {
   /** Drawn at each start of the process. */
   readonly bootId: string
@@ -28,7 +28,7 @@ export interface StoreStart {
   readonly recovered: number
 }
 
-/** The part by which brokers vouch for each other's disks (consensus 1.16): the StoreHello and StoreView of the protocol. */
+/** The part by which brokers vouch for each other's disks (docs/protocol.md#lost-writes): the StoreHello and StoreView of the protocol. */
 export interface StoreReport {
   readonly storeId: StoreId
   /** Its newest starts in their order, the last one of which is the sender's own. */

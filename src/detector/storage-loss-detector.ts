@@ -18,7 +18,7 @@ export interface WitnessedPeer {
 }
 
 /**
- * Sees to it that a disk which lost what it had confirmed does not vote (consensus 1.16, 'Silent loss of the newest writes').
+ * Sees to it that a disk which lost what it had confirmed does not vote (docs/protocol.md#lost-writes, 'Silent loss of the newest writes').
  * Such a disk looks like one after a clean crash; but other brokers were told how far it had come. So each start is told to
  * all, with what it found, and each answers with what it saw in earlier starts. As pure as the failure detector.
  */

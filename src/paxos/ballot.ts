@@ -2,7 +2,7 @@ import type { BrokerId } from '../types/ids.ts'
 
 /**
  * A ballot: configuration number, round, and the broker that campaigns with it.
- * Ordered lexicographically, so two brokers never own the same one (consensus 1.2).
+ * Ordered lexicographically, so two brokers never own the same one (docs/protocol.md#ballots).
  */
 export interface Ballot {
   /** Number of the configuration it is for, u32, from 1. */

@@ -38,7 +38,7 @@ export const NEVER = Infinity
 export const LEARNERS_MAX = 1_024
 
 /**
- * All state of one replica (consensus 1.3), and the effects of the step that is running. The rules are plain functions
+ * All state of one replica (docs/protocol.md#replica-state), and the effects of the step that is running. The rules are plain functions
  * over it, a file for each part a replica plays. Sub-states exist only while they are needed, so an idle follower is small.
  */
 export class Core {

@@ -47,12 +47,12 @@ export type PaxosEvent =
   | { readonly kind: 'told'; readonly from: BrokerId; readonly commit: Slot }
   /** Operator or host wants this replica to give up leadership (disk stalled, draining). */
   | { readonly kind: 'resign' }
-  /** Operator or host wants another voter to lead (consensus 1.13). `token` names it in the answer. */
+  /** Operator or host wants another voter to lead (docs/protocol.md#leader-transfer). `token` names it in the answer. */
   | { readonly kind: 'transfer'; readonly token: number; readonly to: BrokerId }
   /** The store cannot read these entries back as they were written, or the newest state record is gone from its journal. */
   | { readonly kind: 'damaged'; readonly entries: readonly DamagedEntry[]; readonly isStateLost: boolean }
   /**
-   * The next configuration is to have these voters (consensus 1.12). `token` names it in the answer. With `after` it is meant for
+   * The next configuration is to have these voters (docs/protocol.md#reconfiguration). `token` names it in the answer. With `after` it is meant for
    * the end of that configuration and no other, and comes then even when the voters stay: that makes sure that no order of
    * before can still be carried out.
    */
@@ -73,7 +73,7 @@ export type PaxosEvent =
       readonly since?: number | undefined
     }
   /**
-   * The state machine has applied the TRIM entry at this slot: this is what it was then, its rows in parts (consensus 1.14).
+   * The state machine has applied the TRIM entry at this slot: this is what it was then, its rows in parts (docs/protocol.md#trimming).
    * To be told for each TRIM entry, soon after; one that is never told only keeps the log longer.
    */
   | {

@@ -18,7 +18,7 @@ export interface Watched {
 }
 
 /**
- * I1 and the leader's part of I2 and I3 of consensus 1.8, cheap enough for every step in production: the sentences are
+ * I1 and the leader's part of I2 and I3 of docs/protocol.md#invariants, cheap enough for every step in production: the sentences are
  * constants, so a step that holds them builds no text.
  */
 export function assertStepInvariants(promisedBefore: Ballot, now: Watched): void {

@@ -1,7 +1,7 @@
 import type { BrokerId, StoreId } from '../types/ids.ts'
 
 /**
- * What the failure detector tells a group about brokers (consensus 1.9). Brokers that are not listed are unknown: dead.
+ * What the failure detector tells a group about brokers (docs/protocol.md#leader-election). Brokers that are not listed are unknown: dead.
  * The core never sees heartbeats.
  */
 export interface LinkView {

@@ -2,7 +2,7 @@ import type { BrokerId, StoreId } from '../types/ids.ts'
 import type { Configuration } from './state.ts'
 
 /**
- * What is known of the own store since this start (consensus 1.16, 'Silent loss of the newest writes'). A disk that lost
+ * What is known of the own store since this start (docs/protocol.md#lost-writes, 'Silent loss of the newest writes'). A disk that lost
  * what it had confirmed looks like one after a clean crash: only others can tell. So a replica votes in nothing before
  * enough of them were asked.
  */

@@ -3,7 +3,7 @@ import type { Ballot } from './ballot.ts'
 import type { Checkpoint, Entry } from './state.ts'
 
 /**
- * What replicas of one group say to each other (consensus 1.5). Sender, receiver and group travel in the envelope.
+ * What replicas of one group say to each other (docs/protocol.md#messages). Sender, receiver and group travel in the envelope.
  * `commit` is always the sender's highest slot known to be chosen.
  */
 export type Message =
@@ -170,14 +170,14 @@ export interface ReadAck {
   readonly readId: number
 }
 
-/** Leader to a follower that holds all of its log: campaign now (consensus 1.13). */
+/** Leader to a follower that holds all of its log: campaign now (docs/protocol.md#leader-transfer). */
 export interface TransferNow {
   readonly kind: 'transferNow'
   readonly ballot: Ballot
   readonly lastSlot: Slot
   readonly transferId: number
 }
-/** My copy of this entry is damaged: send me yours if it is the same, chosen or not (consensus 1.16). */
+/** My copy of this entry is damaged: send me yours if it is the same, chosen or not (docs/protocol.md#lost-writes). */
 export interface RepairRequest {
   readonly kind: 'repairRequest'
   readonly slot: Slot

@@ -1,7 +1,7 @@
 import type { BrokerId, Replica } from '../types/ids.ts'
 import type { Checksum } from './state.ts'
 
-/** Times in milliseconds of the host's monotonic clock. Defaults: consensus 1.6-1.10. */
+/** Times in milliseconds of the host's monotonic clock. Defaults: docs/protocol.md#prepare-1.10. */
 export interface PaxosTuning {
   readonly maxLagMs: number
   readonly maxLagSlots: number
@@ -22,7 +22,7 @@ export interface PaxosTuning {
   /** A leader that is not quorum-connected, or whose proposal stays undecided, for so long resigns. */
   readonly quorumLossMs: number
   readonly undecidedMs: number
-  /** A transfer of leadership that has not come off within this is given up (consensus 1.13). */
+  /** A transfer of leadership that has not come off within this is given up (docs/protocol.md#leader-transfer). */
   readonly transferMs: number
   /** Per follower: messages and bytes under way. */
   readonly windowMessagesMax: number

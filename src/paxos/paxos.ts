@@ -47,7 +47,7 @@ const HARMLESS: ReadonlySet<MessageKind> = new Set([
 ])
 
 /**
- * One replica of one group: a value machine without I/O, clock or chance (consensus 1.4). The same state and the same
+ * One replica of one group: a value machine without I/O, clock or chance (docs/protocol.md#effects). The same state and the same
  * events give the same effects. The host feeds events one at a time and carries the effects out in order.
  */
 export class Paxos {
@@ -313,7 +313,7 @@ export class Paxos {
     return this.#core.checkpoints
   }
 
-  /** It leads and knows everything chosen before it did (read barrier of consensus 1.11). */
+  /** It leads and knows everything chosen before it did (read barrier of docs/protocol.md#reads). */
   get canServeReads(): boolean {
     return hasPassedBarrier(this.#core)
   }

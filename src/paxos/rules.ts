@@ -23,18 +23,18 @@ export interface LogPart {
  * simulator can fail replaces one of them by a wrong one (consensus 1, mutants).
  */
 export class Rules {
-  /** Consensus 1.1. */
+  /** docs/protocol.md#quorums. */
   quorum(voterCount: number): number {
     return majority(voterCount)
   }
 
-  /** P2c: the highest accepted ballot wins, length decides only between logs of one ballot (consensus 1.6). */
+  /** P2c: the highest accepted ballot wins, length decides only between logs of one ballot (docs/protocol.md#prepare). */
   holdsMore(a: LogExtent, b: LogExtent): boolean {
     const order = compareBallots(a.accepted, b.accepted)
     return order > 0 || (order === 0 && a.through > b.through)
   }
 
-  /** A message leaves only when every persist up to the returned id is durable (table of consensus 1.5). */
+  /** A message leaves only when every persist up to the returned id is durable (table of docs/protocol.md#messages). */
   sendAfter(_what: 'prepare' | 'promise' | 'accepted', persistId: number): number {
     return persistId
   }
@@ -45,7 +45,7 @@ export class Rules {
   }
 
   /**
-   * Whether a leader's message differs from what is known to be chosen; then its ballot is dead (consensus 1.7). One
+   * Whether a leader's message differs from what is known to be chosen; then its ballot is dead (docs/protocol.md#accept). One
    * comparison does, because a chain value stands for all slots up to it: the highest one that both know.
    */
   contradictsChosen(log: ReplicaLog, part: LogPart): boolean {
@@ -62,7 +62,7 @@ export class Rules {
 
   /**
    * How far the log reaches that a promise may be counted for; undefined when a slot above commit is damaged. It must never
-   * be called shorter instead: what cannot be read may have been accepted, and so be chosen (consensus 1.16, mutant A1).
+   * be called shorter instead: what cannot be read may have been accepted, and so be chosen (docs/protocol.md#lost-writes, mutant A1).
    */
   promisable(log: ReplicaLog): Slot | undefined {
     return log.isAbstaining ? undefined : log.through
@@ -79,25 +79,25 @@ export class Rules {
     return damaged === undefined ? chosenThrough : (Math.min(chosenThrough, damaged.slot - 1) as Slot)
   }
 
-  /** A replica that was deleted and returned has forgotten what it promised up to `minConfiguration` (consensus 1.12 step 6). */
+  /** A replica that was deleted and returned has forgotten what it promised up to `minConfiguration` (docs/protocol.md#reconfiguration step 6). */
   votesIn(configuration: number, minConfiguration: number): boolean {
     return configuration > minConfiguration
   }
 
-  /** A vote is a store's: another store of the same broker remembers nothing that was promised with it (consensus 1.16). */
+  /** A vote is a store's: another store of the same broker remembers nothing that was promised with it (docs/protocol.md#lost-writes). */
   isVoteOf(voter: Replica, replica: Replica): boolean {
     return sameReplica(voter, replica)
   }
 
   /**
    * After a start: what is applied is chosen, and what was known before the stop is so for ever. Who is in a configuration knows
-   * its stop-sign to be chosen (consensus 1.12 step 3).
+   * its stop-sign to be chosen (docs/protocol.md#reconfiguration step 3).
    */
   knownChosen({ commit, known = commit }: Pick<RecoveredState, 'commit' | 'known'>, fromSlot: Slot): Slot {
     return Math.max(commit, known, fromSlot) as Slot
   }
 
-  /** A TransferNow is of the moment at which its target held all that the leader had (consensus 1.13). */
+  /** A TransferNow is of the moment at which its target held all that the leader had (docs/protocol.md#leader-transfer). */
   matchesTransfer(lastSlot: Slot, through: Slot): boolean {
     return lastSlot === through
   }
@@ -109,7 +109,7 @@ export class Rules {
 
   /**
    * What becomes of the log when a whole checkpoint has come, judged by what is here now, for a SyncReset may be late or come
-   * twice (consensus 1.10). At or below commit it says nothing new. A tail that links to it stays; one that does not was
+   * twice (docs/protocol.md#synchronize). At or below commit it says nothing new. A tail that links to it stays; one that does not was
    * never chosen.
    */
   judgeReset(log: ReplicaLog, checkpoint: Checkpoint): 'ignore' | 'keep-tail' | 'drop-tail' {

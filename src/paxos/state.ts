@@ -5,7 +5,7 @@ import { NO_BALLOT, type Ballot } from './ballot.ts'
 export const ENTRY_KIND = { DATA: 1, NOOP: 2, TRIM: 3, STOPSIGN: 5 } as const
 export type EntryKind = (typeof ENTRY_KIND)[keyof typeof ENTRY_KIND]
 
-/** One slot of the log (consensus 1.2). Never changed after it was made. */
+/** One slot of the log (docs/protocol.md#ballots). Never changed after it was made. */
 export interface Entry {
   readonly slot: Slot
   readonly kind: EntryKind
@@ -46,7 +46,7 @@ export interface MachineFacts {
 }
 
 /**
- * All that is known of the slots below `slot`, so that they may go (consensus 1.14). Made by applying a mark, a TRIM entry,
+ * All that is known of the slots below `slot`, so that they may go (docs/protocol.md#trimming). Made by applying a mark, a TRIM entry,
  * at slot-1. The rows of the state machine as of then are kept beside it, opaque, in `partCount` parts.
  */
 export interface Checkpoint extends MachineFacts {
@@ -59,7 +59,7 @@ export interface Checkpoint extends MachineFacts {
 }
 
 /**
- * All of a replica's durable state but its entries; written whole at every change (consensus 1.3).
+ * All of a replica's durable state but its entries; written whole at every change (docs/protocol.md#replica-state).
  * At replay it cuts the log to [logStart.slot, through].
  */
 export interface StateRecord {
@@ -76,7 +76,7 @@ export interface StateRecord {
   readonly through: Slot
 }
 
-/** What is still known of an entry whose stored copy is damaged: enough to recognise another copy (consensus 1.16). */
+/** What is still known of an entry whose stored copy is damaged: enough to recognise another copy (docs/protocol.md#lost-writes). */
 export interface DamagedEntry {
   readonly slot: Slot
   readonly origin: Ballot

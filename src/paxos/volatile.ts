@@ -3,7 +3,7 @@ import type { Ballot } from './ballot.ts'
 import type { Promised } from './messages.ts'
 import type { Checkpoint, Configuration, Entry } from './state.ts'
 
-/** A pre-vote round that is under way (consensus 1.9). */
+/** A pre-vote round that is under way (docs/protocol.md#leader-election). */
 export interface Canvassing {
   readonly attempt: number
   readonly endorsed: Set<BrokerId>
@@ -11,7 +11,7 @@ export interface Canvassing {
   readonly deadlineMs: number
 }
 
-/** Phase 1 under way (consensus 1.6). */
+/** Phase 1 under way (docs/protocol.md#prepare). */
 export interface Candidacy {
   readonly ballot: Ballot
   /** The persist that makes the own promise durable; the Prepares wait for it, and the own promise counts from then. */
@@ -39,7 +39,7 @@ export type PeerState = 'preparing' | 'syncing' | 'pulling' | 'synced'
 export interface Peer {
   readonly broker: BrokerId
   state: PeerState
-  /** Where its log is known to agree with this ballot's before it is synced (the base of consensus 1.7). */
+  /** Where its log is known to agree with this ballot's before it is synced (the base of docs/protocol.md#accept). */
   base: Slot
   /** Durable there at this ballot. */
   accepted: Slot
@@ -59,7 +59,7 @@ export interface Peer {
   isInSync: boolean
 }
 
-/** A linearizable read that waits for a probe (consensus 1.11). */
+/** A linearizable read that waits for a probe (docs/protocol.md#reads). */
 export interface WaitingRead {
   readonly token: number
   /** Commit when it arrived. */
@@ -84,7 +84,7 @@ export interface ChosenMark {
   readonly atMs: number
 }
 
-/** Leadership on its way to another voter (consensus 1.13). */
+/** Leadership on its way to another voter (docs/protocol.md#leader-transfer). */
 export interface Transfer {
   readonly to: BrokerId
   readonly id: number
@@ -100,7 +100,7 @@ export interface Leadership {
   readonly ballot: Ballot
   /** End of the log taken over in phase 1: reads wait until it is chosen. */
   readonly adopted: Slot
-  /** The log that was taken over, by which a promiser's own is compared (consensus 1.7). */
+  /** The log that was taken over, by which a promiser's own is compared (docs/protocol.md#accept). */
   readonly bestAccepted: Ballot
   readonly bestThrough: Slot
   readonly peers: readonly Peer[]
@@ -141,7 +141,7 @@ export interface AskedConfiguration {
   readonly voters: readonly Replica[]
 }
 
-/** A catch-up under way: one request at a time (consensus 1.10). */
+/** A catch-up under way: one request at a time (docs/protocol.md#synchronize). */
 export interface Pull {
   from: BrokerId
   /** The highest commit heard of since it began. */

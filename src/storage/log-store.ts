@@ -37,7 +37,7 @@ export interface OffsetMark {
   readonly appendedAtMs: number
 }
 
-/** What a state machine did up to `slot`: all of it reaches the index together, or none (consensus 1.3). */
+/** What a state machine did up to `slot`: all of it reaches the index together, or none (docs/protocol.md#replica-state). */
 export interface AppliedState {
   readonly group: GroupId
   readonly slot: Slot
@@ -137,7 +137,7 @@ export interface LogStore {
   recover(): Promise<readonly RecoveredGroup[]>
   /**
    * Makes a start durable, once, after `recover` and before the first vote: what a killed process left in the system's cache
-   * is durable only with a synced write after it (consensus 1.16).
+   * is durable only with a synced write after it (docs/protocol.md#lost-writes).
    */
   begin(): Promise<void>
   /** The rows of a group's state machine as of its `applied.slot`, in key order. */
@@ -153,7 +153,7 @@ export interface LogStore {
   deleteGroup(group: GroupId): Promise<void>
   /**
    * As `deleteGroup`, but the broker may be given a replica of the group again: that one begins anew with a state record whose
-   * `minConfiguration` is at least this one (consensus 1.12 step 6), which is at least 1.
+   * `minConfiguration` is at least this one (docs/protocol.md#reconfiguration step 6), which is at least 1.
    */
   retireGroup(group: GroupId, minConfiguration: number): Promise<void>
 

@@ -4,7 +4,7 @@ import { crc32 } from 'node:zlib'
 import { exists, readText, syncFolder } from './folder.ts'
 
 /**
- * Small facts beside the journal (consensus 1.16). `clean`: where the journal ended when the store was closed in good order.
+ * Small facts beside the journal (docs/protocol.md#lost-writes). `clean`: where the journal ended when the store was closed in good order.
  * `seen`: what others said of their stores. `starts`: what the newest starts found. `outsider`: this store forgot something and never votes again. `replaces`: it took the
  * place of such a one, so it is part of a cluster already. `short-runs`: how many runs in a row ended soon, and badly.
  */

@@ -55,7 +55,7 @@ export interface TransportHandlers {
   onMessage(from: BrokerId, group: GroupId, message: Message): void
   onHeartbeat(from: BrokerId, heartbeat: Heartbeat): void
   onDigest(from: BrokerId, digest: Digest): void
-  /** Two refused connections in a row, 50 ms apart, with nothing heard since before the first (consensus 1.9). */
+  /** Two refused connections in a row, 50 ms apart, with nothing heard since before the first (docs/protocol.md#leader-election). */
   onRefused(peer: BrokerId): void
   /** A peer takes no lane of this broker, for another process has its id. Told at each attempt. */
   onDuplicateBrokerId(detail: string): void

@@ -42,7 +42,7 @@ export interface CommittedBatch {
   readonly records: readonly StoredRecord[]
 }
 
-/** How a producer makes sending again safe (consensus 1.15). */
+/** How a producer makes sending again safe (docs/protocol.md#deduplication). */
 export type Idempotency =
   | {
       readonly kind: 'key'

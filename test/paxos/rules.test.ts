@@ -25,7 +25,7 @@ function only<Kind extends Message['kind']>(
   return messages[0] as Extract<Message, { kind: Kind }>
 }
 
-// Promise phase (Paxos Made Simple, phase 1; consensus 1.6).
+// Promise phase (Paxos Made Simple, phase 1; docs/protocol.md#prepare).
 
 test('promise: a higher ballot is promised, and the promise leaves only when it is durable', () => {
   const replica = new LoneReplica({})
@@ -197,7 +197,7 @@ function campaignByCanvass(replica: LoneReplica): void {
   assert.equal(replica.gate, replica.persistId, 'A Prepare waits for the own promise.')
 }
 
-// Accept phase (phase 2; consensus 1.7).
+// Accept phase (phase 2; docs/protocol.md#accept).
 
 test('P1a: an Accept below the promise is refused', () => {
   const replica = new LoneReplica({ state: { promised: B, acceptedBallot: A } })
@@ -292,7 +292,7 @@ test('accept: an entry that does not link to what was learned is dropped', () =>
   assert.equal(replica.paxos.through, 2)
 })
 
-// Synchronize phase (consensus 1.7 and 1.10).
+// Synchronize phase (docs/protocol.md#accept and 1.10).
 
 test('synchronize: an AcceptSync replaces what is not chosen, as one write with its ballot', () => {
   const replica = new LoneReplica({

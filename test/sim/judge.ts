@@ -11,7 +11,7 @@ type OutwardRule =
   | 'idle'
   | 'repair'
 
-/** What the protocol promises itself (consensus 1.8); a break is seen before anybody is harmed by it. */
+/** What the protocol promises itself (docs/protocol.md#invariants); a break is seen before anybody is harmed by it. */
 type ProtocolRule =
   'outsider' | 'I1' | 'I2' | 'I3' | 'I4' | 'I7' | 'I8' | 'chosen' | 'commit' | 'holes' | 'configuration'
 

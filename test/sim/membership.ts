@@ -188,7 +188,7 @@ export class Membership {
 
   /**
    * Takes the replicas of those away that neither vote nor learn, each after a while of its own. Only when a ballot of the newest
-   * configuration has led: then a majority of its voters has taken it up, and nobody needs the others (consensus 1.12 step 6).
+   * configuration has led: then a majority of its voters has taken it up, and nobody needs the others (docs/protocol.md#reconfiguration step 6).
    */
   private dropLater(group: GroupId): void {
     const { scene, random } = this

@@ -239,7 +239,7 @@ export class SimulatedBroker {
     })
   }
 
-  /** The replica goes; the broker remembers the configuration above which another one may vote (consensus 1.12 step 6). */
+  /** The replica goes; the broker remembers the configuration above which another one may vote (docs/protocol.md#reconfiguration step 6). */
   private drop(process: Process, group: GroupId): void {
     const host = process.hosts.get(group)
     if (host === undefined) return

@@ -116,7 +116,7 @@ export class Oracles {
   }
 
   /**
-   * A message leaves its broker. Table of consensus 1.5: what it promises is on disk, what it calls chosen is chosen,
+   * A message leaves its broker. Table of docs/protocol.md#messages: what it promises is on disk, what it calls chosen is chosen,
    * and one ballot says one value a slot (I2).
    */
   left(broker: BrokerId, group: GroupId, message: Message): void {
@@ -189,7 +189,7 @@ export class Oracles {
       )
   }
 
-  /** Only voters of a ballot's configuration ask for promises, promise or accept in it (consensus 1.12 step 5). */
+  /** Only voters of a ballot's configuration ask for promises, promise or accept in it (docs/protocol.md#reconfiguration step 5). */
   private mustVote(broker: BrokerId, truth: Truth, message: Message): void {
     const { kind } = message
     if (kind !== 'prepare' && kind !== 'promise' && kind !== 'accepted' && kind !== 'acceptSync') return
@@ -410,7 +410,7 @@ export class Oracles {
     }
   }
 
-  /** A linearizable read covers all that anybody had applied when it was asked (consensus 1.11). */
+  /** A linearizable read covers all that anybody had applied when it was asked (docs/protocol.md#reads). */
   read(appliedWhenAsked: number, slot: number): void {
     this.judge.demand(
       slot >= appliedWhenAsked,

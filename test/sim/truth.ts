@@ -25,7 +25,7 @@ export class Shadow {
     return slot === 0 ? FIRST_CHAIN : this.entries[slot]?.chain
   }
 
-  /** A state record cuts the log, an entry drops what stands above its slot (consensus 1.3, rule J5). */
+  /** A state record cuts the log, an entry drops what stands above its slot (docs/protocol.md#replica-state, rule J5). */
   apply(writes: readonly Write[], judge: Judge, chosen: readonly (Chosen | undefined)[]): void {
     for (const write of writes) {
       if (write.kind === 'state') {
@@ -99,7 +99,7 @@ export interface Chosen {
 
 /**
  * What is true of one group, seen from above: it knows what is on every disk, so it knows that a slot is chosen before
- * any replica does. The rules I1 to I4 and I8 of consensus 1.8 are checked here, at the moment when they would break.
+ * any replica does. The rules I1 to I4 and I8 of docs/protocol.md#invariants are checked here, at the moment when they would break.
  */
 export class Truth {
   readonly chosen: (Chosen | undefined)[] = [undefined]

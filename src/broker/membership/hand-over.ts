@@ -5,7 +5,7 @@ import type { Engine } from '../engine.ts'
 /** Groups that are handed over at once: each costs a moment in which nothing is admitted. */
 const CONCURRENT_MAX = 64
 /**
- * All of them together; what is left afterwards resigns, and the others elect (consensus 1.13). With it a process that is asked to
+ * All of them together; what is left afterwards resigns, and the others elect (docs/protocol.md#leader-transfer). With it a process that is asked to
  * stop has time left to close, before whoever asked ends it: that is 10 s for many.
  */
 const BUDGET_MS = 5_000

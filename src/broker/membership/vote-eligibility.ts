@@ -23,7 +23,7 @@ export interface VoteEligibilityOptions {
 }
 
 /**
- * Whether this broker's store may vote, and what this broker remembers of the others' (consensus 1.16, 'Silent loss of the
+ * Whether this broker's store may vote, and what this broker remembers of the others' (docs/protocol.md#lost-writes, 'Silent loss of the
  * newest writes'): keeps the witness' knowledge over a restart, and a store out of every vote that forgot something.
  */
 export class VoteEligibility {

@@ -12,7 +12,7 @@ export interface FullDiskOptions extends HandOverParts {
 
 /**
  * What a broker does while its disk is nearly full: it says so in its heartbeats, hands its leaderships to whoever has room
- * (consensus 1.13), and refuses writes in what is left to it. It goes on voting: what others lead needs little room, and the
+ * (docs/protocol.md#leader-transfer), and refuses writes in what is left to it. It goes on voting: what others lead needs little room, and the
  * rest of the disk is kept for it.
  */
 export class FullDisk {

@@ -13,7 +13,7 @@ import { Metadata } from './metadata.ts'
 import type { MetadataApplied, MetadataEvent, MetadataOutcome } from './outcomes.ts'
 import { AppliedWaiters } from '../applied-waiters.ts'
 
-/** The metadata is small and everybody needs it, so a replica counts as behind sooner (consensus 1.10). */
+/** The metadata is small and everybody needs it, so a replica counts as behind sooner (docs/protocol.md#synchronize). */
 const TUNING: PaxosTuning = { ...DEFAULT_TUNING, maxLagSlots: 100 }
 
 export interface MetadataGroupOptions {

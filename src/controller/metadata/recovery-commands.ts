@@ -12,7 +12,7 @@ interface RecoveryTables {
 
 /**
  * One broker goes on alone with the partitions that it holds: an operator has said so, offline, knowing that the others are lost
- * (consensus 1.10, `unsafe-recover`). What happened to the groups has happened; here it is put on record, for everybody to see.
+ * (docs/protocol.md#synchronize, `unsafe-recover`). What happened to the groups has happened; here it is put on record, for everybody to see.
  */
 export function recoverUnsafely(
   command: RecoverUnsafely,

@@ -15,7 +15,7 @@ import {
 const LOOKS_MAX = 64
 
 /**
- * Gives the votes of a store that was lost to the one that its broker runs on now, group by group (consensus 1.16, 'Identity').
+ * Gives the votes of a store that was lost to the one that its broker runs on now, group by group (docs/protocol.md#lost-writes, 'Identity').
  * The new store learns by itself from the moment at which its broker told of it. A group's leader changes the configuration when
  * that has caught up and the others have a majority, and not before: a group that lacks one waits, and holds up no other.
  */

@@ -65,7 +65,7 @@ interface Dispute extends Difference {
 }
 
 /**
- * Compares what this broker's replicas hold with what the other voters of their groups hold (I4 and I7 of consensus 1.8), and tells
+ * Compares what this broker's replicas hold with what the other voters of their groups hold (I4 and I7 of docs/protocol.md#invariants), and tells
  * replicas that are behind. Between calls of this class nothing is applied, and it is never called while one of its replicas is in
  * the middle of a step, `applied` excepted. Bounded by the groups that are hosted here and their voters.
  */

@@ -171,7 +171,7 @@ export class Hosting {
 
   /**
    * Deletes a replica that the metadata places here no more. What may vote here one day has forgotten what this one promised, so
-   * it votes only above the configurations that this one has known (consensus 1.12 step 6). One that votes in a configuration which
+   * it votes only above the configurations that this one has known (docs/protocol.md#reconfiguration step 6). One that votes in a configuration which
    * the metadata has not come to stays: a later placement names it, and deleted it could never vote there (broker seed 865).
    */
   #leave({ group, configuration }: PartitionPlacement): void {

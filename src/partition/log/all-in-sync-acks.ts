@@ -18,7 +18,7 @@ export interface FullAckPlace {
   release(): void
 }
 
-/** Those who wait with `acks=all` for more than a majority (consensus 1.7). */
+/** Those who wait with `acks=all` for more than a majority (docs/protocol.md#accept). */
 export class AllInSyncAcks {
   readonly #waiting = new Set<FullAck>()
   readonly #later: (run: () => void, delayMs: number) => { cancel(): void }

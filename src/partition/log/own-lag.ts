@@ -9,7 +9,7 @@ interface Mark {
 }
 
 /**
- * How late this replica is, as far as it can tell itself (MaxLag, consensus 1.10): it has heard of its leader what is chosen, and
+ * How late this replica is, as far as it can tell itself (MaxLag, docs/protocol.md#synchronize): it has heard of its leader what is chosen, and
  * lacks it. Who hears of no leader cannot tell, and counts as on time.
  */
 export class OwnLag {

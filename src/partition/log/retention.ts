@@ -3,7 +3,7 @@ import { CHECKPOINTS_MAX, isFurther } from '../../paxos/trim/trim.ts'
 import type { Trim } from '../../paxos/trim/trim-body.ts'
 import type { TopicConfig } from '../../types/topic-settings.ts'
 
-/** Marks are made at so many places of what is kept (consensus 1.14). */
+/** Marks are made at so many places of what is kept (docs/protocol.md#trimming). */
 const SEGMENTS = CHECKPOINTS_MAX
 const SEGMENT_BYTES_MIN = 1024 * 1024
 /** A checkpoint holds the whole table of the machine: it is written once for so much more log at most. */
@@ -30,7 +30,7 @@ export type RetentionStep =
 type Rules = Pick<TopicConfig, 'retentionMs' | 'retentionBytes' | 'cleanup' | 'onFull'>
 
 /**
- * Decides about the next mark of a partition, at its leader only (consensus 1.14). The log may begin at a mark only, so what is
+ * Decides about the next mark of a partition, at its leader only (docs/protocol.md#trimming). The log may begin at a mark only, so what is
  * kept is at least what the topic's settings say, and up to a third more. `reached`: the highest slot that every voter in sync
  * has, asked only when something could be trimmed.
  */

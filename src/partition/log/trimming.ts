@@ -99,7 +99,7 @@ export class Trimming {
     }
   }
 
-  /** The highest slot that every voter in sync has on disk: they shall never need what is trimmed (consensus 1.14). */
+  /** The highest slot that every voter in sync has on disk: they shall never need what is trimmed (docs/protocol.md#trimming). */
   #reached(): number {
     const voters = this.#replica.paxos.progress(this.#clock.moment())
     return Math.min(...voters.filter(({ inSync }) => inSync).map(({ acceptedSlot }) => acceptedSlot))

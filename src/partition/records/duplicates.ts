@@ -42,7 +42,7 @@ export interface DuplicateView {
 /** A decision, or that the batch expects another offset than it would get. */
 export type Verdict = Decision | { readonly kind: 'offset-mismatch'; readonly highWatermark: number }
 
-/** Whether the batch was stored before (consensus 1.15). Pure: the same view and batch give the same decision. */
+/** Whether the batch was stored before (docs/protocol.md#deduplication). Pure: the same view and batch give the same decision. */
 export function decide(view: DuplicateView, batch: OfferedBatch, atMs: number): Decision {
   const { idempotency, recordCount, checksum } = batch
   if (idempotency === undefined) return APPEND

@@ -4,7 +4,7 @@ import type { Row } from '../../storage/log-store.ts'
 import { tableRows } from './table-rows.ts'
 import { asBuffer, readUint53, writeInt53 } from './wire.ts'
 
-/** Producers remembered per group (consensus 1.15). */
+/** Producers remembered per group (docs/protocol.md#deduplication). */
 export const PRODUCERS_MAX = 10_000
 /** Batches remembered per producer: as many as a producer may have under way. */
 export const REMEMBERED_BATCHES_MAX = 5
@@ -59,7 +59,7 @@ interface Duplicate {
 export const APPEND: Decision = { kind: 'append' }
 
 /**
- * Consensus 1.15. A first epoch may be any, the first sequence of an epoch is 0. A batch that lies wholly before what is
+ * docs/protocol.md#deduplication. A first epoch may be any, the first sequence of an epoch is 0. A batch that lies wholly before what is
  * remembered **was** stored. One that shares sequences with a remembered batch without being equal to it is not taken for
  * a duplicate: that would lose its records without a word.
  */

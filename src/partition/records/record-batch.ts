@@ -273,7 +273,7 @@ export function checkBatch(body: Uint8Array): BatchHeader {
   return header
 }
 
-/** crc32 of the record lengths and records: equal for every copy of a batch that is sent again (consensus 1.15). */
+/** crc32 of the record lengths and records: equal for every copy of a batch that is sent again (docs/protocol.md#deduplication). */
 export function contentChecksum(body: Uint8Array, header: BatchHeader): number {
   return crc32(body.subarray(header.contentStart))
 }

@@ -29,7 +29,7 @@ const NO_ROWS: readonly Row[] = []
 const SHOWN_ROW_KEY = Buffer.of(3)
 
 /**
- * The records of one partition: gives dense offsets at apply (consensus 1.2) and recognises duplicates there (1.15), as a
+ * The records of one partition: gives dense offsets at apply (docs/protocol.md#ballots) and recognises duplicates there (1.15), as a
  * function of the log alone. The records themselves stay in the log.
  */
 export class RecordMachine implements StateMachine<AppliedBatch>, DuplicateView {

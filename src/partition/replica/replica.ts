@@ -162,7 +162,7 @@ export class Replica<Result> implements TurnTaker {
   /**
    * Changes who votes; resolves when the configuration with these voters is in force, at once when it is so already. A leader
    * of it comes a moment later, here or elsewhere: `paxos.configuration.number` and `ballot.config` of the one that leads say
-   * so, and only then may the replicas of dropped voters be deleted (consensus 1.12). What is proposed meanwhile waits.
+   * so, and only then may the replicas of dropped voters be deleted (docs/protocol.md#reconfiguration). What is proposed meanwhile waits.
    * With `after` it ends that configuration and no other ('etag-mismatch'), even when the voters stay.
    * Errors: 'no-leader'; 'overloaded' when a transfer or another change is under way; 'not-enough-in-sync', also when a new
    * voter does not learn yet or lags; 'malformed-request' for voters that can be none; 'outcome-unknown' after the time.

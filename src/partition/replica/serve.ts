@@ -7,7 +7,7 @@ import type { Message } from '../../paxos/messages.ts'
 import type { LogStore } from '../../storage/log-store.ts'
 import { DamagedEntryError, DamagedIndexError, TrimmedSlotError } from '../../storage/storage-errors.ts'
 
-/** Bytes of chosen entries in one SyncChunk (consensus 1.10). */
+/** Bytes of chosen entries in one SyncChunk (docs/protocol.md#synchronize). */
 export const SYNC_CHUNK_BYTES_MAX = 1024 * 1024
 
 /** What a pull is answered with, and where. */

@@ -20,7 +20,7 @@ import type { Candidacy } from '../volatile.ts'
  */
 const CANDIDACY_TIMEOUTS = 4
 
-/** Begins phase 1 with a ballot of its own, above every one met (consensus 1.6). */
+/** Begins phase 1 with a ballot of its own, above every one met (docs/protocol.md#prepare). */
 export function campaign(core: Core): void {
   invariant(core.role === 'follower' && core.isVoter, 'A voter that follows begins a campaign.')
   const { log, tuning, nowMs } = core

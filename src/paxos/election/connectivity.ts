@@ -14,7 +14,7 @@ export function bootIdOf(core: Core, broker: BrokerId): string | undefined {
   return view !== undefined && view.alive && view.bootId !== '' ? view.bootId : undefined
 }
 
-/** Whether this replica has two-way links to a quorum and a disk that answers: only then may it lead (consensus 1.9). */
+/** Whether this replica has two-way links to a quorum and a disk that answers: only then may it lead (docs/protocol.md#leader-election). */
 export function isQuorumConnected(core: Core): boolean {
   if (core.links?.selfStalled === true) return false
   let count = 1
@@ -25,7 +25,7 @@ export function isQuorumConnected(core: Core): boolean {
 /**
  * Whether the leader is known, is the process that was elected, and still reaches a quorum: by its own report while it is
  * heard, else by the reports of voters that hear it. The second clause keeps a chained partition quiet: who is merely cut
- * off from the leader does not disturb those who are not (consensus 1.9).
+ * off from the leader does not disturb those who are not (docs/protocol.md#leader-election).
  */
 export function isLeaderQuorumConnected(core: Core): boolean {
   const { leader, links } = core
@@ -61,12 +61,12 @@ export function isEligible(core: Core): boolean {
   )
 }
 
-/** A damaged replica lets others lead; alone it leads as long as it can read all that is not chosen yet (consensus 1.16). */
+/** A damaged replica lets others lead; alone it leads as long as it can read all that is not chosen yet (docs/protocol.md#lost-writes). */
 function isWhole({ log, voters }: Core): boolean {
   return log.damage.count === 0 || (voters.length === 1 && !log.isAbstaining)
 }
 
-/** Whether another broker may be handed a leadership (consensus 1.13). */
+/** Whether another broker may be handed a leadership (docs/protocol.md#leader-transfer). */
 export function mayLead(core: Core, broker: BrokerId): boolean {
   return isFitToLead(core.links?.peers.get(broker))
 }
@@ -91,7 +91,7 @@ export function rank(core: Core): number {
 
 /**
  * Whether the own configuration goes on without this replica: a majority of its voters has taken it up, or has even chosen
- * something in it. Who voted before asks until then, and the answers show whom to tell (consensus 1.12 step 6).
+ * something in it. Who voted before asks until then, and the answers show whom to tell (docs/protocol.md#reconfiguration step 6).
  */
 function isConfigurationKnown(core: Core): boolean {
   const { fromSlot } = core.configuration

@@ -172,7 +172,7 @@ function isAnswer(core: Core, from: BrokerId, message: Endorse | Refuse): boolea
   )
 }
 
-/** Somebody promised a higher ballot: what this replica leads or tries is over (consensus 1.7). */
+/** Somebody promised a higher ballot: what this replica leads or tries is over (docs/protocol.md#accept). */
 export function onNack(core: Core, from: BrokerId, message: Nack): void {
   if (message.promised.config !== core.configuration.number || !core.voters.includes(from)) return
   noteRound(core, message.promised)

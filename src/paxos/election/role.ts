@@ -56,7 +56,7 @@ export function stepDown(core: Core): void {
   core.restAtMs = core.nowMs + core.tuning.retransmitMs
 }
 
-/** No leader is known from here on; who knows none is unhappy (consensus 1.9: no leaderless group may look led). */
+/** No leader is known from here on; who knows none is unhappy (docs/protocol.md#leader-election: no leaderless group may look led). */
 export function forgetLeader(core: Core, graceMs = 0): void {
   invariant(core.role === 'follower', 'Only a follower forgets its leader.')
   core.leader = undefined

@@ -13,7 +13,7 @@ import type { Leadership } from '../volatile.ts'
 const PATIENCE = 0.2
 
 /**
- * Begins to hand this leadership to another voter (consensus 1.13). From here on nothing is admitted, so that the target can
+ * Begins to hand this leadership to another voter (docs/protocol.md#leader-transfer). From here on nothing is admitted, so that the target can
  * get hold of everything. Answers the token with `transferStarted` or `transferRefused` at once.
  */
 export function onTransfer(core: Core, token: number, to: BrokerId): void {

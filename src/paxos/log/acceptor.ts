@@ -11,7 +11,7 @@ import { isFar, noteRound } from '../election/rounds.ts'
 import type { Entry } from '../state.ts'
 import { pullMore } from './synchronize.ts'
 
-/** Phase 1b: promises never to accept below this ballot, and sends what the candidate's log lacks (consensus 1.6). */
+/** Phase 1b: promises never to accept below this ballot, and sends what the candidate's log lacks (docs/protocol.md#prepare). */
 export function onPrepare(core: Core, from: BrokerId, message: Prepare): void {
   core.noteCommit(from, message.commit)
   if (!isOurs(core, from, message.ballot, message.commit)) return
@@ -101,7 +101,7 @@ export function passesGate(core: Core, from: BrokerId, ballot: Ballot, commit: n
   return order === 0
 }
 
-/** Adopts the leader's log as a whole: its entries and its ballot become durable in one persist (D2, consensus 1.7). */
+/** Adopts the leader's log as a whole: its entries and its ballot become durable in one persist (D2, docs/protocol.md#accept). */
 export function onAcceptSync(core: Core, from: BrokerId, message: AcceptSync): void {
   if (
     !passesGate(core, from, message.ballot, message.commit) ||
@@ -196,7 +196,7 @@ function linkUp(core: Core, before: Slot, added: readonly Entry[]): boolean {
 /**
  * Never beyond the end of the message answered: what lies above it may have been learned, not accepted. Who learned by it that
  * the configuration has ended has nothing to say to its leader any more. With a damaged slot above commit the leader is asked to
- * begin at the own commit instead, which mends it (consensus 1.16).
+ * begin at the own commit instead, which mends it (docs/protocol.md#lost-writes).
  */
 function sendAccepted(core: Core, to: BrokerId, ballot: Ballot, through: Slot): void {
   if (!sameBallot(core.acceptedBallot, ballot)) return

@@ -44,7 +44,7 @@ function reached(peer: Peer): number {
   return peer.state === 'synced' ? peer.accepted : Math.max(peer.base, peer.accepted)
 }
 
-/** Chosen slots that the voter lacks (consensus 1.10). */
+/** Chosen slots that the voter lacks (docs/protocol.md#synchronize). */
 function lagSlots(core: Core, peer: Peer): number {
   return Math.max(0, core.log.commit - reached(peer))
 }
@@ -80,7 +80,7 @@ export function countInSync(core: Core, leadership: Leadership): number {
   return count
 }
 
-/** Whether a replica learns and is near enough to vote in the next configuration (consensus 1.12 step 1). */
+/** Whether a replica learns and is near enough to vote in the next configuration (docs/protocol.md#reconfiguration step 1). */
 export function isLearnerNear(core: Core, leadership: Leadership, replica: Replica): boolean {
   const learner = core.learners.find((one) => sameReplica(one.replica, replica))
   return learner !== undefined && learnerProgress(core, leadership, learner).inSync

@@ -11,7 +11,7 @@ import { ENTRY_KIND, type Entry, type EntryKind } from '../state.ts'
 import type { Leadership } from '../volatile.ts'
 
 /**
- * Appends what fits, all of one event as one persist and one Accept per follower (consensus 1.7). What is refused was
+ * Appends what fits, all of one event as one persist and one Accept per follower (docs/protocol.md#accept). What is refused was
  * not appended, for certain.
  */
 export function onPropose(core: Core, proposals: readonly Proposal[]): void {
@@ -141,7 +141,7 @@ function settleInflight(peer: Leadership['peers'][number]): void {
   if (peer.next < peer.accepted) peer.next = peer.accepted
 }
 
-/** The own part of a majority: what this leader appended is durable here (consensus 1.7; it counts only from now on). */
+/** The own part of a majority: what this leader appended is durable here (docs/protocol.md#accept; it counts only from now on). */
 export function onOwnDurable(core: Core, persistId: number): void {
   const { leadership } = core
   if (leadership === undefined) return

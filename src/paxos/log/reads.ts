@@ -7,7 +7,7 @@ import type { Leadership } from '../volatile.ts'
 /** Reads that wait at once; more are refused. */
 export const WAITING_READS_MAX = 4096
 
-/** A new leader may not know what is chosen before all that it took over is (read barrier of consensus 1.11). */
+/** A new leader may not know what is chosen before all that it took over is (read barrier of docs/protocol.md#reads). */
 export function hasPassedBarrier(core: Core): boolean {
   return core.leadership !== undefined && core.log.commit >= core.leadership.adopted
 }

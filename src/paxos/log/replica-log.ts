@@ -23,7 +23,7 @@ export function entryBytes(entry: LogSlot): number {
 /**
  * The part of a replica's log that it holds in memory: the slots (start, through], with start <= commit <= through.
  * Everything below `start` is in the store only; of it the chain value at `start` is known, which stands for all of it
- * (consensus 1.2: equal chains mean equal logs).
+ * (docs/protocol.md#ballots: equal chains mean equal logs).
  *
  * A slot above commit whose stored copy a start found damaged has its place and its chain value here, but no entry: nobody
  * gets it, and commit does not pass it, before it is mended or replaced.
@@ -89,7 +89,7 @@ export class ReplicaLog {
     return (this.#start + this.#entries.length - this.#head) as Slot
   }
 
-  /** Whether the last entry is a stop-sign that is not chosen yet: nothing may follow it (consensus 1.12 step 2). */
+  /** Whether the last entry is a stop-sign that is not chosen yet: nothing may follow it (docs/protocol.md#reconfiguration step 2). */
   get endsWithStopSign(): boolean {
     const last = this.through > this.#commit ? this.#held(this.through) : undefined
     return last !== undefined && isWhole(last) && last.kind === ENTRY_KIND.STOPSIGN
@@ -108,7 +108,7 @@ export class ReplicaLog {
     return this.#known > this.#commit ? this.#known : this.#commit
   }
 
-  /** A slot above commit is damaged: what this log holds there can neither be told nor counted (consensus 1.16). */
+  /** A slot above commit is damaged: what this log holds there can neither be told nor counted (docs/protocol.md#lost-writes). */
   get isAbstaining(): boolean {
     return this.damage.count > 0 && this.damage.firstAbove(this.#commit) !== undefined
   }

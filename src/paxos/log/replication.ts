@@ -12,7 +12,7 @@ import type { Leadership, Peer } from '../volatile.ts'
 /** One Accept carries so much, or one larger entry. */
 const ACCEPT_BYTES_MAX = 1024 * 1024
 
-/** Commit is what a quorum of voters holds durably at this ballot (consensus 1.7). */
+/** Commit is what a quorum of voters holds durably at this ballot (docs/protocol.md#accept). */
 export function countAccepted(core: Core, leadership: Leadership): void {
   const { log } = core
   let quorumSlot = 0
@@ -129,7 +129,7 @@ export function onPromiseToLeader(
 }
 
 /**
- * The last slot at which a promiser's log certainly agrees with this ballot's (consensus 1.7). Never below its commit:
+ * The last slot at which a promiser's log certainly agrees with this ballot's (docs/protocol.md#accept). Never below its commit:
  * what it knows to be chosen is in every later ballot's log.
  */
 function syncBase(leadership: Leadership, promise: Promised): Slot {
@@ -166,7 +166,7 @@ function sendSync(core: Core, leadership: Leadership, peer: Peer): void {
   }
 }
 
-/** Beyond MaxLag, or below what is in memory: the leader stops pushing, the follower pulls (consensus 1.10). */
+/** Beyond MaxLag, or below what is in memory: the leader stops pushing, the follower pulls (docs/protocol.md#synchronize). */
 function requirePull(core: Core, leadership: Leadership, peer: Peer): void {
   peer.state = 'pulling'
   peer.hasCaughtUp = false
@@ -310,7 +310,7 @@ function rest(core: Core, leadership: Leadership): void {
   core.log.dropChosen(core.log.commit, 0)
 }
 
-/** Gives up leadership and says so, best effort (consensus 1.9). Others go first in the election that follows. */
+/** Gives up leadership and says so, best effort (docs/protocol.md#leader-election). Others go first in the election that follows. */
 export function resign(core: Core): void {
   const { leadership } = core
   invariant(leadership !== undefined, 'Only a leader resigns.')

@@ -15,7 +15,7 @@ export interface PullGoal {
   readonly isRequired: boolean
 }
 
-/** Begins to fetch chosen entries, one request at a time (consensus 1.10). */
+/** Begins to fetch chosen entries, one request at a time (docs/protocol.md#synchronize). */
 export function pullFrom(core: Core, from: BrokerId, goal: PullGoal): void {
   if (from === core.self) return
   core.pull = { from, ...goal, isUnanswered: false, retryAtMs: NEVER }
@@ -133,7 +133,7 @@ function goOn(core: Core, from: BrokerId, hasAdvanced: boolean): void {
   request(core)
 }
 
-/** What was asked for is trimmed there: gathers the checkpoint, part by part, and begins anew with it (consensus 1.10). */
+/** What was asked for is trimmed there: gathers the checkpoint, part by part, and begins anew with it (docs/protocol.md#synchronize). */
 export function onSyncReset(core: Core, from: BrokerId, message: SyncReset): void {
   core.noteCommit(from, message.checkpoint.slot - 1)
   if (isBelowCommit(core, message)) return onResetBelow(core, from, message)

@@ -5,7 +5,7 @@ import { stepDown } from '../election/role.ts'
 import type { Configuration } from '../state.ts'
 
 /**
- * Takes up the configuration of a stop-sign that is known to be chosen (consensus 1.12 step 3). One state record makes the
+ * Takes up the configuration of a stop-sign that is known to be chosen (docs/protocol.md#reconfiguration step 3). One state record makes the
  * configuration, the cut above the stop-sign and the knowledge that it is chosen durable together; whatever is promised or
  * accepted in the new configuration is written after it.
  */

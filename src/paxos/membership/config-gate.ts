@@ -4,7 +4,7 @@ import { tellStopSign } from '../log/learner.ts'
 import { pullMore } from '../log/synchronize.ts'
 
 /**
- * The config gate (consensus 1.12 step 5): whether a message of configuration `number` is for this replica to answer. Who is
+ * The config gate (docs/protocol.md#reconfiguration step 5): whether a message of configuration `number` is for this replica to answer. Who is
  * behind the sender asks it for what is chosen; who is ahead tells it the stop-sign; who has no vote is silent. `commit` is
  * the sender's.
  */

@@ -12,7 +12,7 @@ import { encodeStopSign } from './stop-sign.ts'
 import type { Activation, Leadership } from '../volatile.ts'
 
 /**
- * Ends the configuration by a stop-sign that names the voters of the next one (consensus 1.12). Until that is chosen nothing
+ * Ends the configuration by a stop-sign that names the voters of the next one (docs/protocol.md#reconfiguration). Until that is chosen nothing
  * else is proposed. Who asks for the voters that there are is told at once that they are in force, so asking again is safe;
  * unless it is the end of the present configuration that is asked for.
  */

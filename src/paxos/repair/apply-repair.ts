@@ -4,7 +4,7 @@ import type { Entry } from '../state.ts'
 import type { Slot } from '../../types/ids.ts'
 
 /**
- * Whole copies of entries that are damaged here take their place, each written by itself (consensus 1.16). Whoever sent them,
+ * Whole copies of entries that are damaged here take their place, each written by itself (docs/protocol.md#lost-writes). Whoever sent them,
  * and for whatever reason: what an entry is, its chain value says. Returns whether any did.
  */
 export function repairFrom(core: Core, entries: readonly Entry[]): boolean {

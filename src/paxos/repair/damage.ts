@@ -72,7 +72,7 @@ export class Damage {
 
 /**
  * Whether `entry` is what stood there before the damage, chosen or not: the same place, origin and chain value, and the
- * chain value follows from what it holds (consensus 1.16).
+ * chain value follows from what it holds (docs/protocol.md#lost-writes).
  */
 export function isCopyOf(damaged: DamagedEntry, entry: Entry, checksum: Checksum): boolean {
   return (

@@ -93,7 +93,7 @@ function ask(core: Core): void {
 
 /**
  * Any replica answers that holds the very entry, whether it is chosen or not: when only the one who asks knew it chosen,
- * nobody may serve it as such (consensus 1.16).
+ * nobody may serve it as such (docs/protocol.md#lost-writes).
  */
 export function onRepairRequest(core: Core, from: BrokerId, request: RepairRequest): void {
   const { log } = core

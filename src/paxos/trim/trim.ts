@@ -9,7 +9,7 @@ import { ENTRY_KIND, VOTERS_MAX, type Checkpoint, type Entry } from '../state.ts
 import { decodeTrim } from './trim-body.ts'
 import type { Gathering, OpenMark } from '../volatile.ts'
 
-/** Checkpoints above the log's start (consensus 1.14). */
+/** Checkpoints above the log's start (docs/protocol.md#trimming). */
 export const CHECKPOINTS_MAX = 3
 /** Where no record was stored since the checkpoint before, one is worth its rows only so much further on in the log. */
 const IDLE_BYTES_MIN = 1024 * 1024
@@ -33,7 +33,7 @@ export function noteMarks(core: Core, entries: readonly Entry[]): void {
 }
 
 /**
- * A mark is applied (consensus 1.14): its checkpoint joins the few that are kept, and the log begins at the checkpoint of the
+ * A mark is applied (docs/protocol.md#trimming): its checkpoint joins the few that are kept, and the log begins at the checkpoint of the
  * earlier mark that it names, or at one before it where a crash took that. The rows become durable before the state record that
  * says so.
  */
@@ -175,7 +175,7 @@ function isUsable(core: Core, { checkpoint, part, rows, crc }: SyncReset): boole
 }
 
 /**
- * The log begins anew (consensus 1.10), perhaps in a later configuration. In the present one promise and accepted ballot stay.
+ * The log begins anew (docs/protocol.md#synchronize), perhaps in a later configuration. In the present one promise and accepted ballot stay.
  * One state record makes it durable: the entries below are merely superseded. A tail that stays is not written again, or
  * damage in it would get a fresh checksum; above the stop-sign of an older configuration nothing was ever chosen.
  */

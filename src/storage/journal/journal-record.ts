@@ -73,7 +73,7 @@ export interface DeletionRecord {
   readonly minConfiguration: number
 }
 
-/** The store was opened: what that found is durable from here on (consensus 1.16). Of no group. */
+/** The store was opened: what that found is durable from here on (docs/protocol.md#lost-writes). Of no group. */
 export interface StartRecord {
   readonly kind: 'start'
 }

@@ -1,6 +1,6 @@
 /**
  * Tells a process that is gone from one that is silent: two refused connections in a row, 50 ms apart, with nothing
- * heard since before the first (consensus 1.9). Anything heard voids what was seen. Who calls it spaces the attempts.
+ * heard since before the first (docs/protocol.md#leader-election). Anything heard voids what was seen. Who calls it spaces the attempts.
  */
 export class RefusalWatch {
   #firstAtMs: number | undefined
