@@ -5,11 +5,12 @@ import type { MemoryShares } from './config/memory.ts'
 import { configFields, SCHEMA, valueOfText } from './config/schema.ts'
 import type { Settings } from './config/schema.ts'
 import { didYouMean, firstOfEach, sentencesOfIssue } from './config/sentences.ts'
-import { isLoopback, parseSeed, readSecret } from './config/values.ts'
+import { parseSeed, readSecret } from './config/values.ts'
 import type { ListenAddress, Seed } from './config/values.ts'
 import { SynodError } from './errors.ts'
 import { brokerId } from './types/ids.ts'
 import type { BrokerId } from './types/ids.ts'
+import { isLoopback } from './types/loopback.ts'
 
 /** Everything that one broker is told from outside, checked. */
 export interface BrokerConfig {

@@ -1,5 +1,5 @@
 import type { z } from 'zod'
-import { editDistance } from '../types/edit-distance.ts'
+import { suggestName } from '../types/did-you-mean.ts'
 import { namesAt } from './schema.ts'
 
 type Issue = z.core.$ZodIssue
@@ -37,13 +37,8 @@ export function sentencesOfIssue(issue: Issue, settings: unknown): string[] {
 
 /** ` (did you mean x?)` when a known name is near, else nothing. */
 export function didYouMean(name: string, known: readonly string[]): string {
-  const limit = Math.max(2, Math.floor(name.length / 3))
-  const near = known.map((each) => ({
-    each,
-    distance: editDistance(name.toLowerCase(), each.toLowerCase()),
-  }))
-  const best = near.filter(({ distance }) => distance <= limit).toSorted((a, b) => a.distance - b.distance)[0]
-  return best === undefined ? '' : ` (did you mean ${best.each}?)`
+  const suggestion = suggestName(name, known)
+  return suggestion === undefined ? '' : ` (did you mean ${suggestion}?)`
 }
 
 function expectation(issue: Issue): string {

@@ -19,11 +19,6 @@ export type Say = (problem: string) => void
 
 const SECRET_BYTES_MIN = 32
 
-/** Whether only this machine can reach the address. */
-export function isLoopback(host: string): boolean {
-  return host === 'localhost' || host === '::1' || /^127(\.\d{1,3}){3}$/.test(host)
-}
-
 /** Reads `id=host:port`. */
 export function parseSeed(text: string, say: Say): Seed[] {
   const match = /^([1-9]\d{0,4})=(\[[0-9a-fA-F:.]+\]|[^:\s]+):([1-9]\d{0,4})$/.exec(text)

@@ -1,13 +1,13 @@
 import { mkdirSync } from 'node:fs'
 import { hostname } from 'node:os'
 import { join } from 'node:path'
+import { isLoopback } from '../../types/loopback.ts'
 import { localUrl } from '../http.ts'
 import type { DevClusterFile } from './cluster-file.ts'
 import type { BrokerSpec } from './supervisor.ts'
 
 /** The program that runs now. */
 const [, MAIN = ''] = process.argv
-const LOOPBACK_HOSTS = ['127.0.0.1', 'localhost', '::1']
 
 /** The options of `synod dev` that go to its brokers. Lists are separated by commas. */
 export interface BrokerOptions {
@@ -38,15 +38,9 @@ export function brokerSpecs(
       '--allowed-origins': allowedOrigins === undefined ? 'loopback' : `loopback,${allowedOrigins}`,
       '--any-origin-topics': anyOriginTopics,
       ...(memory === undefined ? {} : { '--memory': memory }),
-      ...(LOOPBACK_HOSTS.includes(host)
-        ? {}
-        : { '--public-url': localUrl({ host: publicName(host), port: publicPort }) }),
+      ...(isLoopback(host) ? {} : { '--public-url': localUrl({ host: publicName(host), port: publicPort }) }),
     }
-    const flags = [
-      '--ready-json',
-      '--auto-create-topics',
-      ...(LOOPBACK_HOSTS.includes(host) ? [] : ['--insecure']),
-    ]
+    const flags = ['--ready-json', '--auto-create-topics', ...(isLoopback(host) ? [] : ['--insecure'])]
     return {
       id: String(id),
       command: process.execPath,

@@ -2,7 +2,7 @@ import type { BrokerId, GroupId } from '../../types/ids.ts'
 import { invariant } from '../../types/invariant.ts'
 import type { PartitionPlacement, Topic } from '../../types/topic.ts'
 import type { TopicEntry } from './metadata-codec.ts'
-import { suggestName } from '../near-name.ts'
+import { suggestName } from '../../types/did-you-mean.ts'
 import { assignedBrokers } from '../placement/placement-change.ts'
 
 /**

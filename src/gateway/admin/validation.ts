@@ -2,8 +2,8 @@ import type { z } from '@hono/zod-openapi'
 
 import { SynodError } from '../../errors.ts'
 import type { ErrorCode } from '../../errors.ts'
+import { suggestName, unknownNameHint } from '../../types/did-you-mean.ts'
 import { TOPIC_FIELDS } from '../api/schemas.ts'
-import { meantOrAll, nearestWord } from '../server/suggest.ts'
 
 interface Fault {
   readonly pointer: string
@@ -58,8 +58,8 @@ function faultsOf(target: string, issue: z.core.$ZodIssue, isTopicBody: boolean)
 function hintOf(fault: Fault, isTopicBody: boolean): string {
   if (fault.code === 'unknown-field') {
     const field = fault.pointer.split('/').at(-1) ?? ''
-    if (isTopicBody) return meantOrAll(field, TOPIC_FIELDS)
-    const near = nearestWord(field, CHANGE_FIELDS)
+    if (isTopicBody) return unknownNameHint(field, TOPIC_FIELDS)
+    const near = suggestName(field, CHANGE_FIELDS)
     return near === undefined ? 'The fields of each body are in /openapi.yaml.' : `Did you mean '${near}'?`
   }
   return 'The bounds of each value are in /openapi.yaml.'

@@ -2,6 +2,7 @@ import { createHash } from 'node:crypto'
 import type { IncomingMessage, OutgoingHttpHeaders, ServerResponse } from 'node:http'
 
 import { ERROR_CODES, SynodError } from '../../errors.ts'
+import { suggestName } from '../../types/did-you-mean.ts'
 import { preferredType } from './accept.ts'
 import { PAGE_POLICY } from './html.ts'
 import { isErrorCode, problemIndex, problemPage } from './problem-pages.ts'
@@ -14,7 +15,6 @@ import type { RequestContext } from '../server/context.ts'
 import { openapiDocument } from './document.ts'
 import { isHeldByClient } from '../server/caching.ts'
 import { parseQuery } from '../server/query.ts'
-import { nearestWord } from '../server/suggest.ts'
 
 export const PAGE_METHODS = ['GET', 'HEAD', 'OPTIONS'] as const
 /** Pages change with the version of the broker only; after so long a browser asks whether this one did. */
@@ -60,7 +60,7 @@ function formsOf({ path, host, options }: RequestContext): Forms {
   if (path === '/problems') return problemIndex()
   const code = path.slice('/problems/'.length)
   if (isErrorCode(code)) return problemPage(code)
-  const near = nearestWord(code, ERROR_CODES)
+  const near = suggestName(code, ERROR_CODES)
   throw new SynodError('not-found', `There is no problem '${code.slice(0, 80)}'.`, {
     hint: near === undefined ? 'All of them are at /problems.' : `Did you mean /problems/${near}?`,
   })

@@ -1,4 +1,5 @@
 import { SynodError } from '../../errors.ts'
+import { suggestName, unknownNameHint } from '../../types/did-you-mean.ts'
 import { isFieldGiven, type RecordDraft } from '../../types/record.ts'
 import type { PlacedDraft } from './append.ts'
 import {
@@ -10,7 +11,6 @@ import {
   withoutBom,
 } from './json-slices.ts'
 import { checkHeaders, checkKey, checkUnicode } from './record-draft.ts'
-import { meantOrAll, nearestWord } from '../server/suggest.ts'
 import { parseTimestamp } from './timestamp.ts'
 
 export const BATCH_RECORDS_MAX = 1_000
@@ -181,8 +181,8 @@ function checkFields(value: JsonObject, known: readonly string[], pointer: strin
 
 /** A name that resembles no known field usually means that the data came without the record around it. */
 function unknownFieldHint(name: string, known: readonly string[]): string {
-  const fields = meantOrAll(name, known)
-  if (nearestWord(name, known) !== undefined) return fields
+  const fields = unknownNameHint(name, known)
+  if (suggestName(name, known) !== undefined) return fields
   return known === RECORD_FIELDS
     ? `Put your own fields inside {"value":…}, for example with jq -c '{value: .}'. ${fields}`
     : `Send {"records":[{"value":…}]}. ${fields}`

@@ -1,6 +1,5 @@
 import { isIP } from 'node:net'
-
-const LOOPBACK_HOSTS = new Set(['localhost', '127.0.0.1', '[::1]'])
+import { isLocalhost } from '../../types/loopback.ts'
 
 export interface OriginRules {
   /** Origins as `https://host[:port]`; the word `loopback` stands for every local one. */
@@ -17,14 +16,11 @@ export function isOriginAllowed(origin: string, host: string | undefined, rules:
   if (rules.allowed.includes(origin)) return true
   const url = originUrl(origin)
   if (url === undefined) return false
-  if (rules.allowed.includes('loopback') && LOOPBACK_HOSTS.has(url.hostname)) return true
+  const name = url.hostname.replace(/^\[|\]$/g, '')
+  if (rules.allowed.includes('loopback') && isLocalhost(name)) return true
   if (host === undefined || url.host !== withoutDefaultPort(host, url.protocol)) return false
   const publicHost = hostOf(rules.publicUrl)
-  return (
-    LOOPBACK_HOSTS.has(url.hostname) ||
-    isIP(url.hostname.replace(/^\[|\]$/g, '')) !== 0 ||
-    url.hostname === publicHost
-  )
+  return isLocalhost(name) || isIP(name) !== 0 || url.hostname === publicHost
 }
 
 /** Last parts of names that nobody can buy: they mean this machine or its network. */

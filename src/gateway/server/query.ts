@@ -1,5 +1,5 @@
 import { SynodError } from '../../errors.ts'
-import { meantOrAll } from './suggest.ts'
+import { unknownNameHint } from '../../types/did-you-mean.ts'
 
 export type Query = ReadonlyMap<string, string>
 
@@ -37,7 +37,7 @@ export function parseQuery(search: string, known: readonly string[]): Query {
     const name = ALIASES.get(written) ?? written
     if (!known.includes(name))
       throw new SynodError('unknown-parameter', `There is no parameter '${written}' here.`, {
-        hint: meantOrAll(name, known),
+        hint: unknownNameHint(name, known),
       })
     if (query.has(name))
       throw new SynodError('invalid-parameter', `The parameter '${name}' is given twice.`, {

@@ -81,3 +81,10 @@ test('the loopback has several addresses', () => {
   for (const address of ['10.0.0.1', '::', '::ffff:10.0.0.1', '1270::1', undefined])
     assert.ok(!isLoopback(address), address)
 })
+
+test("'loopback' allows the three spellings of localhost and no other loopback address", () => {
+  const isAllowed = (host: string): boolean =>
+    isOriginAllowed(`http://${host}:3000`, 'synod.example', { allowed: ['loopback'], publicUrl: undefined })
+  const hosts = ['localhost', '127.0.0.1', '[::1]', '127.0.0.2', '[::ffff:7f00:1]', 'app.localhost']
+  assert.deepEqual(hosts.filter(isAllowed), ['localhost', '127.0.0.1', '[::1]'])
+})

@@ -23,7 +23,7 @@ test('what is not known, given twice or badly encoded is refused', () => {
   })
   assert.throws(() => parseQuery('other=1', ['key', 'acks']), {
     code: 'unknown-parameter',
-    hint: 'Known here: key, acks.',
+    hint: 'Valid names: key, acks.',
   })
   assert.throws(() => parseQuery('x=1', []), { code: 'unknown-parameter' })
   assert.throws(() => parseQuery('__proto__=1', ['key']), { code: 'unknown-parameter' })

@@ -1,6 +1,6 @@
 import { SynodError } from '../../../errors.ts'
+import { unknownNameHint } from '../../../types/did-you-mean.ts'
 import { BATCH_DEPTH, parseJson, withoutBom } from '../../records/json-slices.ts'
-import { meantOrAll } from '../../server/suggest.ts'
 import { withoutUnsetFields } from '../../records/unset-fields.ts'
 import { encodedOnce, type EncodedBatch } from '../../follow/encoded-batch.ts'
 import type { Chunk } from '../../follow/follow.ts'
@@ -22,7 +22,12 @@ export function readFrame(json: Buffer): ClientFrame {
   const names = Object.keys(READ_FRAMES)
   if (typeof type !== 'string' || !Object.hasOwn(READ_FRAMES, type)) {
     const given = typeof type === 'string' ? type.slice(0, 64) : ''
-    throw fault('invalid-field', '/type', `There is no frame of type '${given}'.`, meantOrAll(given, names))
+    throw fault(
+      'invalid-field',
+      '/type',
+      `There is no frame of type '${given}'.`,
+      unknownNameHint(given, names),
+    )
   }
   const schema = READ_FRAMES[type as keyof typeof READ_FRAMES]
   const asSent = schema.safeParse(body)

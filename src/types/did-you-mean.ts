@@ -1,12 +1,13 @@
-/** Letters that may be added, left out or changed in a name of this length before it is another word. */
+/** How many edits still count as a typo in a name of this length. */
 function tolerance(length: number): number {
   if (length <= 3) return 1
-  return length <= 8 ? 2 : 3
+  if (length <= 8) return 2
+  return length <= 12 ? 3 : 4
 }
 
 /**
- * Edits between two words, or `limit + 1` as soon as there are more. Two letters swapped count as one edit. A letter is compared only
- * with those that so few edits let it meet, so that a word of hundreds of letters does not cost tens of thousands of comparisons.
+ * The number of edits between two words, or `limit + 1` if there are more. Swapping two adjacent letters is one edit.
+ * Only the diagonal band within `limit` is computed, so a long name from a client costs linear time.
  */
 export function editDistance(a: string, b: string, limit: number): number {
   const tooMany = limit + 1
@@ -38,7 +39,7 @@ export function editDistance(a: string, b: string, limit: number): number {
   return Math.min(above[b.length]!, tooMany)
 }
 
-/** The candidate that `name` was probably meant to be; undefined when none is near. */
+/** The candidate that `name` is probably a typo of, ignoring case. Undefined if none is similar. */
 export function suggestName(name: string, candidates: Iterable<string>): string | undefined {
   const wanted = name.toLowerCase()
   let limit = tolerance(name.length)
@@ -46,8 +47,16 @@ export function suggestName(name: string, candidates: Iterable<string>): string 
   for (const candidate of candidates) {
     const distance = editDistance(wanted, candidate.toLowerCase(), limit)
     if (distance > limit || (distance === limit && nearest !== undefined)) continue
+    if (distance >= candidate.length) continue
     nearest = candidate
     limit = distance
   }
   return nearest
+}
+
+/** The hint for an unknown name: a similar name if there is one, otherwise all valid names. */
+export function unknownNameHint(name: string, known: readonly string[]): string {
+  const suggestion = suggestName(name, known)
+  if (suggestion !== undefined) return `Did you mean '${suggestion}'?`
+  return known.length === 0 ? 'None is accepted here. Remove it.' : `Valid names: ${known.join(', ')}.`
 }

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
-import { editDistance, suggestName } from '../../src/controller/near-name.ts'
+import { editDistance, suggestName, unknownNameHint } from '../../src/types/did-you-mean.ts'
 
-test('a slip of the finger is found, another word is not', () => {
+test('suggests a name for a typo, but not for a different word', () => {
   const names = ['orders', 'payments', 'greetings', 'log']
   assert.equal(suggestName('order', names), 'orders')
   assert.equal(suggestName('oredrs', names), 'orders')
@@ -12,9 +12,18 @@ test('a slip of the finger is found, another word is not', () => {
   assert.equal(suggestName('lag', names), 'log')
   assert.equal(suggestName('customers', names), undefined)
   assert.equal(suggestName('x', []), undefined)
+  assert.equal(suggestName('ab', ['xy']), undefined)
+  assert.equal(suggestName('a', ['b']), undefined)
 })
 
-test('the nearest of several is taken', () => {
+test('the hint lists the valid names if none is similar', () => {
+  assert.equal(unknownNameHint('akcs', ['key', 'acks']), "Did you mean 'acks'?")
+  assert.equal(unknownNameHint('colour', ['key', 'acks']), 'Valid names: key, acks.')
+  assert.match(unknownNameHint('x', []), /Remove it/)
+})
+
+test('suggests the most similar name', () => {
+  assert.equal(suggestName('texts', ['test', 'text']), 'text')
   assert.equal(suggestName('order', ['borders', 'orders']), 'orders')
 })
 
@@ -38,10 +47,10 @@ test('the distance is that of the plain definition, and cut off above its limit'
   )
 })
 
-test('long words cost little: who asks for a topic that is not there must not keep the broker from all else', () => {
+test('a very long name costs little CPU time', () => {
   const letters = 'x'.repeat(10_000)
   const before = process.cpuUsage()
   assert.equal(editDistance(`${letters}abc`, `${letters}acb`, 3), 1)
   const { user } = process.cpuUsage(before)
-  assert.ok(user < 500_000, `It took ${user / 1_000} ms of the processor.`)
+  assert.ok(user < 500_000, `It took ${user / 1_000} ms of CPU time.`)
 })
