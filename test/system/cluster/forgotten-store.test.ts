@@ -2,9 +2,9 @@ import assert from 'node:assert/strict'
 import { cp, readdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import { startDev, type DevCluster } from '../support/dev-cluster.ts'
-import { eventually } from '../support/eventually.ts'
-import { call, json, produce, topicOf } from './api.ts'
+import { startDev, type DevCluster } from '../../support/dev-cluster.ts'
+import { eventually } from '../../support/eventually.ts'
+import { call, json, produce, topicOf } from '../api.ts'
 
 const OLD = '3'
 const PATIENT = { timeoutMs: 60_000 }

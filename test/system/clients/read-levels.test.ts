@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 
-import { startDev } from '../support/dev-cluster.ts'
-import { eventually } from '../support/eventually.ts'
-import { call, json, produce } from './api.ts'
+import { startDev } from '../../support/dev-cluster.ts'
+import { eventually } from '../../support/eventually.ts'
+import { call, json, produce } from '../api.ts'
 
 interface Page {
   readonly records: readonly { readonly text: string; readonly partition: number }[]

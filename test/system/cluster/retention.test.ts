@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import { startDev, type DevCluster } from '../support/dev-cluster.ts'
-import { eventually } from '../support/eventually.ts'
-import { folderBytes } from '../support/folder-bytes.ts'
-import { call, json, produce, topicOf } from './api.ts'
+import { startDev, type DevCluster } from '../../support/dev-cluster.ts'
+import { eventually } from '../../support/eventually.ts'
+import { folderBytes } from '../../support/folder-bytes.ts'
+import { call, json, produce, topicOf } from '../api.ts'
 
 const MEBIBYTE = 1024 * 1024
 const VALUE_BYTES = 256 * 1024

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { startDev, type DevCluster } from '../support/dev-cluster.ts'
-import { eventually } from '../support/eventually.ts'
-import { call, json, topicOf } from './api.ts'
-import { assertStored } from './assert-stored.ts'
-import { acknowledgedBeyond, LoadProducer } from './producers.ts'
+import { startDev, type DevCluster } from '../../support/dev-cluster.ts'
+import { eventually } from '../../support/eventually.ts'
+import { call, json, topicOf } from '../api.ts'
+import { assertStored } from '../assert-stored.ts'
+import { acknowledgedBeyond, LoadProducer } from '../producers.ts'
 
 const PARTITIONS = 6
 

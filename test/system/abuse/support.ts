@@ -3,9 +3,9 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { connect, type Socket } from 'node:net'
 import { join } from 'node:path'
 import type { TestContext } from 'node:test'
-import type { DevBroker, DevCluster } from '../support/dev-cluster.ts'
-import { eventually } from '../support/eventually.ts'
-import { call } from './api.ts'
+import type { DevBroker, DevCluster } from '../../support/dev-cluster.ts'
+import { eventually } from '../../support/eventually.ts'
+import { call } from '../api.ts'
 
 /** What a process holds. Files that LevelDB has mapped are not counted: the system takes those back when it likes. */
 export interface Footprint {

@@ -5,11 +5,11 @@ import { readFileSync, statSync } from 'node:fs'
 import { createServer, type AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import { MAIN, startDev } from '../support/dev-cluster.ts'
-import { eventually } from '../support/eventually.ts'
-import { folderBytes } from '../support/folder-bytes.ts'
-import { tempDir } from '../support/temp-dir.ts'
-import { call, json, produce } from './api.ts'
+import { MAIN, startDev } from '../../support/dev-cluster.ts'
+import { eventually } from '../../support/eventually.ts'
+import { folderBytes } from '../../support/folder-bytes.ts'
+import { tempDir } from '../../support/temp-dir.ts'
+import { call, json, produce } from '../api.ts'
 
 test('Stops cleanly, leaves no process behind, and finds its data at the next start', async (t) => {
   const first = await startDev(t)

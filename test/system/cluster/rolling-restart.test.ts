@@ -1,9 +1,9 @@
 import { test } from 'node:test'
-import { startDev } from '../support/dev-cluster.ts'
-import { call, json } from './api.ts'
-import { assertStored } from './assert-stored.ts'
-import { acknowledgedBeyond, LoadProducer } from './producers.ts'
-import { restartGently } from './rolling.ts'
+import { startDev } from '../../support/dev-cluster.ts'
+import { call, json } from '../api.ts'
+import { assertStored } from '../assert-stored.ts'
+import { acknowledgedBeyond, LoadProducer } from '../producers.ts'
+import { restartGently } from '../rolling.ts'
 
 const PARTITIONS = 6
 

@@ -9,10 +9,10 @@ import {
   type Receipt,
   type SynodClient,
   type SynodRecord,
-} from '../../clients/typescript/src/client.ts'
-import { startDev, type DevCluster } from '../support/dev-cluster.ts'
-import { eventually } from '../support/eventually.ts'
-import { busiestLeader, topicOf } from './api.ts'
+} from '../../../clients/typescript/src/client.ts'
+import { startDev, type DevCluster } from '../../support/dev-cluster.ts'
+import { eventually } from '../../support/eventually.ts'
+import { busiestLeader, topicOf } from '../api.ts'
 
 /** Real input: 20,000 flights as the package `vega-datasets` ships them, one JSON text each. */
 interface Flight {

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { startDev } from '../support/dev-cluster.ts'
-import { eventually } from '../support/eventually.ts'
-import { busiestLeader, call, json, produce } from './api.ts'
+import { startDev } from '../../support/dev-cluster.ts'
+import { eventually } from '../../support/eventually.ts'
+import { busiestLeader, call, json, produce } from '../api.ts'
 
 const TOPIC = 'staged'
 const RECORDS = 20

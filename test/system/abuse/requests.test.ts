@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { startDev, type DevCluster } from '../support/dev-cluster.ts'
-import { eventually } from '../support/eventually.ts'
-import { launchBroker } from '../support/served-broker.ts'
-import { tempDir } from '../support/temp-dir.ts'
-import { assertUnharmed, exchange, footprintsOf } from './abuse-support.ts'
-import { call, json, produce, type Answer } from './api.ts'
+import { startDev, type DevCluster } from '../../support/dev-cluster.ts'
+import { eventually } from '../../support/eventually.ts'
+import { launchBroker } from '../../support/served-broker.ts'
+import { tempDir } from '../../support/temp-dir.ts'
+import { assertUnharmed, exchange, footprintsOf } from './support.ts'
+import { call, json, produce, type Answer } from '../api.ts'
 
 const TOPIC = '/v1/topics/kept'
 const PAGE = `${TOPIC}/partitions/0/records`

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { startDev } from '../support/dev-cluster.ts'
-import { eventually } from '../support/eventually.ts'
-import { busiestLeader, call, json } from './api.ts'
-import { Ingester } from './ingester.ts'
-import { readAll, type StoredValue } from './read-all.ts'
+import { startDev } from '../../support/dev-cluster.ts'
+import { eventually } from '../../support/eventually.ts'
+import { busiestLeader, call, json } from '../api.ts'
+import { Ingester } from '../ingester.ts'
+import { readAll, type StoredValue } from '../read-all.ts'
 
 const PARTITIONS = 3
 

@@ -2,11 +2,11 @@ import assert from 'node:assert/strict'
 import { rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { test, type TestContext } from 'node:test'
-import { startDev, type DevCluster } from '../support/dev-cluster.ts'
-import { eventually } from '../support/eventually.ts'
-import { call, json } from './api.ts'
-import { assertStored } from './assert-stored.ts'
-import { acknowledgedBeyond, LoadProducer } from './producers.ts'
+import { startDev, type DevCluster } from '../../support/dev-cluster.ts'
+import { eventually } from '../../support/eventually.ts'
+import { call, json } from '../api.ts'
+import { assertStored } from '../assert-stored.ts'
+import { acknowledgedBeyond, LoadProducer } from '../producers.ts'
 
 const PARTITIONS = 12
 

@@ -3,10 +3,10 @@ import { execFile } from 'node:child_process'
 import { readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import { MAIN, startDev, type DevCluster } from '../support/dev-cluster.ts'
-import { eventually } from '../support/eventually.ts'
-import { call, json, produce, topicOf } from './api.ts'
-import { readAll } from './read-all.ts'
+import { MAIN, startDev, type DevCluster } from '../../support/dev-cluster.ts'
+import { eventually } from '../../support/eventually.ts'
+import { call, json, produce, topicOf } from '../api.ts'
+import { readAll } from '../read-all.ts'
 
 const PARTITIONS = 3
 const VALUES = 60

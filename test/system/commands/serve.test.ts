@@ -4,10 +4,10 @@ import { once } from 'node:events'
 import { Agent, request } from 'node:http'
 import { connect } from 'node:net'
 import { test, type TestContext } from 'node:test'
-import { freePorts } from '../../src/cli/dev/ports.ts'
-import { MAIN } from '../support/dev-cluster.ts'
-import { eventually } from '../support/eventually.ts'
-import { tempDir } from '../support/temp-dir.ts'
+import { freePorts } from '../../../src/cli/dev/ports.ts'
+import { MAIN } from '../../support/dev-cluster.ts'
+import { eventually } from '../../support/eventually.ts'
+import { tempDir } from '../../support/temp-dir.ts'
 
 interface Serving {
   readonly port: number

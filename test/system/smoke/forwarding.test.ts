@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { WebSocket } from 'ws'
-import { startDev } from '../support/dev-cluster.ts'
-import { eventually } from '../support/eventually.ts'
-import { call, json, produce, topicOf } from './api.ts'
+import { startDev } from '../../support/dev-cluster.ts'
+import { eventually } from '../../support/eventually.ts'
+import { call, json, produce, topicOf } from '../api.ts'
 
 test('Answers every call on every broker, also on those that hold no replica', async (t) => {
   const cluster = await startDev(t, { brokers: 5 })

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { startDev } from '../support/dev-cluster.ts'
-import { eventually } from '../support/eventually.ts'
-import { assertUnharmed } from './abuse-support.ts'
-import { call, json, produce, type Answer } from './api.ts'
+import { startDev } from '../../support/dev-cluster.ts'
+import { eventually } from '../../support/eventually.ts'
+import { assertUnharmed } from './support.ts'
+import { call, json, produce, type Answer } from '../api.ts'
 
 const TOPIC = '/v1/topics/orders'
 

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict'
 import { request, type IncomingMessage } from 'node:http'
 import { test } from 'node:test'
-import { startDev } from '../support/dev-cluster.ts'
-import { eventually } from '../support/eventually.ts'
-import { busiestLeader, call, json } from './api.ts'
-import { readAll } from './read-all.ts'
+import { startDev } from '../../support/dev-cluster.ts'
+import { eventually } from '../../support/eventually.ts'
+import { busiestLeader, call, json } from '../api.ts'
+import { readAll } from '../read-all.ts'
 
 const PARTITIONS = 3
 const LINES = 400

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { eventually } from '../support/eventually.ts'
-import { startDev } from '../support/dev-cluster.ts'
-import { call, produce } from './api.ts'
+import { eventually } from '../../support/eventually.ts'
+import { startDev } from '../../support/dev-cluster.ts'
+import { call, produce } from '../api.ts'
 
 test('Refuses to write without a quorum, keeps reading, and heals by itself', async (t) => {
   const cluster = await startDev(t)

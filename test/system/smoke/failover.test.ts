@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { eventually } from '../support/eventually.ts'
-import { startDev, type DevCluster } from '../support/dev-cluster.ts'
-import { busiestLeader, call, json, topicOf } from './api.ts'
-import { assertStored } from './assert-stored.ts'
-import { acknowledgedBeyond, LoadProducer } from './producers.ts'
+import { eventually } from '../../support/eventually.ts'
+import { startDev, type DevCluster } from '../../support/dev-cluster.ts'
+import { busiestLeader, call, json, topicOf } from '../api.ts'
+import { assertStored } from '../assert-stored.ts'
+import { acknowledgedBeyond, LoadProducer } from '../producers.ts'
 
 const PARTITIONS = 3
 

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { tail } from '../../src/cli/commands/tail.ts'
-import { collectOutput } from '../cli/run-command.ts'
-import { eventually } from '../support/eventually.ts'
-import { launchBroker } from '../support/served-broker.ts'
-import { tcpProxy } from '../support/tcp-proxy.ts'
-import { tempDir } from '../support/temp-dir.ts'
-import { call, json } from './api.ts'
+import { tail } from '../../../src/cli/commands/tail.ts'
+import { collectOutput } from '../../cli/run-command.ts'
+import { eventually } from '../../support/eventually.ts'
+import { launchBroker } from '../../support/served-broker.ts'
+import { tcpProxy } from '../../support/tcp-proxy.ts'
+import { tempDir } from '../../support/temp-dir.ts'
+import { call, json } from '../api.ts'
 
 /** Starts after the three records that each partition has. */
 const STARTS: Readonly<Record<string, (url: string) => Promise<string>>> = {

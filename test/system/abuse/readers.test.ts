@@ -3,10 +3,10 @@ import { once } from 'node:events'
 import type { Socket } from 'node:net'
 import { test, type TestContext } from 'node:test'
 import { WebSocket } from 'ws'
-import { startDev, type DevBroker } from '../support/dev-cluster.ts'
-import { eventually } from '../support/eventually.ts'
-import { assertUnharmed, footprintOf, footprintsOf, handshake, openSocket } from './abuse-support.ts'
-import { call, json, produce, topicOf } from './api.ts'
+import { startDev, type DevBroker } from '../../support/dev-cluster.ts'
+import { eventually } from '../../support/eventually.ts'
+import { assertUnharmed, footprintOf, footprintsOf, handshake, openSocket } from './support.ts'
+import { call, json, produce, topicOf } from '../api.ts'
 
 const MIB = 1024 * 1024
 /** What a reader that is not held back would make its broker keep: far more than the bounds below. */
