@@ -1,0 +1,68 @@
+// Runs the compiled tests and prints the time of each file.
+// Usage: node dist/test/run.js [--long] [--concurrency N] [PATH_PREFIX ...]
+import { readdirSync } from 'node:fs'
+import { resolve } from 'node:path'
+import { pipeline } from 'node:stream/promises'
+import { run } from 'node:test'
+import { spec } from 'node:test/reporters'
+import type { TestEvent } from 'node:test/reporters'
+import { parseArgs } from 'node:util'
+
+/** Fault injection, fuzzing and scenarios with real brokers are long, except for the smoke tests. Slowest first. */
+const LONG = ['flips/', 'fuzz/', 'chaos/', 'docs/tour', 'system/']
+const SMOKE = 'system/smoke/'
+/** The simulators run with few seeds in the short suite, and with all seeds and mutants in the long one. */
+const SIMULATORS = ['sim-brokers/', 'sim/']
+/** Slow files start first, so that the run does not end with one file running alone. */
+const START_ORDER = [...SIMULATORS, ...LONG, 'clients/', 'tidy', 'transport/', '']
+
+const { values: options, positionals } = parseArgs({
+  options: { long: { type: 'boolean' }, concurrency: { type: 'string' } },
+  allowPositionals: true,
+})
+const prefixes = positionals.map((path) => path.replace(/^test\//, ''))
+const isShortSuite = options.long !== true && prefixes.length === 0
+if (isShortSuite) process.env['FEW_SEEDS'] = '1'
+
+function isSelected(name: string): boolean {
+  const isIn = (list: readonly string[]): boolean => list.some((prefix) => name.startsWith(prefix))
+  if (prefixes.length > 0) return isIn(prefixes)
+  const isLong = isIn(LONG) && !name.startsWith(SMOKE)
+  return isShortSuite ? !isLong : isLong || (isIn(SIMULATORS) && process.env['FEW_SEEDS'] === undefined)
+}
+
+const rank = (name: string): number => START_ORDER.findIndex((prefix) => name.startsWith(prefix))
+const names = readdirSync('test', { recursive: true, encoding: 'utf8' })
+  .filter((name) => name.endsWith('.test.ts') && !name.includes('node_modules') && isSelected(name))
+  .toSorted((a, b) => rank(a) - rank(b) || a.localeCompare(b))
+const unmatched = prefixes.find((prefix) => !names.some((name) => name.startsWith(prefix)))
+if (unmatched !== undefined) throw new Error(`No test file starts with test/${unmatched}.`)
+const nameByFile = new Map(names.map((name) => [resolve('dist/test', name.replace(/ts$/, 'js')), name]))
+
+/** Passes the events on, sets the exit code, and inserts the file times before the summary. */
+async function* withFileTimes(events: AsyncIterable<TestEvent>): AsyncGenerator<TestEvent> {
+  const times: { name: string; ms: number }[] = []
+  for await (const event of events) {
+    if (event.type === 'test:fail') process.exitCode = 1
+    if (event.type === 'test:complete') {
+      const name = nameByFile.get(event.data.name)
+      if (name !== undefined) times.push({ name, ms: event.data.details.duration_ms })
+    }
+    if (event.type === 'test:plan' && event.data.nesting === 0) {
+      for (const { name, ms } of times.toSorted((a, b) => a.ms - b.ms)) {
+        const message = `${(ms / 1_000).toFixed(1).padStart(7)} s  test/${name}\n`
+        yield { type: 'test:stdout', data: { file: name, message } }
+      }
+    }
+    yield event
+  }
+}
+
+// Many tests wait for timers, so two cores can run more than two files. A long test starts several processes.
+const concurrency = Number(options.concurrency ?? (isShortSuite ? 4 : 3))
+await pipeline(
+  run({ files: [...nameByFile.keys()], concurrency, timeout: 900_000 }),
+  withFileTimes,
+  new spec(),
+  process.stdout,
+)
