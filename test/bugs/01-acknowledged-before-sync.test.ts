@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { assertStored, cutPower, openScene } from './scene.ts'
+import { assertStored, cutPower, openScene } from './fixture.ts'
 
 /*
  * nats-server #7564: writes were acknowledged before they were synced, and a power cut on all nodes lost 14 % of them.

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { DamagedStoreError } from '../../src/storage/storage-errors.ts'
 import { flipText, putFlipped, recordsOf } from '../support/flip.ts'
-import { openScene, assertStored, cutPower, electedAmong, paxosOf } from './scene.ts'
+import { openScene, assertStored, cutPower, electedAmong, paxosOf } from './fixture.ts'
 
 /*
  * nats-server #7549 and #7556: bits that flipped on a minority lost or deleted the majority's data; a damaged node could

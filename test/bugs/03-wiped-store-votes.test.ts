@@ -5,7 +5,7 @@ import { slot, storeId } from '../../src/types/ids.ts'
 import { ballot, LoneReplica } from '../paxos/lone-replica.ts'
 import { configurationOf } from '../paxos/virtual-cluster.ts'
 import { copyOf } from '../support/test-broker.ts'
-import { assertStored, cutPower, openScene, paxosOf } from './scene.ts'
+import { assertStored, cutPower, openScene, paxosOf } from './fixture.ts'
 
 /*
  * nats-server #2792 and dragonboat #256: a node whose disk was wiped came back and voted as if it remembered; together with

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { TestCluster } from '../support/cluster.ts'
-import { assertStored, electedAmong, openScene } from './scene.ts'
+import { assertStored, electedAmong, openScene } from './fixture.ts'
 
 /*
  * LevelDB 1.20 (db_impl.cc): after one failed write, such as ENOSPC, later synced writes were acknowledged and were gone

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { assertStored, electedAmong, openScene, paxosOf } from './scene.ts'
+import { assertStored, electedAmong, openScene, paxosOf } from './fixture.ts'
 
 /*
  * hashicorp/raft #503, #612, #666: a leader whose disk hung went on with its heartbeats, so nobody replaced it and the

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { producer } from '../partition/entries.ts'
-import { assertStored, cutPower, openScene, paxosOf } from './scene.ts'
+import { assertStored, cutPower, openScene, paxosOf } from './fixture.ts'
 
 /*
  * redpanda #3039, #3038, #5355: a producer that retried after a timeout had its records twice, though it was idempotent.

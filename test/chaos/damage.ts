@@ -1,7 +1,7 @@
 import { existsSync, mkdirSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { flipIn, KINDS, truncateIn } from '../flips/kinds.ts'
-import { Random } from '../sim/random.ts'
+import { Random } from '../support/random.ts'
 import type { ChaosCluster } from './chaos-cluster.ts'
 import type { DamageAtlas } from './damage-atlas.ts'
 import type { Fault } from './schedule.ts'

@@ -1,7 +1,7 @@
 import type { ChaosCluster } from './chaos-cluster.ts'
 import { damage, type DamageNotes } from './damage.ts'
 import { invariant } from '../../src/types/invariant.ts'
-import { Random } from '../sim/random.ts'
+import { Random } from '../support/random.ts'
 import type { DiskMode } from './disk/disk-shim.ts'
 import { call, json } from '../system/api.ts'
 import type { LinkFault } from './link.ts'

@@ -6,7 +6,7 @@ import {
   type SynodClient,
 } from '../../clients/typescript/src/client.ts'
 import type { Outcome, ProducedRecord, ProduceOperation } from '../history/operation.ts'
-import type { Random } from '../sim/random.ts'
+import type { Random } from '../support/random.ts'
 import { isUnexpected, sendRecord, textOf, valueOf } from './sending.ts'
 
 export interface ProducerOptions {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { Random } from '../sim/random.ts'
+import { Random } from '../support/random.ts'
 import { FAULT_KINDS, schedule, type Episode, type FaultKind } from './schedule.ts'
 
 function episodes(

@@ -1,4 +1,4 @@
-import type { Random } from '../sim/random.ts'
+import type { Random } from '../support/random.ts'
 
 /** Every kind of fault, and how often it is drawn. */
 const FAULT_WEIGHTS = {

@@ -1,5 +1,5 @@
 import { crc32 } from 'node:zlib'
-import type { Random } from '../sim/random.ts'
+import type { Random } from '../support/random.ts'
 
 /** What one try came to. */
 export type Try =

@@ -3,7 +3,7 @@ import { once } from 'node:events'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { test, type TestContext } from 'node:test'
-import { Random } from '../sim/random.ts'
+import { Random } from '../support/random.ts'
 import { eventually } from '../support/eventually.ts'
 import { Trimmer } from './trimmer.ts'
 

@@ -1,7 +1,7 @@
 import type { TopicId } from '../../src/types/ids.ts'
 import type { ProduceOperation } from '../history/operation.ts'
-import type { Random } from '../sim/random.ts'
-import { TrimTruth } from '../sim-brokers/trim-truth.ts'
+import type { Random } from '../support/random.ts'
+import { TrimTruth } from '../sim-brokers/oracles/trim-oracle.ts'
 import { call, json } from '../system/api.ts'
 import { isUnexpected } from './sending.ts'
 

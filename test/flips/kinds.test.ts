@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { test, type TestContext } from 'node:test'
-import { Random } from '../sim/random.ts'
+import { Random } from '../support/random.ts'
 import { tempDir } from '../support/temp-dir.ts'
 import { flipIn, KINDS, truncateIn } from './kinds.ts'
 

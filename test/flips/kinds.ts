@@ -1,6 +1,6 @@
 import { existsSync, readdirSync, readFileSync, statSync, truncateSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import type { Random } from '../sim/random.ts'
+import type { Random } from '../support/random.ts'
 
 /** Files of a data folder by what they are: each kind is flipped as often as the others, however many bytes it has. */
 export interface Kind {

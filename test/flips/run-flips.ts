@@ -6,7 +6,7 @@ import { eventually } from '../support/eventually.ts'
 import { launchBroker, type Ending, type ServedBroker } from '../support/served-broker.ts'
 import { call, json, produce } from '../system/api.ts'
 import { readAll } from '../system/read-all.ts'
-import { Random } from '../sim/random.ts'
+import { Random } from '../support/random.ts'
 import type { Flip, Outcome } from './atlas.ts'
 import { flipIn, KINDS } from './kinds.ts'
 

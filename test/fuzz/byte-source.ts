@@ -1,4 +1,4 @@
-import { Random } from '../sim/random.ts'
+import { Random } from '../support/random.ts'
 
 /** How one stretch of bytes is spoiled. Where and by what is drawn from the source. */
 const SPOILS = ['flip', 'overwrite', 'cut', 'insert', 'drop', 'repeat', 'number'] as const

@@ -1,4 +1,4 @@
-import type { Random } from '../sim/random.ts'
+import type { Random } from '../support/random.ts'
 
 /** Values that are legal JSON and seldom meant. */
 const ODD_VALUES: readonly unknown[] = [

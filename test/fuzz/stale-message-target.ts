@@ -4,7 +4,7 @@ import { formatBallot } from '../../src/paxos/ballot.ts'
 import type { Effect } from '../../src/paxos/effects.ts'
 import { brokerId } from '../../src/types/ids.ts'
 import { VirtualCluster, type Letter, type VirtualReplica } from '../paxos/virtual-cluster.ts'
-import { Random } from '../sim/random.ts'
+import { Random } from '../support/random.ts'
 import type { FuzzTarget } from './target.ts'
 
 /** Letters of the past that are kept to be delivered again. */

@@ -4,7 +4,7 @@ import type { Paxos } from '../../src/paxos/paxos.ts'
 import { ENTRY_KIND, type Entry } from '../../src/paxos/state.ts'
 import { brokerId, slot } from '../../src/types/ids.ts'
 import { logOf } from '../paxos/lone-replica.ts'
-import type { Random } from '../sim/random.ts'
+import type { Random } from '../support/random.ts'
 
 /** The replica that strangers speak to. */
 export const SELF = 2

@@ -6,7 +6,7 @@ import { checkHistory } from './check-history.ts'
 import { checkHistoryFile, HistoryFile } from './history-file.ts'
 import { MUTATIONS } from './mutations.ts'
 import { randomHistory } from './random-history.ts'
-import { Random } from '../sim/random.ts'
+import { Random } from '../support/random.ts'
 
 test('says of a history in a file what it says of the same one in memory', async (t) => {
   const history = MUTATIONS['lost-write']?.(randomHistory(1), new Random(1)) ?? []

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
-import { Random } from '../sim/random.ts'
+import { Random } from '../support/random.ts'
 import { checkHistory } from './check-history.ts'
 import { ANOMALIES, type AnomalyName } from './findings.ts'
 import { MUTATIONS } from './mutations.ts'

@@ -1,4 +1,4 @@
-import type { Random } from '../sim/random.ts'
+import type { Random } from '../support/random.ts'
 import type { AnomalyName } from './findings.ts'
 import type { Operation, PollOperation, ProduceOperation, ProducedRecord, SeenRecord } from './operation.ts'
 

@@ -1,4 +1,4 @@
-import { Random } from '../sim/random.ts'
+import { Random } from '../support/random.ts'
 import type { Operation, Outcome, PollOperation, ProduceOperation, SeenRecord } from './operation.ts'
 
 export const READERS = ['r', 's'] as const

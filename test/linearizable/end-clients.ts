@@ -1,4 +1,4 @@
-import type { Random } from '../sim/random.ts'
+import type { Random } from '../support/random.ts'
 import { readAll } from '../system/read-all.ts'
 import { ask, type Answered, type Client } from './client.ts'
 import type { History } from './history.ts'

@@ -1,4 +1,4 @@
-import type { Random } from '../sim/random.ts'
+import type { Random } from '../support/random.ts'
 import { ask, type Client } from './client.ts'
 import type { History, Told } from './history.ts'
 

@@ -8,7 +8,7 @@ import { brokerId, groupId } from '../../src/types/ids.ts'
 import { TestCluster } from '../support/cluster.ts'
 import { turns, VirtualClock } from '../support/virtual-clock.ts'
 import { openGateway } from '../gateway/support/open-gateway.ts'
-import { accepted, OnePartition } from './one-partition.ts'
+import { accepted, OnePartition } from '../partition/one-partition.ts'
 import { batch } from '../partition/entries.ts'
 
 /** A router without replicas of its own, whose calls end as `answers` say, one after the other. */

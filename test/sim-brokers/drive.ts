@@ -1,4 +1,4 @@
-import type { EventQueue } from '../sim/event-queue.ts'
+import type { EventQueue } from '../support/event-queue.ts'
 
 /** Events between two rounds of the host's event loop, which cost more than an event. */
 const BURST = 64

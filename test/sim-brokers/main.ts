@@ -1,6 +1,6 @@
-import { inProcesses, seedArguments, type SeedArguments } from '../support/seed-arguments.ts'
-import { NO_MUTANT, type BrokersMutant } from './mutant.ts'
-import { MUTANTS } from './mutants.ts'
+import { inProcesses, seedArguments, type SeedArguments } from '../support/simulation/command.ts'
+import { NO_MUTANT, type BrokersMutant } from './mutants/mutant.ts'
+import { MUTANTS } from './mutants/mutants.ts'
 import { runBrokers, type BrokersRunReport } from './world.ts'
 
 /** One line a failing seed, then a summary; with --trace all that happened in each. */

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { seedCount } from '../support/seed-count.ts'
+import { seedCount } from '../support/simulation/seed-tests.ts'
 import { failuresOf, seedsFrom } from './run-seeds.ts'
 
 const FIRST = 501

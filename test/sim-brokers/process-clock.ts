@@ -1,7 +1,7 @@
 import type { LoopClock } from '../../src/partition/replica/loop.ts'
 import type { Moment } from '../../src/paxos/effects.ts'
-import type { EventQueue } from '../sim/event-queue.ts'
-import type { Random } from '../sim/random.ts'
+import type { EventQueue } from '../support/event-queue.ts'
+import type { Random } from '../support/random.ts'
 
 export interface ProcessClockOptions {
   readonly queue: EventQueue

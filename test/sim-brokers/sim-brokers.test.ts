@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { test } from 'node:test'
-import { seedCount, SKIPPED_WITH_FEW_SEEDS } from '../support/seed-count.ts'
-import { FAULTS } from './faults.ts'
-import { NO_MUTANT } from './mutant.ts'
+import { seedCount, SKIPPED_WITH_FEW_SEEDS } from '../support/simulation/seed-tests.ts'
+import { FAULTS } from './faults/faults.ts'
+import { NO_MUTANT } from './mutants/mutant.ts'
 import { failuresOf, seedsFrom } from './run-seeds.ts'
 import { runBrokers } from './world.ts'
 

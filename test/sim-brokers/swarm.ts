@@ -1,7 +1,7 @@
 import { EXCHANGE_MS } from '../../src/partition/hosting/consistency-checks.ts'
-import type { Harm } from '../sim/harm.ts'
+import type { Harm } from '../sim/faults/data-loss.ts'
 import { drawDisk, drawFaults, drawNetwork, type DrawEvery } from '../sim/swarm.ts'
-import type { Random } from '../sim/random.ts'
+import type { Random } from '../support/random.ts'
 
 /** What keeps a minority away while the others have to go on without it. */
 export type Absence = 'nobody' | 'down' | 'isolated' | 'stalled' | 'paused' | 'full'

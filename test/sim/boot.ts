@@ -7,7 +7,7 @@ import { initialState, type Configuration, type RecoveredState } from '../../src
 import { RecordMachine } from '../../src/partition/records/record-machine.ts'
 import type { RecoveredGroup } from '../../src/storage/log-store.ts'
 import { GroupHost, type Surroundings } from './group-host.ts'
-import type { Scene } from './scene.ts'
+import type { Scene } from './context.ts'
 
 /** Never reached in a run: a retry must be recognised however late it comes. */
 const DEDUP_WINDOW = { dedupWindowMs: 600_000, dedupWindowCount: 100_000 }

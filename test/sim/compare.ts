@@ -2,8 +2,8 @@ import type { BrokerId, GroupId } from '../../src/types/ids.ts'
 import type { Digest } from '../../src/types/digest.ts'
 import { ConsistencyChecks } from '../../src/partition/hosting/consistency-checks.ts'
 import type { GroupHost } from './group-host.ts'
-import { Violation } from './judge.ts'
-import type { Scene } from './scene.ts'
+import { Violation } from '../support/simulation/judge.ts'
+import type { Scene } from './context.ts'
 
 /** What comparing needs of the broker that it runs on. */
 export interface Comparing {

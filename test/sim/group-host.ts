@@ -15,8 +15,8 @@ import { decodeRows, encodeRows } from '../../src/storage/index/checkpoint-rows.
 import type { JournaledStore } from '../../src/storage/journaled-store.ts'
 import { TrimmedSlotError } from '../../src/storage/storage-errors.ts'
 import { encodeRequest, type Answer, type Request } from './requests.ts'
-import type { Mutant } from './mutants.ts'
-import type { Oracles } from './oracles.ts'
+import type { Mutant } from './mutants/mutants.ts'
+import type { Oracles } from './oracles/oracles.ts'
 
 /** What a group needs of the broker that it lives on. */
 export interface Surroundings {

@@ -6,8 +6,8 @@ import { StorageLossDetector } from '../../src/detector/storage-loss-detector.ts
 import type { JournaledStore } from '../../src/storage/journaled-store.ts'
 import { ADMITTED } from '../support/admitted.ts'
 import type { GroupHost } from './group-host.ts'
-import type { Mutant } from './mutants.ts'
-import type { Scene } from './scene.ts'
+import type { Mutant } from './mutants/mutants.ts'
+import type { Scene } from './context.ts'
 
 export interface HeartbeatHostOptions {
   readonly self: BrokerId

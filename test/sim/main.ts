@@ -1,5 +1,5 @@
-import { inProcesses, seedArguments, type SeedArguments } from '../support/seed-arguments.ts'
-import { MUTANTS, NO_MUTANT, type Mutant } from './mutants.ts'
+import { inProcesses, seedArguments, type SeedArguments } from '../support/simulation/command.ts'
+import { MUTANTS, NO_MUTANT, type Mutant } from './mutants/mutants.ts'
 import { runSeed, type RunReport } from './world.ts'
 
 /** One line a failing seed, then a summary; with --trace all that happened in each. */

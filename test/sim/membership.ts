@@ -1,8 +1,8 @@
 import { sameReplica, type BrokerId, type GroupId, type Replica, type StoreId } from '../../src/types/ids.ts'
 import type { GroupHost } from './group-host.ts'
-import type { Random } from './random.ts'
-import type { Scene } from './scene.ts'
-import { TRACED } from './trace.ts'
+import type { Random } from '../support/random.ts'
+import type { Scene } from './context.ts'
+import { TRACED } from '../support/simulation/trace.ts'
 
 /** How often the control plane looks after a change that is under way. */
 const LOOK_EVERY_MS = 100

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { firstCaught } from '../support/first-caught.ts'
-import { SKIPPED_WITH_FEW_SEEDS } from '../support/seed-count.ts'
-import { MUTANTS, NO_MUTANT, type Mutant } from './mutants.ts'
+import { SKIPPED_WITH_FEW_SEEDS } from '../support/simulation/seed-tests.ts'
+import { MUTANTS, NO_MUTANT, type Mutant } from './mutants/mutants.ts'
 import { runSeed } from './world.ts'
 
 /** How many seeds are searched; far beyond what each takes now, so that other seeds do no harm. */

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { test } from 'node:test'
-import { seedCount, SKIPPED_WITH_FEW_SEEDS } from '../support/seed-count.ts'
+import { seedCount, SKIPPED_WITH_FEW_SEEDS } from '../support/simulation/seed-tests.ts'
 import { runSeed } from './world.ts'
 
 const SEED_COUNT = seedCount(2_000)

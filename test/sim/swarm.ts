@@ -1,7 +1,7 @@
 import { DEFAULT_TUNING, type PaxosTuning } from '../../src/paxos/options.ts'
 import type { StoreTuning } from '../../src/storage/options.ts'
-import type { Harm } from './harm.ts'
-import type { Random } from './random.ts'
+import type { Harm } from './faults/data-loss.ts'
+import type { Random } from '../support/random.ts'
 
 /**
  * What a run is like, drawn anew for each seed: one run has a slow disk and a perfect network, the next loses every fourth

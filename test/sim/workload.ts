@@ -1,9 +1,9 @@
 import type { BrokerId, GroupId } from '../../src/types/ids.ts'
 import type { Idempotency } from '../../src/types/record.ts'
-import type { Random } from './random.ts'
+import type { Random } from '../support/random.ts'
 import type { Answer, Request } from './requests.ts'
-import type { Scene } from './scene.ts'
-import { TRACED } from './trace.ts'
+import type { Scene } from './context.ts'
+import { TRACED } from '../support/simulation/trace.ts'
 
 /** A client whose requests are sent again until they are stored. */
 interface Producer {

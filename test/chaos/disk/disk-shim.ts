@@ -12,7 +12,7 @@ import {
 } from 'node:fs'
 import { basename, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import type { Random } from '../../sim/random.ts'
+import type { Random } from '../../support/random.ts'
 
 const SOURCE = fileURLToPath(new URL('../../../../test/chaos/disk/disk-shim.c', import.meta.url))
 

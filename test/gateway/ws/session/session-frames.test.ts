@@ -7,7 +7,7 @@ import { BINARY_CODEC } from '../../../../src/gateway/ws/session/session-binary.
 import { BINARY_FRAMES, CLIENT_FRAMES } from '../../../../src/gateway/ws/session/session-frames.ts'
 import { TEXT_CODEC } from '../../../../src/gateway/ws/session/session-text.ts'
 import { spoilJson } from '../../../fuzz/json-source.ts'
-import { Random } from '../../../sim/random.ts'
+import { Random } from '../../../support/random.ts'
 import { encodeBinary } from '../binary-frames.ts'
 import { producedRecords } from '../produced-records.ts'
 
