@@ -1,6 +1,18 @@
 const BASE = ['types', 'errors.ts']
 const PAXOS_TYPES = ['entry', 'ballot', 'state', 'messages', 'effects'].map((name) => `paxos/${name}.ts`)
 
+// Each step of the gateway may import the steps before it.
+const GATEWAY_BASE = [
+  ...BASE,
+  'observability',
+  'gateway/ports.ts',
+  'gateway/options.ts',
+  'gateway/problem.ts',
+]
+const GATEWAY_RECORDS = [...GATEWAY_BASE, 'gateway/server', 'gateway/records']
+const GATEWAY_SHARED = [...GATEWAY_RECORDS, 'gateway/follow', 'gateway/api']
+const GATEWAY_ENDPOINTS = ['gateway/produce', 'gateway/read', 'gateway/admin', 'gateway/ws']
+
 /**
  * What each part of `src` may import besides itself. Keys and values are folders or files below `src`.
  * The longest key that contains a file is the file's layer.
@@ -22,6 +34,17 @@ export const LAYERS = {
   partition: [...BASE, 'observability', 'paxos', 'detector', 'storage', 'transport'],
   controller: [...BASE, 'observability', 'partition'],
 
+  'gateway/ports.ts': BASE,
+  'gateway/options.ts': ['observability'],
+  'gateway/problem.ts': BASE,
+  'gateway/server': GATEWAY_BASE,
+  'gateway/records': [...GATEWAY_BASE, 'gateway/server'],
+  'gateway/follow': GATEWAY_RECORDS,
+  'gateway/api': GATEWAY_RECORDS,
+  ...Object.fromEntries(GATEWAY_ENDPOINTS.map((folder) => [folder, GATEWAY_SHARED])),
+  'gateway/api/read.ts': [...GATEWAY_SHARED, 'gateway/ws/frame-size.ts'],
+  'gateway/admin/admin.ts': [...GATEWAY_SHARED, 'gateway/admin', 'gateway/docs'],
+  'gateway/docs': [...GATEWAY_SHARED, ...GATEWAY_ENDPOINTS, 'version.ts'],
   gateway: [...BASE, 'observability'],
 
   cli: ['types'],

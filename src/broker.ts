@@ -209,7 +209,7 @@ class Broker implements RunningBroker {
       inFlightBytesMax: memory.bodyBytesMax,
       storingBytesMax: memory.storingBytesMax,
       ingestBytesMax: memory.ingestBytesMax,
-      answerBytesMax: memory.answerBytesMax,
+      responseBytesMax: memory.responseBytesMax,
       sessionUnfinishedBytesMax: memory.sessionBytesMax,
       connectionsMax: Math.min(DEFAULT_GATEWAY_OPTIONS.connectionsMax, connectionsWithin(openFilesMax())),
       version: VERSION,

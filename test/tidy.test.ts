@@ -138,12 +138,21 @@ const PLANTED: readonly (readonly [path: string, rule: string, source: string])[
   ['src/partition/planted.ts', 'layers', "import { a } from '../controller/a.ts'\nexport const b = a\n"],
   ['src/controller/planted.ts', 'layers', "import { a } from '../gateway/a.ts'\nexport const b = a\n"],
   ['src/gateway/planted.ts', 'layers', "import { a } from '../paxos/ballot.ts'\nexport const b = a\n"],
-  ['src/gateway/http/planted.ts', 'layers', "import { a } from '../../partition/a.ts'\nexport const b = a\n"],
-  [
-    'src/gateway/http/operations/planted.ts',
-    'layers',
-    "import { a } from '../../../paxos/a.ts'\nexport const b = a\n",
-  ],
+  ...Object.entries({
+    server: '../records/a.ts',
+    records: '../follow/a.ts',
+    follow: '../api/a.ts',
+    api: '../read/a.ts',
+    produce: '../read/a.ts',
+    'produce/ingest': '../../../paxos/a.ts',
+    read: '../ws/a.ts',
+    admin: '../docs/a.ts',
+    ws: '../produce/a.ts',
+    docs: '../dispatch.ts',
+  }).map(
+    ([folder, target]) =>
+      [`src/gateway/${folder}/planted.ts`, 'layers', `export { a } from '${target}'\n`] as const,
+  ),
   ['src/broker/planted.ts', 'layers', "import { a } from '../cli/main.ts'\nexport const b = a\n"],
   ['src/cli/planted.ts', 'layers', "import { a } from '../broker.ts'\nexport const b = a\n"],
   ['src/cli/commands/planted.ts', 'layers', "import { a } from '../../index.ts'\nexport const b = a\n"],

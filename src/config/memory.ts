@@ -20,7 +20,7 @@ export interface MemoryShares {
   /** Lines of ingests without a receipt; beyond it no more is read. */
   readonly ingestBytesMax: number
   /** Answers that have not left yet; beyond it 'overloaded'. */
-  readonly answerBytesMax: number
+  readonly responseBytesMax: number
   /** Frames of sessions that have begun and not ended; beyond it 1013. */
   readonly sessionBytesMax: number
 }
@@ -37,7 +37,7 @@ export function memoryShares(bytes: number): MemoryShares {
     bodyBytesMax: bytes / 16,
     storingBytesMax: Math.max(bytes / 64, STORING_BYTES_MIN),
     ingestBytesMax: bytes / 16,
-    answerBytesMax: bytes / 16,
+    responseBytesMax: bytes / 16,
     sessionBytesMax: bytes / 16,
   }
 }

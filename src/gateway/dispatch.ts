@@ -2,32 +2,36 @@ import { randomBytes } from 'node:crypto'
 import type { IncomingMessage, ServerResponse } from 'node:http'
 
 import { SynodError } from '../errors.ts'
-import { toProblem } from './problem.ts'
-import { Admission } from './server/admission.ts'
-import { createAdmin } from './admin/admin.ts'
 import { callAdmin, checkJsonType } from './admin/admin-call.ts'
-import { sendProblem, setCommonHeaders } from './server/answer.ts'
-import type { ProduceInput, ProduceParts } from './records/append.ts'
-import { checkEncoding, ClientGone, hasBody } from './server/body.ts'
-import type { Body, BodyReader } from './server/body.ts'
-import type { GatewayContext, RequestContext } from './server/context.ts'
-import { answerOptions, type OriginGuard } from './server/cors.ts'
-import { handleEvents } from './read/events.ts'
-import { handleIngest } from './produce/ingest/ingest.ts'
+import { createAdmin } from './admin/admin.ts'
 import { OPERATIONS } from './api/all.ts'
 import { isPage, PAGE_METHODS, sendPage } from './docs/pages.ts'
-import { PartitionTurns } from './records/partition-choice.ts'
+import { toProblem } from './problem.ts'
+import { handleIngest } from './produce/ingest/ingest.ts'
 import { produceBatch } from './produce/produce-batch.ts'
 import { produceRecord } from './produce/produce-record.ts'
-import { parseQuery } from './server/query.ts'
-import type { Query } from './server/query.ts'
+import { handleEvents } from './read/events.ts'
 import { readPage } from './read/read-page.ts'
 import { readRecord } from './read/read-record.ts'
 import { readTopic } from './read/read-topic.ts'
-import { RouteTable } from './server/route-table.ts'
-import type { Match } from './server/route-table.ts'
 import { handleStream } from './read/stream.ts'
+import type { ProduceInput, ProduceParts } from './records/append.ts'
+import { PartitionTurns } from './records/partition-choice.ts'
 import { TopicCreator } from './records/topic-lookup.ts'
+import { Admission } from './server/byte-budget.ts'
+import type { GatewayContext, RequestContext } from './server/context.ts'
+import { sendOptions, type OriginGuard } from './server/cors.ts'
+import {
+  checkEncoding,
+  ClientGone,
+  hasBody,
+  parseQuery,
+  type Body,
+  type BodyReader,
+  type Query,
+} from './server/request.ts'
+import { sendProblem, setCommonHeaders } from './server/response.ts'
+import { RouteTable, type Match } from './server/route-table.ts'
 
 export const REQUEST_HEADERS_MAX = 64
 const REQUEST_ID_PREFIX = randomBytes(6).toString('base64url')
@@ -143,7 +147,7 @@ export class Dispatcher {
       const methods = isPage(context.path) ? PAGE_METHODS : this.#table.methods(context.path)
       if (methods.length > 0) {
         setCommonHeaders(response, context)
-        return answerOptions(request, response, methods)
+        return sendOptions(request, response, methods)
       }
     }
     if (isPage(context.path)) {

@@ -1,23 +1,29 @@
 import { setMaxListeners } from 'node:events'
-import { createServer } from 'node:http'
-import type { ServerOptions } from 'node:http'
-import type { IncomingMessage, Server, ServerResponse } from 'node:http'
+import {
+  createServer,
+  type IncomingMessage,
+  type Server,
+  type ServerOptions,
+  type ServerResponse,
+} from 'node:http'
 import type { AddressInfo } from 'node:net'
 import type { Duplex } from 'node:stream'
 
 import { invariant } from '../types/invariant.ts'
-import { BodyReader } from './server/body.ts'
+import { Dispatcher, REQUEST_HEADERS_MAX } from './dispatch.ts'
+import { DEFAULT_GATEWAY_OPTIONS, type GatewayOptions } from './options.ts'
+import type { Ports } from './ports.ts'
 import { ByteBudget } from './server/byte-budget.ts'
-import { answerConnectionError, ConnectionWatch, withdrawUpgrade } from './server/http-connection.ts'
-import type { ConnectionErrorParts } from './server/http-connection.ts'
 import type { GatewayContext } from './server/context.ts'
 import { OriginGuard } from './server/cors.ts'
-import { Dispatcher, REQUEST_HEADERS_MAX } from './dispatch.ts'
-import { DEFAULT_GATEWAY_OPTIONS } from './options.ts'
-import type { GatewayOptions } from './options.ts'
-import type { Ports } from './ports.ts'
-import { createSubscribeUpgrade } from './ws/subscribe.ts'
-import type { SubscribeUpgrade } from './ws/subscribe.ts'
+import {
+  ConnectionTracker,
+  handleConnectionError,
+  withdrawUpgrade,
+  type ConnectionErrorParts,
+} from './server/http-connection.ts'
+import { BodyReader } from './server/request.ts'
+import { createSubscribeUpgrade, type SubscribeUpgrade } from './ws/subscribe.ts'
 
 /** What must be said; the rest has defaults. */
 export type GatewaySettings = Partial<GatewayOptions> & Pick<GatewayOptions, 'version' | 'metrics' | 'log'>
@@ -61,7 +67,7 @@ class HttpGateway implements Gateway {
   readonly #ingests: ByteBudget
   readonly #bodies: BodyReader
   readonly #dispatcher: Dispatcher
-  readonly #watch: ConnectionWatch
+  readonly #watch: ConnectionTracker
   readonly #unfinished: ByteBudget
   readonly #server: Server
   readonly #subscribe: SubscribeUpgrade
@@ -72,10 +78,10 @@ class HttpGateway implements Gateway {
     this.#options = options
     // Every stream and every wait listens here, so the usual limit of listeners does not mean a leak.
     setMaxListeners(0, this.#closing.signal)
-    this.#watch = new ConnectionWatch(options.answerStallMs)
+    this.#watch = new ConnectionTracker(options.responseStallMs)
     this.#budget = new ByteBudget(options.inFlightBytesMax)
     this.#bodies = new BodyReader(options, this.#budget, () => performance.now())
-    const answers = new ByteBudget(options.answerBytesMax)
+    const answers = new ByteBudget(options.responseBytesMax)
     this.#ingests = new ByteBudget(options.ingestBytesMax)
     const ingests = this.#ingests
     this.#unfinished = new ByteBudget(options.sessionUnfinishedBytesMax)
@@ -150,7 +156,7 @@ class HttpGateway implements Gateway {
     server.on('checkContinue', (request, response) => this.#take(request, response, true))
     // What else a client expects is not known here, and may be left out of account (RFC 9110 section 10.1.1).
     server.on('checkExpectation', (request, response) => this.#take(request, response, false))
-    server.on('clientError', (error, socket) => answerConnectionError(error, socket, errorParts))
+    server.on('clientError', (error, socket) => handleConnectionError(error, socket, errorParts))
     server.on('upgrade', (request: IncomingMessage, socket: Duplex, head: Buffer) => {
       if (this.#watch.isBroken(socket)) socket.destroy()
       else if (isWebSocketUpgrade(request)) {

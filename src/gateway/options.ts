@@ -1,4 +1,3 @@
-import { STALL_MS_MAX } from './server/drain-monitor.ts'
 import { NO_STAGES, type Stages } from '../observability/stages.ts'
 
 /** What the gateway writes to the log with. The broker's logger fits. */
@@ -34,7 +33,7 @@ export interface GatewayOptions {
   /** A chunked ingest that sends no record for this long gets the response head early. */
   readonly ingestSilenceMs: number
   /** Pages and records that were read and have not left yet, of all requests; beyond it 'overloaded'. */
-  readonly answerBytesMax: number
+  readonly responseBytesMax: number
   readonly connectionsMax: number
   readonly headersTimeoutMs: number
   /** A body that has not ended after this ends the request. */
@@ -45,7 +44,7 @@ export interface GatewayOptions {
   /** How often slow bodies and headers, and answers that stand still, are looked for. */
   readonly sweepMs: number
   /** An answer with bytes waiting of which none leaves for so long is given up. */
-  readonly answerStallMs: number
+  readonly responseStallMs: number
   readonly keepAliveMs: number
   /** How long, and for how many bytes, a body that is already refused is still read, so that the client sees the answer. */
   readonly lingerMs: number
@@ -63,6 +62,12 @@ export interface GatewayOptions {
   readonly log: GatewayLog
 }
 
+/**
+ * A connection that accepts no bytes for this long is closed. Linux accepts more only when a third of the send buffer
+ * (up to 1.4 MB) is free, so a client that steadily reads 12 KB/s looks stalled for two minutes.
+ */
+export const STALL_MS_MAX = 120_000
+
 const MIB = 1024 * 1024
 
 export const DEFAULT_GATEWAY_OPTIONS: Omit<GatewayOptions, 'version' | 'metrics' | 'log'> = {
@@ -78,14 +83,14 @@ export const DEFAULT_GATEWAY_OPTIONS: Omit<GatewayOptions, 'version' | 'metrics'
   ingestWindowBytesMax: MIB,
   ingestBytesMax: 64 * MIB,
   ingestSilenceMs: 1_000,
-  answerBytesMax: 64 * MIB,
+  responseBytesMax: 64 * MIB,
   connectionsMax: 20_000,
   headersTimeoutMs: 5_000,
   bodyTimeoutMs: 30_000,
   bodyGraceMs: 5_000,
   bodyBytesPerSecondMin: 1_024,
   sweepMs: 1_000,
-  answerStallMs: STALL_MS_MAX,
+  responseStallMs: STALL_MS_MAX,
   keepAliveMs: 65_000,
   lingerMs: 2_000,
   lingerBytesMax: 16 * MIB,

@@ -1,5 +1,4 @@
-import { SynodError } from '../errors.ts'
-import type { ErrorCode } from '../errors.ts'
+import { SynodError, type ErrorCode } from '../errors.ts'
 
 /** What a code means to who called: the one translation between the inside and HTTP. */
 export interface ProblemKind {
@@ -210,4 +209,8 @@ function statusOf(result: unknown): number | undefined {
   const problem = result.problem
   if (typeof problem !== 'object' || problem === null || !('status' in problem)) return undefined
   return typeof problem.status === 'number' ? problem.status : undefined
+}
+
+export function draining(): SynodError {
+  return new SynodError('draining', 'This broker is shutting down.')
 }

@@ -231,7 +231,7 @@ test('the budget holds a body until its record is stored', async (t) => {
 
 test('an answer of which nothing leaves is given up, and others go on', async (t) => {
   const ports = fakePorts()
-  const { port, call } = await openGateway(t, { ...QUICK, answerStallMs: 500 }, ports)
+  const { port, call } = await openGateway(t, { ...QUICK, responseStallMs: 500 }, ports)
   ports.log.put(ports.topics.add('t'), 0, [{ value: Buffer.alloc(1_000_000, 120), form: 'bytes' }])
   const { socket, closed } = await rawConnection(t, port)
   socket.pause()
@@ -245,7 +245,7 @@ test('an answer of which nothing leaves is given up, and others go on', async (t
 })
 
 test('a long wait is not a stalled answer', async (t) => {
-  const { port, ports } = await openGateway(t, { ...QUICK, answerStallMs: 40 })
+  const { port, ports } = await openGateway(t, { ...QUICK, responseStallMs: 40 })
   ports.topics.add('t')
   const text = await answerTo(
     t,

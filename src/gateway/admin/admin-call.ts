@@ -1,13 +1,13 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 
 import { SynodError } from '../../errors.ts'
-import { sendAnswer } from '../server/answer.ts'
-import type { createAdmin } from './admin.ts'
-import type { RequestContext } from '../server/context.ts'
 import { parseJson, withoutBom } from '../records/json-slices.ts'
 import { namedContentType } from '../records/record-draft.ts'
-import type { Route } from '../server/route-table.ts'
 import { withoutUnsetFields } from '../records/unset-fields.ts'
+import type { RequestContext } from '../server/context.ts'
+import { sendResponse } from '../server/response.ts'
+import type { Route } from '../server/route-table.ts'
+import type { createAdmin } from './admin.ts'
 
 /** The types under which JSON may come. One is documented for each operation, the other is understood as well. */
 const JSON_TYPES = ['application/json', 'application/merge-patch+json']
@@ -43,7 +43,7 @@ export async function callAdmin(
   const made = new Request(url, { method, headers, body: json })
   const answer = await admin.fetch(made, { context })
   const text = await answer.text()
-  sendAnswer(response, { status: answer.status, headers: Object.fromEntries(answer.headers), body: text })
+  sendResponse(response, { status: answer.status, headers: Object.fromEntries(answer.headers), body: text })
 }
 
 /**

@@ -4,23 +4,18 @@ import type { Context } from 'hono'
 import { SynodError } from '../../errors.ts'
 import type { BrokerId } from '../../types/ids.ts'
 import type { Topic } from '../../types/topic.ts'
-import { findTarget } from '../follow/target.ts'
-import { addChanges } from './admin-changes.ts'
-import type { RequestContext } from '../server/context.ts'
 import { asyncapiDocument } from '../docs/asyncapi.ts'
 import { openapiDocument, openapiYaml } from '../docs/document.ts'
-import * as cluster from '../api/cluster.ts'
-import * as topics from '../api/topics.ts'
-import { leaderAddress } from '../server/redirect.ts'
+import { findTarget } from '../follow/target.ts'
+import { findPartition, findTopic } from '../records/topic-lookup.ts'
+import { leaderAddress } from '../server/response.ts'
+import { addChanges } from './admin-changes.ts'
 import { decodePageToken, encodePageToken } from './page-token.ts'
 import { brokerJson, configChange, etagOf, paxosJson, topicJson, topicSummaryJson } from './topic-json.ts'
-import { findPartition, findTopic } from '../records/topic-lookup.ts'
-import { validationError } from './validation.ts'
+import { validationError, type AdminEnv } from './validation.ts'
 
-/** The request's context comes with it. */
-export interface AdminEnv {
-  readonly Bindings: { readonly context: RequestContext }
-}
+import * as cluster from '../api/cluster.ts'
+import * as topics from '../api/topics.ts'
 
 type Admin = OpenAPIHono<AdminEnv>
 type AdminContext = Context<AdminEnv>

@@ -1,9 +1,9 @@
 import type { z } from '@hono/zod-openapi'
 
-import { SynodError } from '../../errors.ts'
-import type { ErrorCode } from '../../errors.ts'
+import { SynodError, type ErrorCode } from '../../errors.ts'
 import { suggestName, unknownNameHint } from '../../types/did-you-mean.ts'
 import { TOPIC_FIELDS } from '../api/schemas.ts'
+import type { RequestContext } from '../server/context.ts'
 
 interface Fault {
   readonly pointer: string
@@ -67,4 +67,9 @@ function hintOf(fault: Fault, isTopicBody: boolean): string {
 
 function pointer(path: readonly string[]): string {
   return path.map((part) => `/${part.replaceAll('~', '~0').replaceAll('/', '~1')}`).join('')
+}
+
+/** The request's context comes with it. */
+export interface AdminEnv {
+  readonly Bindings: { readonly context: RequestContext }
 }

@@ -45,11 +45,3 @@ export const OPERATIONS: readonly RouteConfig[] = [
   cluster.getOpenapiYaml,
   cluster.getAsyncapiJson,
 ]
-
-/** The names of an operation's query parameters. */
-export function queryNames(operation: RouteConfig): readonly string[] {
-  const query: unknown = operation.request?.query
-  return query !== undefined && typeof query === 'object' && query !== null && 'shape' in query
-    ? Object.keys(query.shape as object)
-    : []
-}

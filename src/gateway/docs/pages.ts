@@ -3,18 +3,16 @@ import type { IncomingMessage, OutgoingHttpHeaders, ServerResponse } from 'node:
 
 import { ERROR_CODES, SynodError } from '../../errors.ts'
 import { suggestName } from '../../types/did-you-mean.ts'
-import { preferredType } from './accept.ts'
-import { PAGE_POLICY } from './html.ts'
-import { isErrorCode, problemIndex, problemPage } from './problem-pages.ts'
-import type { Forms } from './problem-pages.ts'
-import { referencePage } from './reference.ts'
-import type { ApiDocument } from './reference.ts'
-import { startPage } from './start-page.ts'
-import { sendAnswer } from '../server/answer.ts'
+import { isNotModified } from '../server/caching.ts'
 import type { RequestContext } from '../server/context.ts'
+import { parseQuery } from '../server/request.ts'
+import { sendResponse } from '../server/response.ts'
+import { preferredType } from './accept.ts'
 import { openapiDocument } from './document.ts'
-import { isHeldByClient } from '../server/caching.ts'
-import { parseQuery } from '../server/query.ts'
+import { PAGE_POLICY } from './html.ts'
+import { isErrorCode, problemIndex, problemPage, type Forms } from './problem-pages.ts'
+import { referencePage, type ApiDocument } from './reference.ts'
+import { startPage } from './start-page.ts'
 
 export const PAGE_METHODS = ['GET', 'HEAD', 'OPTIONS'] as const
 /** Pages change with the version of the broker only; after so long a browser asks whether this one did. */
@@ -74,6 +72,6 @@ function send(request: IncomingMessage, response: ServerResponse, type: string, 
     'Cache-Control': `max-age=${FRESH_SECONDS}`,
     ETag: `"${createHash('sha256').update(body).digest('base64url').slice(0, 27)}"`,
   }
-  const status = isHeldByClient(request, headers) ? 304 : 200
-  sendAnswer(response, { status, headers, body })
+  const status = isNotModified(request, headers) ? 304 : 200
+  sendResponse(response, { status, headers, body })
 }

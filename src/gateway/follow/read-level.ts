@@ -2,7 +2,7 @@ import type { IncomingMessage } from 'node:http'
 
 import { SynodError } from '../../errors.ts'
 import type { Freshness } from '../ports.ts'
-import { choice, type Query } from '../server/query.ts'
+import { choice, type Query } from '../server/request.ts'
 
 const LEVELS = ['local', 'leader', 'linearizable'] as const
 const PLACE = /^(\d{1,5})@(\d{1,16})$/

@@ -1,6 +1,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 
-import { sendProduced } from '../server/answer.ts'
+import { wholeNumber } from '../server/request.ts'
+import { redirected, sendProduced } from '../server/response.ts'
 import {
   append,
   checkSize,
@@ -13,9 +14,7 @@ import {
 } from '../records/append.ts'
 import type { ProduceInput } from '../records/append.ts'
 import type { RequestContext } from '../server/context.ts'
-import { wholeNumber } from '../server/query.ts'
 import { draftFromRequest } from '../records/record-draft.ts'
-import { redirected } from '../server/redirect.ts'
 
 /** POST /v1/topics/{topic}/records: the body is the value. */
 export async function produceRecord(

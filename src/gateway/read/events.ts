@@ -2,21 +2,20 @@ import type { IncomingMessage, ServerResponse } from 'node:http'
 
 import { SynodError, type ErrorCode } from '../../errors.ts'
 import { jsonLine } from '../../types/json-line.ts'
-import { toProblem, type Problem } from '../problem.ts'
 import { encodeCursor } from '../follow/cursor.ts'
 import { TopicFollower, type Chunk } from '../follow/follow.ts'
-import { recordJson } from '../records/record-json.ts'
+import { freshnessOf } from '../follow/read-level.ts'
 import { CURSOR_PREFIX } from '../follow/start-position.ts'
 import type { ReadTarget } from '../follow/target.ts'
-import { systemTimers, type Timers } from '../server/timers.ts'
-import { leaving } from '../server/http-connection.ts'
+import { draining, toProblem, type Problem } from '../problem.ts'
+import { recordJson } from '../records/record-json.ts'
 import type { RequestContext } from '../server/context.ts'
+import { leaving } from '../server/http-connection.ts'
+import type { Query } from '../server/request.ts'
+import { redirected, streamHeaders } from '../server/response.ts'
+import { systemTimers, type Timers } from '../server/timers.ts'
 import { findEventsStart, type EventsStart } from './events-start.ts'
-import { freshnessOf } from '../follow/read-level.ts'
-import { redirected } from '../server/redirect.ts'
-import { draining, pour } from './stream-records.ts'
-import type { Query } from '../server/query.ts'
-import { streamHeaders } from '../server/streamed-answer.ts'
+import { streamRecords } from './stream-records.ts'
 
 /** With an id of up to 8 KiB a record, a chunk is to stay small. */
 const CHUNK_BYTES_MAX = 64 * 1024
@@ -88,7 +87,13 @@ async function follow(
       findTopic: target.isWholeTopic ? (name) => ports.topics.find(name) : undefined,
     })
     const pieces = (chunk: Chunk) => events.of(chunk)
-    const problem = await pour(follower, response, { context, timers, pieces, left, heartbeat: ': hb\n\n' })
+    const problem = await streamRecords(follower, response, {
+      context,
+      timers,
+      pieces,
+      left,
+      heartbeat: ': hb\n\n',
+    })
     if (problem === undefined) return void response.end()
     const next =
       problem.code === 'offset-trimmed' ? await find(`${CURSOR_PREFIX}${events.cursor}`) : undefined

@@ -1,5 +1,4 @@
-import { duration, wholeNumber } from '../server/query.ts'
-import type { Query } from '../server/query.ts'
+import { duration, wholeNumber, type Query } from '../server/request.ts'
 
 const LIMIT = { standard: 100, max: 1_000 }
 const PAGE_BYTES = { standard: 1024 * 1024, max: 4 * 1024 * 1024 }

@@ -4,21 +4,20 @@ import { SynodError } from '../../errors.ts'
 import { invariant } from '../../types/invariant.ts'
 import type { StoredRecord } from '../../types/record.ts'
 import type { Topic } from '../../types/topic.ts'
-import type { Freshness, ReadResult } from '../ports.ts'
-import { recordJson } from '../records/record-json.ts'
 import { encodeCursor } from '../follow/cursor.ts'
+import { READER_TURNS } from '../follow/fair-scheduler.ts'
+import { freshnessOf, type FreshnessOf } from '../follow/read-level.ts'
 import { CURSOR_PREFIX, parseFrom } from '../follow/start-position.ts'
 import { findTarget, type ReadTarget } from '../follow/target.ts'
-import { READER_TURNS } from '../follow/fair-scheduler.ts'
-import { sendAnswer, sendJson } from '../server/answer.ts'
-import { leaving } from '../server/http-connection.ts'
+import type { Freshness, ReadResult } from '../ports.ts'
+import { recordJson } from '../records/record-json.ts'
+import { bytesOf, reserveUntilSent, takeBytes } from '../server/byte-budget.ts'
+import { cacheHeaders, isNotModified, type Unchanging } from '../server/caching.ts'
 import type { RequestContext } from '../server/context.ts'
-import { freshnessOf, type FreshnessOf } from '../follow/read-level.ts'
-import { bytesOf, reserveUntilSent, takeBytes } from '../server/reserve-until-sent.ts'
-import { cacheHeaders, isHeldByClient, type Unchanging } from '../server/caching.ts'
-import { redirected } from '../server/redirect.ts'
-import { PageLines, pageBounds, pageWaitMs, type PageBounds } from './page-bounds.ts'
-import type { Query } from '../server/query.ts'
+import { leaving } from '../server/http-connection.ts'
+import type { Query } from '../server/request.ts'
+import { redirected, sendJson, sendResponse } from '../server/response.ts'
+import { pageBounds, PageLines, pageWaitMs, type PageBounds } from './page-bounds.ts'
 
 /** GET …/partitions/{p}/records: one page, which may be empty. */
 export async function readPage(
@@ -68,8 +67,8 @@ export async function readPage(
       pageOf(topic, partition, { range, result, bounds, caching }),
     )
     if (response.destroyed) return
-    if (isHeldByClient(request, page.headers))
-      return sendAnswer(response, { status: 304, headers: page.headers, body: '' })
+    if (isNotModified(request, page.headers))
+      return sendResponse(response, { status: 304, headers: page.headers, body: '' })
     reserveUntilSent(context.answers, response, page.body.length)
     sendJson(response, 200, page.body, page.headers)
   } catch (error) {

@@ -2,17 +2,16 @@ import type { IncomingMessage, OutgoingHttpHeaders, ServerResponse } from 'node:
 
 import { SynodError } from '../../errors.ts'
 import type { RecordForm, StoredRecord } from '../../types/record.ts'
-import { timeText } from '../records/record-json.ts'
-import { sendAnswer } from '../server/answer.ts'
-import type { RequestContext } from '../server/context.ts'
 import { freshnessOf } from '../follow/read-level.ts'
-import { bytesOf, reserveUntilSent } from '../server/reserve-until-sent.ts'
-import { cacheHeaders, isHeldByClient } from '../server/caching.ts'
-import type { Query } from '../server/query.ts'
-import { redirected } from '../server/redirect.ts'
-import { recordsFrom } from './read-page.ts'
 import { toWire } from '../records/record-draft.ts'
+import { timeText } from '../records/record-json.ts'
 import { findPartition, findTopic } from '../records/topic-lookup.ts'
+import { bytesOf, reserveUntilSent } from '../server/byte-budget.ts'
+import { cacheHeaders, isNotModified } from '../server/caching.ts'
+import type { RequestContext } from '../server/context.ts'
+import type { Query } from '../server/request.ts'
+import { redirected, sendResponse } from '../server/response.ts'
+import { recordsFrom } from './read-page.ts'
 
 const TYPE_OF_FORM: Readonly<Record<RecordForm, string>> = {
   json: 'application/json',
@@ -49,11 +48,11 @@ export async function readRecord(
     const { clusterId } = context.ports.cluster
     const range = { topicId: topic.id, partition, fromOffset, nextOffset: fromOffset + 1 }
     Object.assign(headers, cacheHeaders({ ...range, clusterId, namesTopicId: false }))
-    if (isHeldByClient(request, headers)) return sendAnswer(response, { status: 304, headers, body: '' })
+    if (isNotModified(request, headers)) return sendResponse(response, { status: 304, headers, body: '' })
   }
   // The value is a view of its batch, which so stays whole.
   reserveUntilSent(context.answers, response, bytesOf(result))
-  sendAnswer(response, { status, headers, body: record.value })
+  sendResponse(response, { status, headers, body: record.value })
 }
 
 function offsetOf(text: string): number {

@@ -1,18 +1,18 @@
 import type { ServerResponse } from 'node:http'
 
 import { SynodError } from '../../errors.ts'
-import { toProblem, type Problem } from '../problem.ts'
-import { drained } from '../server/drained.ts'
-import type { Chunk, TopicFollower } from '../follow/follow.ts'
-import type { Timers } from '../server/timers.ts'
 import { READER_TURNS } from '../follow/fair-scheduler.ts'
+import type { Chunk, TopicFollower } from '../follow/follow.ts'
+import { draining, toProblem, type Problem } from '../problem.ts'
 import type { RequestContext } from '../server/context.ts'
+import { drained } from '../server/drain-monitor.ts'
+import type { Timers } from '../server/timers.ts'
 
 /** Pieces of a chunk that wait to be written; beyond it the rest is not even encoded. */
 const WAITING_BYTES_MAX = 1024 * 1024
 const HEARTBEAT_MS = 15_000
 
-export interface Pouring {
+export interface StreamOptions {
   readonly context: RequestContext
   readonly timers: Timers
   /** What is written for a chunk; asked for the next piece only when there is room for it. */
@@ -27,26 +27,26 @@ export interface Pouring {
  * Writes what the follower reads as fast as the client takes it, until either ends. The caller sends the head and ends the response.
  * Resolves with the problem that stopped the reading, if any.
  */
-export async function pour(
+export async function streamRecords(
   follower: TopicFollower,
   response: ServerResponse,
-  pouring: Pouring,
+  options: StreamOptions,
 ): Promise<Problem | undefined> {
-  const { context, left } = pouring
+  const { context, left } = options
   const stop = (): void => follower.stop()
   response.once('close', stop)
   if (response.listenerCount('error') === 0) response.on('error', () => response.destroy())
   left?.addEventListener('abort', stop)
   if (left?.aborted === true || context.closing.aborted) stop()
   context.closing.addEventListener('abort', stop)
-  const pulse = startPulse(response, pouring)
+  const pulse = startPulse(response, options)
   try {
     for (let chunk = await follower.next(); chunk !== undefined; chunk = await follower.next()) {
       const readAtMs = performance.now()
       const turn = READER_TURNS.enter(chunk.byteLength)
       if (turn !== undefined) await turn
       if (response.destroyed) break
-      await write(response, pouring.pieces(chunk))
+      await write(response, options.pieces(chunk))
       context.options.stages.fanOut(performance.now() - readAtMs)
       pulse.again()
     }
@@ -86,7 +86,7 @@ async function write(response: ServerResponse, pieces: Iterable<Buffer | string>
  */
 function startPulse(
   response: ServerResponse,
-  { timers, heartbeat }: Pouring,
+  { timers, heartbeat }: StreamOptions,
 ): { readonly again: () => void; readonly end: () => void } {
   const beat = (): void => {
     if (!response.destroyed && !response.writableNeedDrain) response.write(heartbeat)
@@ -100,8 +100,4 @@ function startPulse(
     },
     end: () => cancel(),
   }
-}
-
-export function draining(): SynodError {
-  return new SynodError('draining', 'This broker is about to stop.')
 }

@@ -1,17 +1,18 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
-import type { Log } from '../ports.ts'
+
 import { ndjsonFrom } from '../follow/encoded-batch.ts'
 import { TopicFollower, type Chunk } from '../follow/follow.ts'
+import { freshnessOf, type FreshnessOf } from '../follow/read-level.ts'
 import { resolvePlan } from '../follow/resolve-plan.ts'
 import { findTarget, type ReadTarget } from '../follow/target.ts'
-import { systemTimers, type Timers } from '../server/timers.ts'
-import { leaving } from '../server/http-connection.ts'
+import type { Log } from '../ports.ts'
+import { draining } from '../problem.ts'
 import type { RequestContext } from '../server/context.ts'
-import { freshnessOf, type FreshnessOf } from '../follow/read-level.ts'
-import { redirected } from '../server/redirect.ts'
-import { draining, pour } from './stream-records.ts'
-import { choice, parseQuery } from '../server/query.ts'
-import { abortWithProblem, streamHeaders } from '../server/streamed-answer.ts'
+import { leaving } from '../server/http-connection.ts'
+import { choice, parseQuery } from '../server/request.ts'
+import { abortWithProblem, redirected, streamHeaders } from '../server/response.ts'
+import { systemTimers, type Timers } from '../server/timers.ts'
+import { streamRecords } from './stream-records.ts'
 
 const PARAMETERS = ['from', 'follow', 'partition', 'consistency', 'redirect']
 const CHUNK_BYTES_MAX = 256 * 1024
@@ -57,7 +58,7 @@ export async function handleStream(
     return
   }
   const topicName = target.topic.name
-  const problem = await pour(follower, response, {
+  const problem = await streamRecords(follower, response, {
     context,
     timers,
     pieces: (chunk) => lines(topicName, chunk),

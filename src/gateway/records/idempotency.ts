@@ -3,7 +3,7 @@ import type { IncomingMessage } from 'node:http'
 
 import { SynodError } from '../../errors.ts'
 import type { Idempotency } from '../../types/record.ts'
-import { withoutToolParameters } from '../server/query.ts'
+import { withoutToolParameters } from '../server/request.ts'
 
 const KEY = /^[\x21-\x7e]{1,255}$/
 const PRODUCER_ID = /^[\x21-\x7e]{1,64}$/

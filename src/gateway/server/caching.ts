@@ -30,7 +30,7 @@ export function cacheHeaders(records: Unchanging): OutgoingHttpHeaders {
 }
 
 /** Whether the client has this answer already. The comparison for If-None-Match is the weak one (RFC 9110, 13.1.2). */
-export function isHeldByClient(request: IncomingMessage, headers: OutgoingHttpHeaders): boolean {
+export function isNotModified(request: IncomingMessage, headers: OutgoingHttpHeaders): boolean {
   const asked = request.headers['if-none-match']
   const { ETag: own } = headers
   if (asked === undefined || own === undefined) return false

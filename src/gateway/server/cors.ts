@@ -1,10 +1,9 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
+import { isIP } from 'node:net'
 
 import { SynodError } from '../../errors.ts'
-import { isLoopback } from '../../types/loopback.ts'
+import { isLocalhost, isLoopback } from '../../types/loopback.ts'
 import type { GatewayContext } from './context.ts'
-import { isOriginAllowed, isStrangeHost } from './origin.ts'
-import type { OriginRules } from './origin.ts'
 
 const EXPOSED = [
   'Request-Id',
@@ -73,7 +72,7 @@ export class OriginGuard {
    */
   #checkHost({ method, headers, socket }: IncomingMessage): void {
     if ((method !== 'GET' && method !== 'HEAD') || headers.host === undefined) return
-    if (!isStrangeHost(headers.host, () => this.#rules()) || !isLoopback(socket.localAddress)) return
+    if (!isUnknownHost(headers.host, () => this.#rules()) || !isLoopback(socket.localAddress)) return
     const host = headers.host.slice(0, 200)
     const hint = 'Call it by its address, or start it with this name in publicUrl or allowedOrigins.'
     this.#refuse({ host }, `This broker does not know the name '${host}'.`, hint)
@@ -102,7 +101,7 @@ export class OriginGuard {
 }
 
 /** Answers OPTIONS, with what a browser asks before it sends. The origin was admitted. */
-export function answerOptions(
+export function sendOptions(
   request: IncomingMessage,
   response: ServerResponse,
   methods: readonly string[],
@@ -117,4 +116,58 @@ export function answerOptions(
   }
   response.writeHead(204)
   response.end()
+}
+
+export interface OriginRules {
+  /** Origins as `https://host[:port]`; the word `loopback` stands for every local one. */
+  readonly allowed: readonly string[]
+  /** Where clients reach this broker, if known. */
+  readonly publicUrl: string | undefined
+}
+
+/**
+ * Whether a page of this origin may call: it is listed, or it came from this very server. A name that merely points
+ * here does not make an origin its own (DNS rebinding): only an address, localhost or the public URL's host does.
+ */
+export function isOriginAllowed(origin: string, host: string | undefined, rules: OriginRules): boolean {
+  if (rules.allowed.includes(origin)) return true
+  const url = originUrl(origin)
+  if (url === undefined) return false
+  const name = url.hostname.replace(/^\[|\]$/g, '')
+  if (rules.allowed.includes('loopback') && isLocalhost(name)) return true
+  if (host === undefined || url.host !== withoutDefaultPort(host, url.protocol)) return false
+  const publicHost = hostOf(rules.publicUrl)
+  return isLocalhost(name) || isIP(name) !== 0 || url.hostname === publicHost
+}
+
+/** Last parts of names that nobody can buy: they mean this machine or its network. */
+const PRIVATE_ENDINGS = new Set(['localhost', 'local', 'internal', 'test'])
+
+/**
+ * Whether the Host header has a name that a stranger may have made to point here (DNS rebinding): no address, none of the network's own
+ * and none that the broker was told. `rules` are asked for last, since they cost more than all else.
+ */
+export function isUnknownHost(host: string, rules: () => OriginRules): boolean {
+  const name = host.replace(/:\d*$/, '').toLowerCase()
+  const dot = name.lastIndexOf('.')
+  if (dot === -1 || PRIVATE_ENDINGS.has(name.slice(dot + 1))) return false
+  if (isIP(name.replace(/^\[|\]$/g, '')) !== 0) return false
+  const { allowed, publicUrl } = rules()
+  return ![publicUrl, ...allowed].some((url) => hostOf(url) === name)
+}
+
+/** The browser's form of an origin, or undefined for `null`, other schemes and anything with a path. */
+function originUrl(origin: string): URL | undefined {
+  if (!/^https?:\/\/[^/?#@\\]+$/.test(origin) || !URL.canParse(origin)) return undefined
+  const url = new URL(origin)
+  return url.origin === origin ? url : undefined
+}
+
+function withoutDefaultPort(host: string, protocol: string): string {
+  const port = protocol === 'https:' ? ':443' : ':80'
+  return host.endsWith(port) ? host.slice(0, -port.length) : host
+}
+
+function hostOf(url: string | undefined): string | undefined {
+  return url !== undefined && URL.canParse(url) ? new URL(url).hostname : undefined
 }

@@ -1,10 +1,6 @@
 import type { Socket } from 'node:net'
+import type { Writable } from 'node:stream'
 
-/**
- * Of what waits for a reader some has to leave within this. It is long because Linux takes more only when a third of its buffer
- * is free, up to 1.4 MB at once: who reads 12 KB/s without a pause seems to take nothing for two minutes.
- */
-export const STALL_MS_MAX = 120_000
 /** Between two looks of a process that runs far less time passes. */
 const STANDSTILL_MS = 10_000
 
@@ -57,4 +53,18 @@ export class DrainMonitor {
 function queueOf(socket: Socket): number {
   const handle = (socket as { _handle?: { writeQueueSize?: number } | null })._handle
   return handle?.writeQueueSize ?? 0
+}
+
+/** Resolves when what was written has left the buffer, or when the reader is gone. */
+export function drained(sink: Writable): Promise<void> {
+  return new Promise((resolve) => {
+    const settle = (): void => {
+      sink.off('drain', settle)
+      sink.off('close', settle)
+      resolve()
+    }
+    sink.on('drain', settle)
+    sink.on('close', settle)
+    if (sink.destroyed) settle()
+  })
 }

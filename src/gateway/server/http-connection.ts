@@ -1,5 +1,4 @@
-import type { IncomingMessage, Server, ServerResponse } from 'node:http'
-import { STATUS_CODES } from 'node:http'
+import { STATUS_CODES, type IncomingMessage, type Server, type ServerResponse } from 'node:http'
 import type { Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
 
@@ -8,7 +7,7 @@ import { problemHeaders, toProblem } from '../problem.ts'
 import { DrainMonitor, Standstill } from './drain-monitor.ts'
 
 /** Requests of one connection that were read and are not answered. Nobody pipelines so many in good faith. */
-export const DUE_ANSWERS_MAX = 1_000
+export const PENDING_RESPONSES_MAX = 1_000
 
 interface Connection {
   /** Answers that are due, the oldest first. */
@@ -23,14 +22,14 @@ interface Connection {
  * Counts the answers that are due on each connection, and ends those connections whose client stopped reading. Node's
  * socket timeout does not do that: it starts anew with every byte that the client sends.
  */
-export class ConnectionWatch {
+export class ConnectionTracker {
   readonly #connections = new Map<Duplex, Connection>()
   readonly #broken = new WeakSet<Duplex>()
-  readonly #answerStallMs: number
+  readonly #responseStallMs: number
   readonly #standstill = new Standstill(performance.now())
 
-  constructor(answerStallMs: number) {
-    this.#answerStallMs = answerStallMs
+  constructor(responseStallMs: number) {
+    this.#responseStallMs = responseStallMs
   }
 
   /**
@@ -44,7 +43,7 @@ export class ConnectionWatch {
     connection.latest = response
     due.add(response)
     response.once('close', () => due.delete(response))
-    if (due.size > DUE_ANSWERS_MAX) socket.destroy()
+    if (due.size > PENDING_RESPONSES_MAX) socket.destroy()
     if (latest === undefined || !due.has(latest)) return undefined
     return new Promise((resolve) => latest.once('close', resolve))
   }
@@ -92,7 +91,7 @@ export class ConnectionWatch {
       const { due, outflow } = connection
       const isWaiting = due.size > 0 && outflow.waitingBytes > 0
       if (outflow.moved() || !isWaiting || stoodStill) connection.movedAtMs = nowMs
-      else if (nowMs - connection.movedAtMs >= this.#answerStallMs) socket.destroy()
+      else if (nowMs - connection.movedAtMs >= this.#responseStallMs) socket.destroy()
     }
   }
 }
@@ -145,7 +144,7 @@ function connectionError(error: ConnectionError, headersTimeoutMs: number): Syno
 }
 
 export interface ConnectionErrorParts {
-  readonly watch: ConnectionWatch
+  readonly watch: ConnectionTracker
   /** Its body is still awaited, and nothing was done before that. */
   isAwaited(request: IncomingMessage): boolean
   readonly broker: string
@@ -160,7 +159,7 @@ type ConnectionError = Error & { readonly code?: string }
  * Answers what never became a request, or broke inside its body, with a problem as well; after what came before it and was
  * understood: that may have changed something, and must not be told that it was malformed.
  */
-export function answerConnectionError(
+export function handleConnectionError(
   error: ConnectionError,
   socket: Duplex,
   parts: ConnectionErrorParts,

@@ -1,7 +1,6 @@
 import type { RouteConfig } from '@hono/zod-openapi'
 
 import { SynodError } from '../../errors.ts'
-import { queryNames } from '../api/all.ts'
 
 export interface Route {
   readonly operation: RouteConfig
@@ -100,4 +99,12 @@ function decode(segment: string): string {
       hint: 'Write a plain percent sign as %25.',
     })
   }
+}
+
+/** The names of an operation's query parameters. */
+export function queryNames(operation: RouteConfig): readonly string[] {
+  const query: unknown = operation.request?.query
+  return query !== undefined && typeof query === 'object' && query !== null && 'shape' in query
+    ? Object.keys(query.shape as object)
+    : []
 }

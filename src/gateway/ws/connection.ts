@@ -1,8 +1,8 @@
 import type { Socket } from 'node:net'
 import type { WebSocket } from 'ws'
 import type { ByteBudget } from '../server/byte-budget.ts'
-import { drained } from '../server/drained.ts'
-import { DrainMonitor, STALL_MS_MAX, Standstill } from '../server/drain-monitor.ts'
+import { STALL_MS_MAX } from '../options.ts'
+import { drained, DrainMonitor, Standstill } from '../server/drain-monitor.ts'
 import { CLOSE_CODE } from './close-code.ts'
 import { UnfinishedMessage } from './unfinished-message.ts'
 

@@ -5,15 +5,16 @@ import type { WebSocketServer } from 'ws'
 import { SynodError } from '../../errors.ts'
 import { invariant } from '../../types/invariant.ts'
 import type { OriginGuard } from '../server/cors.ts'
-import { parseQuery } from '../server/query.ts'
+import { parseQuery } from '../server/request.ts'
+import type { SessionParts } from './session/session-parts.ts'
 import type { GatewayLog } from '../options.ts'
 import type { Ports } from '../ports.ts'
-import { toProblem, type Problem } from '../problem.ts'
+import { draining, toProblem, type Problem } from '../problem.ts'
 import { systemTimers, type Timers } from '../server/timers.ts'
 import { checkHandshake, redirectHandshake, refuseHandshake } from './handshake.ts'
 import { CLOSE_CODE } from './close-code.ts'
 import { WebSocketConnection } from './connection.ts'
-import { Session, SESSION_PATH, type SessionParts } from './session/session.ts'
+import { Session, SESSION_PATH } from './session/session.ts'
 import { codecOf, SUBPROTOCOLS } from './session/session-protocol.ts'
 import { TEXT_CODEC } from './session/session-text.ts'
 import { SimpleSession, type ServedSocket } from './simple-session.ts'
@@ -284,8 +285,4 @@ class SubscribeServer {
 
 function destroySocket(this: Duplex): void {
   this.destroy()
-}
-
-function draining(): SynodError {
-  return new SynodError('draining', 'This broker is about to stop.')
 }

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 
 import { MEMORY_BYTES_MIN, memoryShares } from '../../../src/config/memory.ts'
-import { Admission } from '../../../src/gateway/server/admission.ts'
+import { Admission } from '../../../src/gateway/server/byte-budget.ts'
 
 const OVERLOADED = { code: 'overloaded', retryAfterMs: 1_000 }
 

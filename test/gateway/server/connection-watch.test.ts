@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { EventEmitter } from 'node:events'
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { test } from 'node:test'
-import { ConnectionWatch } from '../../../src/gateway/server/http-connection.ts'
+import { ConnectionTracker } from '../../../src/gateway/server/http-connection.ts'
 
 const STALL_MS = 60_000
 const SWEEP_MS = 1_000
@@ -10,7 +10,7 @@ const SWEEP_MS = 1_000
 test('an answer of which nothing leaves is given up; a standstill of the broker itself takes no time from it', (t) => {
   let nowMs = 0
   t.mock.method(performance, 'now', () => nowMs)
-  const watch = new ConnectionWatch(STALL_MS)
+  const watch = new ConnectionTracker(STALL_MS)
   let isDestroyed = false
   const socket = Object.assign(new EventEmitter(), {
     bytesWritten: 100,

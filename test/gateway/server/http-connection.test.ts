@@ -3,7 +3,7 @@ import { EventEmitter, getEventListeners } from 'node:events'
 import type { ServerResponse } from 'node:http'
 import { test } from 'node:test'
 
-import { DUE_ANSWERS_MAX, leaving } from '../../../src/gateway/server/http-connection.ts'
+import { PENDING_RESPONSES_MAX, leaving } from '../../../src/gateway/server/http-connection.ts'
 import { eventually } from '../../support/eventually.ts'
 import { openGateway, rawConnection } from '../support/open-gateway.ts'
 
@@ -140,9 +140,9 @@ test('a connection that asks for more and more answers than it can get ends', as
   const { ports, port, url } = await openGateway(t)
   ports.topics.add('t')
   const patient = await rawConnection(t, port)
-  patient.socket.write(WAIT.repeat(DUE_ANSWERS_MAX))
+  patient.socket.write(WAIT.repeat(PENDING_RESPONSES_MAX))
   const greedy = await rawConnection(t, port)
-  greedy.socket.write(WAIT.repeat(DUE_ANSWERS_MAX + 1))
+  greedy.socket.write(WAIT.repeat(PENDING_RESPONSES_MAX + 1))
   await greedy.closed
   assert.equal(patient.socket.destroyed, false)
   assert.equal((await fetch(`${url}/livez`)).status, 200)

@@ -1,9 +1,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 
-import { isOriginAllowed, isStrangeHost } from '../../../src/gateway/server/origin.ts'
+import { isOriginAllowed, isUnknownHost, type OriginRules } from '../../../src/gateway/server/cors.ts'
 import { isLoopback } from '../../../src/types/loopback.ts'
-import type { OriginRules } from '../../../src/gateway/server/origin.ts'
 
 const none = { allowed: [], publicUrl: undefined }
 
@@ -50,7 +49,7 @@ test('what is no origin of a page is not allowed, even where every local one is'
 })
 
 test('a host is strange when anybody may have given it this address, and the broker was not told of it', () => {
-  const strange = (host: string, rules: OriginRules = none) => isStrangeHost(host, () => rules)
+  const strange = (host: string, rules: OriginRules = none) => isUnknownHost(host, () => rules)
   for (const host of [
     'rebound.example:8080',
     'REBOUND.example',

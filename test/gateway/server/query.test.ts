@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
 
-import { choice, duration, parseQuery, wholeNumber } from '../../../src/gateway/server/query.ts'
+import { choice, duration, parseQuery, wholeNumber } from '../../../src/gateway/server/request.ts'
 
 test('any value comes through as it was encoded', () => {
   fc.assert(

@@ -8,7 +8,7 @@ const PAGE = '/v1/topics/t/partitions/0/records'
 const MIB = 1024 * 1024
 
 test('answers that do not fit the budget are refused, and what left it has room for others', async (t) => {
-  const { call, refused, ports } = await openGateway(t, { answerBytesMax: 10_000 })
+  const { call, refused, ports } = await openGateway(t, { responseBytesMax: 10_000 })
   const topic = ports.topics.add('t')
   ports.log.put(topic, 0, [{ value: 'x'.repeat(8_000) }])
   ports.log.put(topic, 0, [{ value: 'x'.repeat(12_000) }])
@@ -24,7 +24,7 @@ test('answers that do not fit the budget are refused, and what left it has room 
 })
 
 test('clients that do not take their answers hold the budget until they go', async (t) => {
-  const { call, ports, port } = await openGateway(t, { answerBytesMax: 8 * MIB })
+  const { call, ports, port } = await openGateway(t, { responseBytesMax: 8 * MIB })
   const topic = ports.topics.add('t')
   ports.log.put(topic, 0, [{ value: 'x'.repeat(3 * MIB) }])
   const request = `GET ${PAGE}?maxBytes=${4 * MIB} HTTP/1.1\r\nHost: x\r\n\r\n`

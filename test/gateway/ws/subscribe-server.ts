@@ -9,9 +9,8 @@ import {
   type SubscribeDependencies,
   type SubscribeUpgrade,
 } from '../../../src/gateway/ws/subscribe.ts'
-import { ByteBudget } from '../../../src/gateway/server/byte-budget.ts'
+import { Admission, ByteBudget } from '../../../src/gateway/server/byte-budget.ts'
 import type { GatewayContext } from '../../../src/gateway/server/context.ts'
-import { Admission } from '../../../src/gateway/server/admission.ts'
 import { PartitionTurns } from '../../../src/gateway/records/partition-choice.ts'
 import { TopicCreator } from '../../../src/gateway/records/topic-lookup.ts'
 import { DEFAULT_GATEWAY_OPTIONS } from '../../../src/gateway/options.ts'

@@ -4,9 +4,8 @@ import { jsonLine } from '../../../types/json-line.ts'
 import type { GatewayOptions } from '../../options.ts'
 import type { Problem } from '../../problem.ts'
 import type { Timers } from '../../server/timers.ts'
-import { sendProblem } from '../../server/answer.ts'
+import { abortWithProblem, sendProblem, streamHeaders } from '../../server/response.ts'
 import type { ByteBudget } from '../../server/byte-budget.ts'
-import { abortWithProblem, streamHeaders } from '../../server/streamed-answer.ts'
 import { HeldReceipts, isBehindHalfDuplexProxy, tooManyHeldReceipts } from './held-receipts.ts'
 
 interface ResponseParts {

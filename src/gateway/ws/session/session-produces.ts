@@ -1,12 +1,12 @@
 import { SynodError } from '../../../errors.ts'
 import type { Topic } from '../../../types/topic.ts'
 import type { PlacedDraft } from '../../records/append.ts'
-import { findTopicFor, storeBatch } from '../../produce/produce-batch.ts'
+import { findTopicFor, storeBatch } from '../../records/store-batch.ts'
+import type { SessionParts } from './session-parts.ts'
 import type { RequestContext } from '../../server/context.ts'
 import type { WebSocketConnection } from '../connection.ts'
 import type { SessionCodec } from './session-codec.ts'
 import type { ClientFrameOf } from './session-frames.ts'
-import type { SessionParts } from './session.ts'
 
 /** Produces of one session under way, as many as requests of one connection. */
 const PRODUCES_MAX = 1_000

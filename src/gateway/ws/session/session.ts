@@ -1,7 +1,5 @@
 import { SynodError } from '../../../errors.ts'
-import type { ProduceParts } from '../../records/append.ts'
-import type { ByteBudget } from '../../server/byte-budget.ts'
-import type { GatewayContext } from '../../server/context.ts'
+import type { SessionParts } from './session-parts.ts'
 import { toProblem } from '../../problem.ts'
 import type { Timers } from '../../server/timers.ts'
 import { CLOSE_CODE, findsNoQuorum } from '../close-code.ts'
@@ -22,18 +20,6 @@ export const SUBSCRIPTIONS_MAX = 64
 /** Starts that are being looked for, those of subscriptions that have ended meanwhile among them. */
 const STARTS_MAX = SUBSCRIPTIONS_MAX
 const HEARTBEAT_MS = 15_000
-
-/** What all sessions of a broker share. */
-export interface SessionParts {
-  readonly gateway: GatewayContext
-  readonly produce: ProduceParts
-  /** What produces hold until they are stored. */
-  readonly budget: ByteBudget
-  /** What messages hold until they have ended. */
-  readonly unfinished: ByteBudget
-  /** A frame of a client. */
-  readonly frameBytesMax: number
-}
 
 export interface SessionOptions {
   readonly parts: SessionParts

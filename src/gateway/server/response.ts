@@ -1,10 +1,11 @@
 import type { IncomingMessage, OutgoingHttpHeaders, ServerResponse } from 'node:http'
 
-import { escapeLineSeparators } from '../../types/json-line.ts'
-import type { Problem } from '../problem.ts'
-import { problemHeaders } from '../problem.ts'
-import { hasBody } from './body.ts'
+import { escapeLineSeparators, jsonLine } from '../../types/json-line.ts'
+import type { Topic } from '../../types/topic.ts'
+import type { Ports } from '../ports.ts'
+import { problemHeaders, type Problem } from '../problem.ts'
 import type { RequestContext } from './context.ts'
+import { choice, hasBody, type Query } from './request.ts'
 
 export interface Answer {
   readonly status: number
@@ -24,7 +25,7 @@ export function commonHeaders({ requestId, ports }: Pick<RequestContext, 'reques
   }
 }
 
-/** Sets them on the response, for whoever answers with `writeHead` or `sendAnswer`. */
+/** Sets them on the response, for whoever answers with `writeHead` or `sendResponse`. */
 export function setCommonHeaders(
   response: ServerResponse,
   context: Pick<RequestContext, 'requestId' | 'ports'>,
@@ -42,11 +43,11 @@ export function sendProduced(
   { status, headers, body }: Answer & { readonly body: string },
 ): void {
   const all = { ...commonHeaders(context), ...headers, 'Content-Type': 'application/json' }
-  sendAnswer(response, { status, headers: all, body })
+  sendResponse(response, { status, headers: all, body })
 }
 
 /** Sends a whole answer. To HEAD node sends the headers alone. */
-export function sendAnswer(response: ServerResponse, { status, headers, body }: Answer): void {
+export function sendResponse(response: ServerResponse, { status, headers, body }: Answer): void {
   if (response.headersSent || response.destroyed) return
   if (status === 204 || status === 304) {
     response.writeHead(status, headers)
@@ -64,7 +65,7 @@ export function sendJson(
   body: string,
   headers: OutgoingHttpHeaders = {},
 ): void {
-  sendAnswer(response, { status, headers: { ...headers, 'Content-Type': 'application/json' }, body })
+  sendResponse(response, { status, headers: { ...headers, 'Content-Type': 'application/json' }, body })
 }
 
 export interface LingerLimits {
@@ -87,7 +88,7 @@ export function sendProblem(
   const body = escapeLineSeparators(JSON.stringify(problem))
   const headers = problemHeaders(problem)
   const isBodyComing = hasBody(request) && !request.complete
-  if (!isBodyComing) return sendAnswer(response, { status: problem.status, headers, body })
+  if (!isBodyComing) return sendResponse(response, { status: problem.status, headers, body })
   response.writeHead(problem.status, {
     ...headers,
     'Content-Length': Buffer.byteLength(body),
@@ -129,4 +130,80 @@ export function discardBody(request: IncomingMessage, limits: LingerLimits, done
   }
   const timer = setTimeout(finish, limits.lingerMs)
   request.on('data', discard).on('end', finish).on('close', finish)
+}
+
+/** `fetch` and some proxies drop what they have buffered when a connection breaks, so the problem line gets a head start. */
+const ABORT_DELAY_MS = 100
+
+/** The headers of a response that is written piece by piece: proxies must not cache, compress or buffer it. */
+export function streamHeaders(type: 'application/x-ndjson' | 'text/event-stream'): OutgoingHttpHeaders {
+  return { 'Content-Type': type, 'Cache-Control': 'no-store, no-transform', 'X-Accel-Buffering': 'no' }
+}
+
+/**
+ * Fails an NDJSON response whose status 200 is already sent: writes the line `{"problem":…}`, then closes the connection without
+ * the last chunk. Clients that never look at the lines notice the failure too.
+ */
+export function abortWithProblem(response: ServerResponse, problem: Problem, limits: LingerLimits): void {
+  if (response.destroyed) return
+  const { socket } = response.req
+  // HTTP/1.0 has no last chunk to leave out. Only a reset differs from a complete response there.
+  const abort = (): void => void (response.chunkedEncoding ? socket.destroy() : socket.resetAndDestroy())
+  const written = new Promise((resolve) => response.write(jsonLine({ problem }), resolve))
+  discardBody(response.req, limits, () => void written.then(() => setTimeout(abort, ABORT_DELAY_MS)))
+}
+
+interface Asked {
+  readonly query: Query
+  readonly topic: Topic
+  readonly partitions: Iterable<number>
+}
+
+/** Where the same request is to be sent instead. */
+interface Elsewhere {
+  readonly path: string
+  /** What stands behind the question mark. */
+  readonly search: string
+}
+
+/**
+ * `redirect=true`: the address, query included, at the broker that leads all that the request is about. Undefined when there is
+ * none such, or it is this one: then the request is answered here as any other. Error: 'invalid-parameter'.
+ */
+export function leaderAddress(
+  { log, cluster }: Pick<Ports, 'log' | 'cluster'>,
+  { query, topic, partitions }: Asked,
+  { path, search }: Elsewhere,
+): string | undefined {
+  if (choice(query, 'redirect', ['true', 'false']) !== 'true') return undefined
+  const leaders = new Set([...partitions].map((partition) => log.leaderOf(topic, partition)))
+  const [leader] = leaders
+  if (leaders.size !== 1 || leader === undefined || leader === cluster.broker) return undefined
+  const url = cluster.brokers().find(({ id }) => id === leader)?.publicUrl
+  return url === undefined ? undefined : `${url.replace(/\/$/, '')}${path}?${search}`
+}
+
+/** Answers with `leaderAddress`; false when there is none. */
+export function redirected(response: ServerResponse, context: RequestContext, asked: Asked): boolean {
+  const location = leaderAddress(context.ports, asked, context)
+  if (location === undefined) return false
+  const headers = { ...commonHeaders(context), Location: location }
+  sendResponse(response, { status: 307, headers, body: '' })
+  return true
+}
+
+/** The same before the body was read: what comes of it is not looked at. */
+export function redirectedUnread(
+  request: IncomingMessage,
+  response: ServerResponse,
+  context: RequestContext,
+  asked: Asked,
+): boolean {
+  const location = leaderAddress(context.ports, asked, context)
+  if (location === undefined) return false
+  response.shouldKeepAlive = false
+  response.writeHead(307, { Location: location, 'Content-Length': 0 })
+  response.flushHeaders()
+  endAfterBody(request, response, context.options)
+  return true
 }
