@@ -1,5 +1,5 @@
 import { performance } from 'node:perf_hooks'
-import type { LoopClock } from './replica/loop.ts'
+import type { LoopClock } from '../partition/replica/loop.ts'
 
 /** Node's timers fire at once when they are to wait for longer: 24.8 days. Records may be kept for years. */
 const TIMER_MS_MAX = 2 ** 31 - 1

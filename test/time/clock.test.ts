@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { SYSTEM_CLOCK } from '../../src/partition/clock.ts'
+import { SYSTEM_CLOCK } from '../../src/time/clock.ts'
 
 const DAY_MS = 24 * 60 * 60 * 1_000
 
