@@ -1,4 +1,4 @@
-const BASE = ['types', 'errors.ts']
+const BASE = ['types', 'errors.ts', 'time']
 const PAXOS_TYPES = ['entry', 'ballot', 'state', 'messages', 'effects'].map((name) => `paxos/${name}.ts`)
 
 // Each step of the gateway may import the steps before it.
@@ -21,6 +21,7 @@ export const LAYERS = {
   types: [],
   'errors.ts': ['types'],
   'version.ts': [],
+  time: [],
   observability: ['types'],
   config: BASE,
   'config.ts': [...BASE, 'config'],

@@ -1,3 +1,4 @@
+import type { Clock } from '../time/clock.ts'
 import { CONTROLLER_GROUP, storeId, type BrokerId, type GroupId, type Replica } from '../types/ids.ts'
 import type { BrokerConfig } from '../config.ts'
 import type { Health } from '../controller/cluster-status.ts'
@@ -6,7 +7,6 @@ import { SynodError } from '../errors.ts'
 import type { Ports } from '../gateway/ports.ts'
 import type { Logger } from '../observability/logger.ts'
 import type { Stages } from '../observability/stages.ts'
-import type { LoopClock } from '../partition/replica/loop.ts'
 import type { Message } from '../paxos/messages.ts'
 import type { LogStore } from '../storage/log-store.ts'
 import { DamagedStoreError } from '../storage/storage-errors.ts'
@@ -32,7 +32,7 @@ export interface CompositionOptions {
   readonly transport: Transport
   /** How founding brokers talk before there is a cluster. */
   readonly founding: Pick<MembershipOptions, 'askHello' | 'tellFormation'>
-  readonly clock: LoopClock
+  readonly clock: Clock
   /** Epoch milliseconds. */
   readonly wallMs: () => number
   /** Milliseconds since boot, including the time that the machine was suspended. */

@@ -1,4 +1,5 @@
 import { crc32 } from 'node:zlib'
+import type { Clock } from '../time/clock.ts'
 import type { BrokerId, Replica as ReplicaId } from '../types/ids.ts'
 import type { BrokerConfig } from '../config.ts'
 import { ClusterTime } from '../detector/cluster-time.ts'
@@ -10,7 +11,7 @@ import { CatchUpPace } from '../partition/replica/catch-up-pace.ts'
 import { ConsistencyChecks } from '../partition/hosting/consistency-checks.ts'
 import { Heartbeats, type HeartbeatOptions } from '../partition/hosting/heartbeats.ts'
 import { Hosting } from '../partition/hosting/hosting.ts'
-import { Loop, type LoopClock } from '../partition/replica/loop.ts'
+import { Loop } from '../partition/replica/loop.ts'
 import { Registry } from '../partition/hosting/registry.ts'
 import type { ReplicaHost } from '../partition/replica/replica-host.ts'
 import { Router } from '../partition/routing/router.ts'
@@ -43,7 +44,7 @@ export interface EngineOptions {
   readonly config: BrokerConfig
   readonly store: LogStore & { readonly isSyncing: boolean }
   readonly transport: Transport
-  readonly clock: LoopClock
+  readonly clock: Clock
   /** The own machine's clock, epoch milliseconds. */
   readonly wallMs: () => number
   readonly uptimeMs?: () => number

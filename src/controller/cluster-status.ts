@@ -1,6 +1,6 @@
+import type { Clock } from '../time/clock.ts'
 import type { BrokerId } from '../types/ids.ts'
 import type { BrokerInfo, Member } from '../types/topic.ts'
-import type { LoopClock } from '../partition/replica/loop.ts'
 import type { Heartbeats } from '../partition/hosting/heartbeats.ts'
 import type { Registry } from '../partition/hosting/registry.ts'
 import type { Router } from '../partition/routing/router.ts'
@@ -54,7 +54,7 @@ export class ClusterStatus {
   readonly #heartbeats: Heartbeats
   readonly #registry: Registry
   readonly #router: Router
-  readonly #clock: LoopClock
+  readonly #clock: Clock
   readonly #diskFreeBytes: () => number | undefined
   readonly #fencedReason: () => string | undefined
   #counted: Counted | undefined
@@ -65,7 +65,7 @@ export class ClusterStatus {
     heartbeats: Heartbeats
     registry: Registry
     router: Router
-    clock: LoopClock
+    clock: Clock
     diskFreeBytes: () => number | undefined
     /** Of this broker. */
     fencedReason: () => string | undefined

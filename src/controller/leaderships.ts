@@ -1,6 +1,6 @@
+import type { Clock } from '../time/clock.ts'
 import { CONTROLLER_GROUP, type BrokerId } from '../types/ids.ts'
 import type { Heartbeats } from '../partition/hosting/heartbeats.ts'
-import type { LoopClock } from '../partition/replica/loop.ts'
 import { decodeJson, encodeJson } from '../partition/routing/forward.ts'
 import type { Registry } from '../partition/hosting/registry.ts'
 import type { Router } from '../partition/routing/router.ts'
@@ -27,7 +27,7 @@ export class Leaderships {
     readonly registry: Registry
     readonly heartbeats: Heartbeats
     readonly metadata: Metadata
-    readonly clock: LoopClock
+    readonly clock: Clock
   }
   readonly #startedMs: number
 
@@ -36,7 +36,7 @@ export class Leaderships {
     registry: Registry
     heartbeats: Heartbeats
     metadata: Metadata
-    clock: LoopClock
+    clock: Clock
   }) {
     this.#parts = parts
     this.#startedMs = parts.clock.nowMs()

@@ -1,11 +1,30 @@
 import { performance } from 'node:perf_hooks'
-import type { LoopClock } from '../partition/replica/loop.ts'
 
-/** Node's timers fire at once when they are to wait for longer: 24.8 days. Records may be kept for years. */
+export interface Timer {
+  cancel(): void
+}
+
+/** The source of time and randomness. It is injected, so that tests can run whole brokers in virtual time. */
+export interface Clock {
+  /** Monotonic milliseconds. */
+  nowMs(): number
+  /** A number in [0, 1). */
+  random(): number
+  /** The time and a random number, as one step of the Paxos core needs them. */
+  moment(): { readonly nowMs: number; readonly random: number }
+  /** Like `setImmediate`. */
+  soon(run: () => void): void
+  /** Like `setTimeout`, but for delays of any length. */
+  later(run: () => void, delayMs: number): Timer
+}
+
+/** The part of a clock that most components need. */
+export type Timers = Pick<Clock, 'nowMs' | 'later'>
+
+/** Node fires a timer immediately if its delay exceeds 24.8 days, but retention periods can last years. */
 const TIMER_MS_MAX = 2 ** 31 - 1
 
-/** Real time. */
-export const SYSTEM_CLOCK: LoopClock = {
+export const SYSTEM_CLOCK: Clock = {
   nowMs: () => performance.now(),
   random: () => Math.random(),
   moment: () => ({ nowMs: performance.now(), random: Math.random() }),
@@ -21,4 +40,8 @@ export const SYSTEM_CLOCK: LoopClock = {
     wait()
     return { cancel: () => clearTimeout(timer) }
   },
+}
+
+export function sleep(clock: Timers, delayMs: number): Promise<void> {
+  return new Promise((resolve) => void clock.later(resolve, delayMs))
 }

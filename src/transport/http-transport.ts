@@ -1,4 +1,5 @@
 import { crc32 } from 'node:zlib'
+import { PauseDetector } from '../time/pause-detector.ts'
 import type { Digest } from '../types/digest.ts'
 import type { BrokerId, GroupId } from '../types/ids.ts'
 import { invariant } from '../types/invariant.ts'
@@ -212,13 +213,9 @@ export class HttpTransport implements Transport {
   }
 
   #watchSilence(): void {
-    let lastAtMs = performance.now()
+    const pauses = new PauseDetector(SIGN_OF_LIFE_MS * 3, performance.now())
     this.#silenceTimer = setInterval(() => {
-      const now = performance.now()
-      const hasSlept = now - lastAtMs > SIGN_OF_LIFE_MS * 3
-      lastAtMs = now
-      // After a pause of this process what came meanwhile has not been read yet: silence would be its own.
-      if (hasSlept) return
+      if (pauses.check(performance.now()) > 0) return
       for (const link of this.#links.values()) link.checkSilence()
     }, SIGN_OF_LIFE_MS)
   }

@@ -7,8 +7,7 @@ import { VirtualClock } from '../support/virtual-clock.ts'
 function open() {
   const clock = new VirtualClock()
   const room = new AppliedWaiters()
-  const reached = (slot: number, timeoutMs = 1_000) =>
-    room.reached(slot, timeoutMs, (run, delayMs) => clock.later(run, delayMs))
+  const reached = (slot: number, timeoutMs = 1_000) => room.reached(slot, timeoutMs, clock)
   return { clock, room, reached }
 }
 

@@ -1,5 +1,5 @@
-import type { LoopClock } from '../../src/partition/replica/loop.ts'
 import type { Moment } from '../../src/paxos/effects.ts'
+import type { Clock } from '../../src/time/clock.ts'
 import type { EventQueue } from '../support/event-queue.ts'
 import type { Random } from '../support/random.ts'
 
@@ -16,7 +16,7 @@ export interface ProcessClockOptions {
 }
 
 /** Time and chance of one process, out of the run's queue and seed. */
-export class ProcessClock implements LoopClock {
+export class ProcessClock implements Clock {
   readonly #options: ProcessClockOptions
   /** Timers that are neither cancelled nor through. */
   timerCount = 0

@@ -1,5 +1,5 @@
 import type { Moment } from '../../src/paxos/effects.ts'
-import type { LoopClock } from '../../src/partition/replica/loop.ts'
+import type { Clock } from '../../src/time/clock.ts'
 
 interface Timer {
   readonly atMs: number
@@ -7,7 +7,7 @@ interface Timer {
 }
 
 /** Time that stands still until a test lets it pass. What runs 'soon' runs in the next turn of the event loop. */
-export class VirtualClock implements LoopClock {
+export class VirtualClock implements Clock {
   readonly #timers = new Set<Timer>()
   #nowMs = 1_000
   #seed: number

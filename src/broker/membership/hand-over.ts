@@ -52,9 +52,7 @@ async function handOver(
       // A transfer that somebody else ordered is as good.
     }
     while (replica.paxos.transferTarget !== undefined && clock.nowMs() < untilMs)
-      await parts.registry.leaderChanges.next(replica.group, LOOK_MS, (run, delayMs) =>
-        clock.later(run, delayMs),
-      )
+      await parts.registry.leaderChanges.next(replica.group, LOOK_MS, clock)
   }
 }
 

@@ -1,6 +1,6 @@
 import { SynodError } from '../../errors.ts'
 import type { Logger } from '../../observability/logger.ts'
-import type { LoopClock } from '../../partition/replica/loop.ts'
+import type { Clock } from '../../time/clock.ts'
 import type { PeerAddress } from '../../transport/transport.ts'
 import type { ControlPlane } from '../control-plane.ts'
 import { missingQuorumReason } from './missing-quorum.ts'
@@ -9,7 +9,7 @@ import type { VoteEligibility } from './vote-eligibility.ts'
 export interface RegistrationOptions {
   readonly control: ControlPlane
   readonly vouching: VoteEligibility
-  readonly clock: LoopClock
+  readonly clock: Clock
   readonly logger: Logger
   /** Where clients and other brokers reach this one. */
   readonly addresses: () => { readonly publicUrl: string; readonly internal: PeerAddress }

@@ -1,10 +1,10 @@
+import type { Timers } from '../../time/clock.ts'
 import type { StoreId } from '../../types/ids.ts'
 import type { SeenStore } from '../../detector/heartbeat.ts'
 import { FENCED } from '../../detector/seen-stores.ts'
 import { hasShrunk, withStart, type NotedStarts } from '../../detector/starts.ts'
 import type { StorageLossDetector } from '../../detector/storage-loss-detector.ts'
 import type { Heartbeats } from '../../partition/hosting/heartbeats.ts'
-import type { LoopClock } from '../../partition/replica/loop.ts'
 import type { LogStore } from '../../storage/log-store.ts'
 
 /** What was seen of others' stores is written down so often while it changes; it is knowledge, not a promise. */
@@ -17,7 +17,7 @@ export interface VoteEligibilityOptions {
   readonly bootId: string
   readonly witness: StorageLossDetector
   readonly heartbeats: Pick<Heartbeats, 'exclude'>
-  readonly clock: Pick<LoopClock, 'later' | 'nowMs'>
+  readonly clock: Timers
   error(sentence: string): void
   fatal(error: unknown): void
 }

@@ -1,7 +1,7 @@
 import type { ClusterTime } from '../../detector/cluster-time.ts'
 import { CLOCK_SETTLE_MS } from '../../detector/steady-clock.ts'
-import type { LoopClock } from '../../partition/replica/loop.ts'
 import { nextAppendTime } from '../../partition/records/time-steps.ts'
+import type { Timers } from '../../time/clock.ts'
 
 const INTERVAL_MS = 2_000
 /** How long `synod doctor` still reports a jump. */
@@ -9,7 +9,7 @@ const JUMP_REPORTED_MS = 3_600_000
 
 export interface ClockWatchOptions {
   readonly time: ClusterTime
-  readonly clock: Pick<LoopClock, 'later' | 'nowMs'>
+  readonly clock: Timers
   partitions(): Iterable<{ readonly lastAppendedAtMs: number }>
   warn(sentence: string): void
 }

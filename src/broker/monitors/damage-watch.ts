@@ -1,6 +1,6 @@
-import type { LoopClock } from '../../partition/replica/loop.ts'
 import type { Registry } from '../../partition/hosting/registry.ts'
 import type { DamageReport, LogStore, RecoveredGroup } from '../../storage/log-store.ts'
+import type { Timers } from '../../time/clock.ts'
 
 /** A pass of the scrub takes so much of the disk at most: 100 GiB in four hours. */
 const SCRUB_BYTES_PER_SECOND = 8 * 1024 * 1024
@@ -12,7 +12,7 @@ const WARN_AGAIN_MS = 60_000
 export interface DamageWatchOptions {
   readonly store: Pick<LogStore, 'scrub'>
   readonly registry: Registry
-  readonly clock: Pick<LoopClock, 'later' | 'nowMs'>
+  readonly clock: Timers
   /** From the end of a pass of the scrub to the next one; 0: none at all. */
   readonly scrubIntervalMs: number
   warn(sentence: string): void

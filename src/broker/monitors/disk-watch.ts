@@ -1,11 +1,11 @@
-import type { LoopClock } from '../../partition/replica/loop.ts'
 import type { LogStore } from '../../storage/log-store.ts'
+import type { Clock } from '../../time/clock.ts'
 
 const INTERVAL_MS = 2_000
 
 export interface DiskWatchOptions {
   readonly store: Pick<LogStore, 'space'>
-  readonly clock: Pick<LoopClock, 'later'>
+  readonly clock: Pick<Clock, 'later'>
   /** After each look: whether the disk is nearly full. */
   onLook(isFull: boolean): void
   warn(sentence: string): void

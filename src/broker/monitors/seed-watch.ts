@@ -1,4 +1,4 @@
-import type { LoopClock } from '../../partition/replica/loop.ts'
+import type { Clock } from '../../time/clock.ts'
 import type { Hello, PeerAddress } from '../../transport/transport.ts'
 import type { BrokerId } from '../../types/ids.ts'
 
@@ -6,7 +6,7 @@ const INTERVAL_MS = 1_000
 
 export interface SeedWatchOptions {
   readonly seeds: ReadonlyMap<BrokerId, PeerAddress>
-  readonly clock: Pick<LoopClock, 'later'>
+  readonly clock: Pick<Clock, 'later'>
   clusterId(): string
   /** The other brokers of this cluster that are heard. */
   livePeers(): readonly BrokerId[]

@@ -85,6 +85,6 @@ export class MetadataGroup {
   /** Waits until this broker knows what was decided up to `slot`. */
   reached(slot: number, timeoutMs: number): Promise<void> {
     const { clock } = this.#host.loop
-    return this.waiting.reached(slot, timeoutMs, (run, delayMs) => clock.later(run, delayMs))
+    return this.waiting.reached(slot, timeoutMs, clock)
   }
 }

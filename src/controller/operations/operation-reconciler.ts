@@ -1,3 +1,4 @@
+import { Ticker } from '../../time/ticker.ts'
 import type { BrokerId, Replica as ReplicaId } from '../../types/ids.ts'
 import { invariant } from '../../types/invariant.ts'
 import type { Operation } from '../../types/operation.ts'
@@ -68,34 +69,28 @@ export class OperationReconciler {
   readonly #absent: DownBrokerTracker
   readonly #replacements: StoreReplacer
   readonly #absentLearners = new DownBrokerTracker(ABANDON_AFTER_MS)
-  #timer: { cancel(): void } | undefined
-  #isStopped = false
+  readonly #ticker: Ticker
   /** Where the next look begins when there are more changes than one round looks at. */
   #next = 0
 
   constructor(options: OperationReconcilerOptions) {
     this.#options = options
+    this.#ticker = new Ticker(options, IDLE_MS, () => this.#tick(), options.fatal)
     this.#absent = new DownBrokerTracker(options.replaceAfterMs)
     this.#replacements = new StoreReplacer(options)
   }
 
   start(): void {
-    this.#again(IDLE_MS)
+    this.#ticker.start()
   }
 
   stop(): void {
-    this.#isStopped = true
-    this.#timer?.cancel()
+    this.#ticker.stop()
   }
 
-  #again(delayMs: number): void {
-    if (this.#isStopped) return
-    this.#timer = this.#options.later(() => {
-      this.#round().then(
-        () => this.#again(this.#isBusy ? ROUND_MS : IDLE_MS),
-        (error: unknown) => this.#options.fatal(error),
-      )
-    }, delayMs)
+  async #tick(): Promise<void> {
+    await this.#round()
+    this.#ticker.intervalMs = this.#isBusy ? ROUND_MS : IDLE_MS
   }
 
   get #isBusy(): boolean {
@@ -120,7 +115,7 @@ export class OperationReconciler {
 
   /** What does not come off is tried again in the next round: each step looks first what is so already. */
   async #attempt(step: () => Promise<void>): Promise<void> {
-    if (this.#isStopped || !this.#options.isController()) return
+    if (this.#ticker.isStopped || !this.#options.isController()) return
     try {
       await step()
     } catch (error) {

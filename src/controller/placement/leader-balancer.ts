@@ -1,3 +1,4 @@
+import { Ticker } from '../../time/ticker.ts'
 import type { BrokerId } from '../../types/ids.ts'
 import { SynodError } from '../../errors.ts'
 import { decideMoves, type LeadershipReport, type Move } from './leader-moves.ts'
@@ -31,30 +32,23 @@ export interface BalanceOptions {
 export class LeaderBalancer {
   readonly #options: BalanceOptions
   readonly #setbacks = new TransferBackoff()
-  #timer: { cancel(): void } | undefined
-  #isStopped = false
+  readonly #ticker: Ticker
 
   constructor(options: BalanceOptions) {
     this.#options = options
+    this.#ticker = new Ticker(options, LOOK_MS, () => this.#tick(), options.fatal)
   }
 
   start(): void {
-    this.#again(LOOK_MS)
+    this.#ticker.start()
   }
 
   stop(): void {
-    this.#isStopped = true
-    this.#timer?.cancel()
+    this.#ticker.stop()
   }
 
-  #again(delayMs: number): void {
-    if (this.#isStopped) return
-    this.#timer = this.#options.later(() => {
-      this.#round().then(
-        (moveCount) => this.#again(moveCount > 0 ? ROUND_MS : LOOK_MS),
-        (error: unknown) => this.#options.fatal(error),
-      )
-    }, delayMs)
+  async #tick(): Promise<void> {
+    this.#ticker.intervalMs = (await this.#round()) > 0 ? ROUND_MS : LOOK_MS
   }
 
   /** How many moves were ordered. */
@@ -63,7 +57,7 @@ export class LeaderBalancer {
     if (!isController()) return 0
     const reports = new Map<BrokerId, LeadershipReport>()
     await Promise.all(brokers().map((broker) => this.#ask(broker, reports)))
-    if (this.#isStopped || !isController()) return 0
+    if (this.#ticker.isStopped || !isController()) return 0
     for (const broker of this.#setbacks.look(reports, nowMs()))
       say(
         { broker },

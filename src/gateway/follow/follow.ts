@@ -5,7 +5,7 @@ import type { Topic } from '../../types/topic.ts'
 import { invariant } from '../../types/invariant.ts'
 import { SynodError } from '../../errors.ts'
 import { isTransient, retryDelayMs } from './retry.ts'
-import type { Timers } from '../server/timers.ts'
+import type { Timer, Timers } from '../../time/clock.ts'
 
 /** How long one read waits at the end of a partition; one pending read is all that an idle reader costs. */
 const WAIT_MS = 20_000
@@ -73,7 +73,7 @@ export class TopicFollower {
   readonly #log: Log
   readonly #options: FollowOptions
   readonly #abort = new AbortController()
-  readonly #cancelRests = new Set<() => void>()
+  readonly #retryTimers = new Set<Timer>()
   readonly #highWatermarks = new Map<number, number>()
   readonly #failing = new Set<Place>()
   /** Since when every open place has failed and somebody waits for records. */
@@ -147,8 +147,8 @@ export class TopicFollower {
     if (this.#isStopped) return
     this.#isStopped = true
     this.#abort.abort()
-    for (const cancel of this.#cancelRests) cancel()
-    this.#cancelRests.clear()
+    for (const timer of this.#retryTimers) timer.cancel()
+    this.#retryTimers.clear()
     this.#behind = []
     this.#atTail = []
     this.#ready = []
@@ -263,12 +263,12 @@ export class TopicFollower {
   }
 
   #rest(place: Place, delayMs: number): void {
-    const cancel = this.#options.timers.after(delayMs, () => {
-      this.#cancelRests.delete(cancel)
+    const timer = this.#options.timers.later(() => {
+      this.#retryTimers.delete(timer)
       this.#behind.push(place)
       this.#wakeUp()
-    })
-    this.#cancelRests.add(cancel)
+    }, delayMs)
+    this.#retryTimers.add(timer)
   }
 
   /** A partition that is added later is empty then, so reading it from 0 skips nothing, however late it is noticed. */

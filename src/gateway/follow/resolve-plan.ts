@@ -3,7 +3,7 @@ import { invariant } from '../../types/invariant.ts'
 import type { Freshness, Log, StartPosition } from '../ports.ts'
 import type { Topic } from '../../types/topic.ts'
 import type { StartPlan } from './start-position.ts'
-import type { Timers } from '../server/timers.ts'
+import type { Timers } from '../../time/clock.ts'
 import { retryFor } from './retry.ts'
 
 /** As long as a write waits for a leader; then the client is told and may ask another broker. */

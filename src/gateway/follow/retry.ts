@@ -1,5 +1,5 @@
 import { SynodError, type ErrorCode } from '../../errors.ts'
-import type { Timers } from '../server/timers.ts'
+import { sleep, type Timers } from '../../time/clock.ts'
 
 /** Reads change nothing, so these may be tried again: they pass when a leader is found or a replica has caught up. */
 const PASSING: ReadonlySet<ErrorCode> = new Set([
@@ -34,7 +34,7 @@ export async function retryFor<T>(patienceMs: number, timers: Timers, attempt: (
     } catch (error) {
       const delayMs = retryDelayMs(failures)
       if (!isTransient(error) || timers.nowMs() + delayMs > giveUpAtMs) throw error
-      await new Promise<void>((resolve) => timers.after(delayMs, resolve))
+      await sleep(timers, delayMs)
     }
   }
 }

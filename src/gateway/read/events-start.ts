@@ -3,7 +3,7 @@ import type { Ports } from '../ports.ts'
 import { resolveCursor, resolvePlan } from '../follow/resolve-plan.ts'
 import { CURSOR_PREFIX } from '../follow/start-position.ts'
 import { findTarget, type ReadTarget, type TargetRequest } from '../follow/target.ts'
-import type { Timers } from '../server/timers.ts'
+import type { Timers } from '../../time/clock.ts'
 import type { FreshnessOf } from '../follow/read-level.ts'
 
 /** Why an event stream cannot continue at its cursor. */

@@ -13,7 +13,7 @@ import type { RequestContext } from '../server/context.ts'
 import { leaving } from '../server/http-connection.ts'
 import type { Query } from '../server/request.ts'
 import { redirected, streamHeaders } from '../server/response.ts'
-import { systemTimers, type Timers } from '../server/timers.ts'
+import { SYSTEM_CLOCK, type Timers } from '../../time/clock.ts'
 import { findEventsStart, type EventsStart } from './events-start.ts'
 import { streamRecords } from './stream-records.ts'
 
@@ -63,7 +63,7 @@ function fromOf({ headers }: IncomingMessage, query: Query): string | undefined 
 async function follow(
   request: IncomingMessage,
   response: ServerResponse,
-  { context, query, timers = systemTimers }: EventsCall,
+  { context, query, timers = SYSTEM_CLOCK }: EventsCall,
 ): Promise<void> {
   const { ports, host } = context
   const parts = { ports, timers, freshnessOf: freshnessOf(request, query) }

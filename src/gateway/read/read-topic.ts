@@ -6,7 +6,7 @@ import { recordJson } from '../records/record-json.ts'
 import { resolvePlan } from '../follow/resolve-plan.ts'
 import { CURSOR_PREFIX } from '../follow/start-position.ts'
 import { findTarget, type ReadTarget } from '../follow/target.ts'
-import { systemTimers } from '../server/timers.ts'
+import { SYSTEM_CLOCK } from '../../time/clock.ts'
 import { awaitAny, readInTurns, type PartitionResult, type TurnReads } from '../follow/round-robin-reads.ts'
 import { reserveUntilSent } from '../server/byte-budget.ts'
 import type { Query } from '../server/request.ts'
@@ -65,7 +65,7 @@ async function placesOf(
   freshness: FreshnessOf,
 ): Promise<ReadonlyMap<number, number>> {
   const open = new Map([...plan].filter(([, { kind }]) => kind !== 'offset'))
-  const found = await resolvePlan(ports.log, topic, open, systemTimers, freshness)
+  const found = await resolvePlan(ports.log, topic, open, SYSTEM_CLOCK, freshness)
   return new Map(
     [...plan].map(([partition, position]) => [
       partition,

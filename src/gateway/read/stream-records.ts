@@ -1,12 +1,13 @@
 import type { ServerResponse } from 'node:http'
 
 import { SynodError } from '../../errors.ts'
+import { Ticker } from '../../time/ticker.ts'
 import { READER_TURNS } from '../follow/fair-scheduler.ts'
 import type { Chunk, TopicFollower } from '../follow/follow.ts'
 import { draining, toProblem, type Problem } from '../problem.ts'
 import type { RequestContext } from '../server/context.ts'
 import { drained } from '../server/drain-monitor.ts'
-import type { Timers } from '../server/timers.ts'
+import type { Timers } from '../../time/clock.ts'
 
 /** Pieces of a chunk that wait to be written; beyond it the rest is not even encoded. */
 const WAITING_BYTES_MAX = 1024 * 1024
@@ -48,7 +49,7 @@ export async function streamRecords(
       if (response.destroyed) break
       await write(response, options.pieces(chunk))
       context.options.stages.fanOut(performance.now() - readAtMs)
-      pulse.again()
+      pulse.start()
     }
     if (context.closing.aborted) throw draining()
     return undefined
@@ -57,7 +58,7 @@ export async function streamRecords(
       context.options.log.error({ error, requestId: context.requestId }, 'A stream failed')
     return toProblem(error, context.requestId, context.path)
   } finally {
-    pulse.end()
+    pulse.stop()
     follower.stop()
     context.closing.removeEventListener('abort', stop)
     response.off('close', stop)
@@ -84,20 +85,10 @@ async function write(response: ServerResponse, pieces: Iterable<Buffer | string>
  * Clients and proxies take silence for the end, and a connection whose client is gone breaks only when something is written. One
  * that does not read what it has is left alone.
  */
-function startPulse(
-  response: ServerResponse,
-  { timers, heartbeat }: StreamOptions,
-): { readonly again: () => void; readonly end: () => void } {
-  const beat = (): void => {
+function startPulse(response: ServerResponse, { timers, heartbeat }: StreamOptions): Ticker {
+  const ticker = new Ticker(timers, HEARTBEAT_MS, () => {
     if (!response.destroyed && !response.writableNeedDrain) response.write(heartbeat)
-    cancel = timers.after(HEARTBEAT_MS, beat)
-  }
-  let cancel = timers.after(HEARTBEAT_MS, beat)
-  return {
-    again: () => {
-      cancel()
-      cancel = timers.after(HEARTBEAT_MS, beat)
-    },
-    end: () => cancel(),
-  }
+  })
+  ticker.start()
+  return ticker
 }

@@ -11,7 +11,7 @@ import type { RequestContext } from '../server/context.ts'
 import { leaving } from '../server/http-connection.ts'
 import { choice, parseQuery } from '../server/request.ts'
 import { abortWithProblem, redirected, streamHeaders } from '../server/response.ts'
-import { systemTimers, type Timers } from '../server/timers.ts'
+import { SYSTEM_CLOCK, type Timers } from '../../time/clock.ts'
 import { streamRecords } from './stream-records.ts'
 
 const PARAMETERS = ['from', 'follow', 'partition', 'consistency', 'redirect']
@@ -27,7 +27,7 @@ export async function handleStream(
   request: IncomingMessage,
   response: ServerResponse,
   context: RequestContext,
-  timers: Timers = systemTimers,
+  timers: Timers = SYSTEM_CLOCK,
 ): Promise<void> {
   const { log, topics } = context.ports
   const query = parseQuery(context.search, PARAMETERS)

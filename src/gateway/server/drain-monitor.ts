@@ -1,24 +1,8 @@
 import type { Socket } from 'node:net'
 import type { Writable } from 'node:stream'
 
-/** Between two looks of a process that runs far less time passes. */
-const STANDSTILL_MS = 10_000
-
-/** Finds out whether this process itself stood still (a paused machine, SIGSTOP): then all who read have their full time again. */
-export class Standstill {
-  #lookedAtMs: number
-
-  constructor(nowMs: number) {
-    this.#lookedAtMs = nowMs
-  }
-
-  /** Called at each look; true when it stood still since the last one. */
-  isOver(nowMs: number): boolean {
-    const beforeMs = this.#lookedAtMs
-    this.#lookedAtMs = nowMs
-    return nowMs - beforeMs >= STANDSTILL_MS
-  }
-}
+/** A longer gap between two sweeps means that this process was paused. Readers then get their full timeout again. */
+export const SWEEP_GAP_MS_MAX = 10_000
 
 /**
  * Whether bytes still leave a socket. A slow reader is fine as long as some do; only one that takes none is given up.

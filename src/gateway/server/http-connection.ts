@@ -3,8 +3,9 @@ import type { Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
 
 import { SynodError } from '../../errors.ts'
+import { PauseDetector } from '../../time/pause-detector.ts'
 import { problemHeaders, toProblem } from '../problem.ts'
-import { DrainMonitor, Standstill } from './drain-monitor.ts'
+import { DrainMonitor, SWEEP_GAP_MS_MAX } from './drain-monitor.ts'
 
 /** Requests of one connection that were read and are not answered. Nobody pipelines so many in good faith. */
 export const PENDING_RESPONSES_MAX = 1_000
@@ -26,7 +27,7 @@ export class ConnectionTracker {
   readonly #connections = new Map<Duplex, Connection>()
   readonly #broken = new WeakSet<Duplex>()
   readonly #responseStallMs: number
-  readonly #standstill = new Standstill(performance.now())
+  readonly #pauses = new PauseDetector(SWEEP_GAP_MS_MAX, performance.now())
 
   constructor(responseStallMs: number) {
     this.#responseStallMs = responseStallMs
@@ -86,11 +87,11 @@ export class ConnectionTracker {
   /** Ends the connections of which nothing has left for too long though something waits. An answer may well wait for events. */
   sweep(): void {
     const nowMs = performance.now()
-    const stoodStill = this.#standstill.isOver(nowMs)
+    const wasPaused = this.#pauses.check(nowMs) > 0
     for (const [socket, connection] of this.#connections) {
       const { due, outflow } = connection
       const isWaiting = due.size > 0 && outflow.waitingBytes > 0
-      if (outflow.moved() || !isWaiting || stoodStill) connection.movedAtMs = nowMs
+      if (outflow.moved() || !isWaiting || wasPaused) connection.movedAtMs = nowMs
       else if (nowMs - connection.movedAtMs >= this.#responseStallMs) socket.destroy()
     }
   }

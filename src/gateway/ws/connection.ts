@@ -1,8 +1,9 @@
 import type { Socket } from 'node:net'
 import type { WebSocket } from 'ws'
+import { PauseDetector } from '../../time/pause-detector.ts'
 import type { ByteBudget } from '../server/byte-budget.ts'
 import { STALL_MS_MAX } from '../options.ts'
-import { drained, DrainMonitor, Standstill } from '../server/drain-monitor.ts'
+import { drained, DrainMonitor, SWEEP_GAP_MS_MAX } from '../server/drain-monitor.ts'
 import { CLOSE_CODE } from './close-code.ts'
 import { UnfinishedMessage } from './unfinished-message.ts'
 
@@ -35,7 +36,7 @@ export class WebSocketConnection {
   #bytesRead: number
   #pingedAtMs: number
   #aliveAtMs: number
-  readonly #standstill: Standstill
+  readonly #pauses: PauseDetector
   /** What had been written when something was last heard. */
   #heardAtBytes = 0
 
@@ -47,7 +48,7 @@ export class WebSocketConnection {
     this.#bytesRead = socket.bytesRead
     this.#pingedAtMs = startedAtMs
     this.#aliveAtMs = startedAtMs
-    this.#standstill = new Standstill(startedAtMs)
+    this.#pauses = new PauseDetector(SWEEP_GAP_MS_MAX, startedAtMs)
     // `ws` answers what breaks the protocol and closes.
     webSocket.on('error', () => undefined)
     webSocket.on('ping', (data: Buffer) => this.#answerPing(data))
@@ -119,8 +120,8 @@ export class WebSocketConnection {
     const hasHeard = this.#socket.bytesRead !== this.#bytesRead
     const hasSent = this.#outflow.moved(this.#idleBytes)
     this.#bytesRead = this.#socket.bytesRead
-    const stoodStill = this.#standstill.isOver(nowMs)
-    if (hasHeard || hasSent || stoodStill) this.#aliveAtMs = nowMs
+    const wasPaused = this.#pauses.check(nowMs) > 0
+    if (hasHeard || hasSent || wasPaused) this.#aliveAtMs = nowMs
     if (this.#isGivenUp) return this.#webSocket.terminate()
     // A ping stands behind all that waits, here and in the buffers of the system, and so does its answer.
     if (hasHeard) this.#heardAtBytes = this.#socket.bytesWritten

@@ -3,6 +3,7 @@ import type { Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
 import type { WebSocketServer } from 'ws'
 import { SynodError } from '../../errors.ts'
+import { Ticker } from '../../time/ticker.ts'
 import { invariant } from '../../types/invariant.ts'
 import type { OriginGuard } from '../server/cors.ts'
 import { parseQuery } from '../server/request.ts'
@@ -10,7 +11,7 @@ import type { SessionParts } from './session/session-parts.ts'
 import type { GatewayLog } from '../options.ts'
 import type { Ports } from '../ports.ts'
 import { draining, toProblem, type Problem } from '../problem.ts'
-import { systemTimers, type Timers } from '../server/timers.ts'
+import { SYSTEM_CLOCK, type Timers } from '../../time/clock.ts'
 import { checkHandshake, redirectHandshake, refuseHandshake } from './handshake.ts'
 import { CLOSE_CODE } from './close-code.ts'
 import { WebSocketConnection } from './connection.ts'
@@ -88,13 +89,13 @@ class SubscribeServer {
   /** Ends one handshake each, with an error. */
   readonly #handshakes = new Set<(error: SynodError) => void>()
   #isClosing = false
-  #cancelSweep: (() => void) | undefined
+  #sweeps: Ticker | undefined
   #whenEmpty: (() => void) | undefined
 
   constructor(dependencies: SubscribeDependencies) {
     invariant(dependencies.subscribersMax >= 1, 'There is room for a subscriber.')
     this.#dependencies = dependencies
-    this.#timers = dependencies.timers ?? systemTimers
+    this.#timers = dependencies.timers ?? SYSTEM_CLOCK
     this.#simple = createWebSocketServer({
       messageBytesMax: 64 * 1024,
       // No subprotocol is spoken here; choosing one that a client offers would promise otherwise.
@@ -140,15 +141,18 @@ class SubscribeServer {
     for (const session of this.#sessions)
       if (!isTold.has(session)) session.close(CLOSE_CODE.STOPPING, 'The broker stops')
     if (this.count === 0) return
-    const cancelMoving = this.#timers.after(told.length === 0 ? 0 : MOVING_MS, () => {
-      for (const session of told) session.close(CLOSE_CODE.GOING_AWAY, 'The broker stops')
-    })
-    const cancel = this.#timers.after(MOVING_MS + CLOSE_MS_MAX, () => {
+    const closeTimer = this.#timers.later(
+      () => {
+        for (const session of told) session.close(CLOSE_CODE.GOING_AWAY, 'The broker stops')
+      },
+      told.length === 0 ? 0 : MOVING_MS,
+    )
+    const timer = this.#timers.later(() => {
       for (const session of this.#sessions) session.terminate()
-    })
+    }, MOVING_MS + CLOSE_MS_MAX)
     await new Promise<void>((resolve) => (this.#whenEmpty = resolve))
-    cancel()
-    cancelMoving()
+    timer.cancel()
+    closeTimer.cancel()
   }
 
   /** Everything that can be refused is looked at before the 101, in the order from cheap to dear. */
@@ -204,24 +208,24 @@ class SubscribeServer {
       let isOver = false
       const refuse = (error: unknown): void => {
         isOver = true
-        cancel()
+        timer.cancel()
         this.#handshakes.delete(refuse)
         reject(error instanceof Error ? error : new Error('A handshake failed.', { cause: error }))
       }
-      const cancel = this.#timers.after(HANDSHAKE_MS_MAX, () => {
+      const timer = this.#timers.later(() => {
         refuse(
           new SynodError('overloaded', 'The start position was not found in time.', {
             hint: 'Subscribe again.',
           }),
         )
-      })
+      }, HANDSHAKE_MS_MAX)
       this.#handshakes.add(refuse)
       prepare().then((prepared) => {
         if (isOver) {
           prepared.abandon()
           return
         }
-        cancel()
+        timer.cancel()
         this.#handshakes.delete(refuse)
         resolve(prepared)
       }, refuse)
@@ -248,7 +252,7 @@ class SubscribeServer {
 
   #add(session: ServedSocket): void {
     this.#sessions.add(session)
-    if (this.#cancelSweep === undefined) this.#scheduleSweep()
+    if (this.#sweeps === undefined) this.#scheduleSweep()
     void session.run().then(() => {
       this.#sessions.delete(session)
       this.#settle()
@@ -258,17 +262,17 @@ class SubscribeServer {
 
   /** One timer for all subscribers, and none when there are none. */
   #scheduleSweep(): void {
-    this.#cancelSweep = this.#timers.after(SWEEP_MS, () => {
+    this.#sweeps = new Ticker(this.#timers, SWEEP_MS, () => {
       const nowMs = this.#timers.nowMs()
       for (const session of this.#sessions) session.sweep(nowMs)
-      this.#scheduleSweep()
     })
+    this.#sweeps.start()
   }
 
   #settle(): void {
     if (this.#sessions.size === 0) {
-      this.#cancelSweep?.()
-      this.#cancelSweep = undefined
+      this.#sweeps?.stop()
+      this.#sweeps = undefined
     }
     if (this.count === 0) this.#whenEmpty?.()
   }

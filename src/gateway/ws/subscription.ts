@@ -8,7 +8,7 @@ import { TopicFollower } from '../follow/follow.ts'
 import { resolvePlan } from '../follow/resolve-plan.ts'
 import { UNREADABLE_MS_MAX } from '../follow/retry.ts'
 import { findTarget } from '../follow/target.ts'
-import type { Timers } from '../server/timers.ts'
+import type { Timers } from '../../time/clock.ts'
 import type { FrameStyle } from './batch-frames.ts'
 import { FRAME_LIMIT_BYTES_MIN, SERVER_FRAME_BYTES_MAX } from './frame-size.ts'
 

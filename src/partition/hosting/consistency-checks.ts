@@ -1,10 +1,11 @@
+import type { Clock, Timer } from '../../time/clock.ts'
+import { Ticker } from '../../time/ticker.ts'
 import { DIGEST_PLACES_MAX, type Digest, type DigestKind, type Place } from '../../types/digest.ts'
 import type { BrokerId, GroupId, Slot } from '../../types/ids.ts'
 import { InvariantError } from '../../types/invariant.ts'
 import type { Paxos } from '../../paxos/paxos.ts'
 import { majority } from '../../paxos/quorum.ts'
 import { describeDifference, isSamePlace, type Difference } from './difference.ts'
-import type { LoopClock } from '../replica/loop.ts'
 
 /** How often groups in which something was chosen are compared. */
 export const EXCHANGE_MS = 10_000
@@ -28,7 +29,7 @@ export interface ComparedReplica {
 
 export interface DigestsOptions {
   readonly self: BrokerId
-  readonly clock: Pick<LoopClock, 'later'>
+  readonly clock: Pick<Clock, 'later'>
   /** Milliseconds between two exchanges. */
   readonly exchangeMs?: number
   replicas(): Iterable<ComparedReplica>
@@ -61,7 +62,7 @@ interface Page {
 
 interface Dispute extends Difference {
   looksLeft: number
-  timer: { cancel(): void }
+  timer: Timer
 }
 
 /**
@@ -74,15 +75,15 @@ export class ConsistencyChecks {
   readonly #pages = new Map<GroupId, Page>()
   readonly #outbox = new Map<BrokerId, Map<DigestKind, Place[]>>()
   readonly #disputes = new Map<GroupId, Dispute>()
-  #timer: { cancel(): void } | undefined
-  #gathering: { cancel(): void } | undefined
+  readonly #ticker: Ticker
+  #gathering: Timer | undefined
   #exchangeCount = 0
   #sentCount = 0
   #differenceCount = 0
-  #isStopped = false
 
   constructor(options: DigestsOptions) {
     this.#options = options
+    this.#ticker = new Ticker(options.clock, options.exchangeMs ?? EXCHANGE_MS, () => this.#exchange())
   }
 
   /** ConsistencyChecks sent since the start. */
@@ -96,17 +97,11 @@ export class ConsistencyChecks {
   }
 
   start(): void {
-    if (this.#isStopped) return
-    const { clock, exchangeMs = EXCHANGE_MS } = this.#options
-    this.#timer = clock.later(() => {
-      this.#exchange()
-      this.start()
-    }, exchangeMs)
+    this.#ticker.start()
   }
 
   stop(): void {
-    this.#isStopped = true
-    this.#timer?.cancel()
+    this.#ticker.stop()
     this.#gathering?.cancel()
     for (const { timer } of this.#disputes.values()) timer.cancel()
     this.#disputes.clear()
@@ -193,7 +188,7 @@ export class ConsistencyChecks {
    */
   #differ(pair: Pair, broker: BrokerId, own: Difference['own'], theirs: Place): void {
     const { group, slot } = theirs
-    if (this.#isStopped || this.#disputes.has(group)) return
+    if (this.#ticker.isStopped || this.#disputes.has(group)) return
     this.#differenceCount++
     pair.told = undefined
     const timer = this.#options.clock.later(() => this.#look(dispute), 0)
@@ -263,7 +258,7 @@ export class ConsistencyChecks {
 
   /** What goes to one broker gathers, so that a thousand groups need few messages. */
   #put(to: BrokerId, kind: DigestKind, place: Place): void {
-    if (this.#isStopped) return
+    if (this.#ticker.isStopped) return
     let kinds = this.#outbox.get(to)
     if (kinds === undefined) this.#outbox.set(to, (kinds = new Map()))
     const places = kinds.get(kind) ?? []

@@ -1,3 +1,6 @@
+import type { Clock } from '../../time/clock.ts'
+import { PauseDetector } from '../../time/pause-detector.ts'
+import { Ticker } from '../../time/ticker.ts'
 import type { BrokerId, StoreId } from '../../types/ids.ts'
 import type { ClusterTime } from '../../detector/cluster-time.ts'
 import type { Detector } from '../../detector/detector.ts'
@@ -6,7 +9,6 @@ import { SlowDisk } from '../../detector/slow-disk.ts'
 import type { StorageLossDetector } from '../../detector/storage-loss-detector.ts'
 import { isFitToLead, isSamePeer, isSameSelf, type LinkView } from '../../paxos/link-view.ts'
 import type { StoreUsage } from '../../storage/log-store.ts'
-import type { LoopClock } from '../replica/loop.ts'
 import type { Registry } from './registry.ts'
 
 export interface HeartbeatOptions {
@@ -15,7 +17,7 @@ export interface HeartbeatOptions {
   readonly witness: StorageLossDetector
   readonly time: ClusterTime
   readonly registry: Registry
-  readonly clock: LoopClock
+  readonly clock: Clock
   readonly heartbeatMs: number
   readonly store: { usage(): StoreUsage; readonly durableLsn: number }
   send(to: BrokerId, heartbeat: Heartbeat): void
@@ -35,15 +37,18 @@ export class Heartbeats {
   readonly #slowDisk = new SlowDisk()
   #diskTroubleAtMs = -Infinity
   #isStarted = false
-  #lookedAtMs = Infinity
-  #sentAtMs = Infinity
+  readonly #checkPauses: PauseDetector
+  readonly #sendPauses: PauseDetector
   /** How much of the time that the oldest write has waited this process stood still. */
   #sleptMs = 0
   #isCatchingUp = false
-  #timer: { cancel(): void } | undefined
+  readonly #ticker: Ticker
 
   constructor(options: HeartbeatOptions) {
     this.#options = options
+    this.#checkPauses = new PauseDetector(2 * options.heartbeatMs)
+    this.#sendPauses = new PauseDetector(2 * options.heartbeatMs)
+    this.#ticker = new Ticker(options.clock, options.heartbeatMs, () => this.#beat())
   }
 
   get view(): LinkView | undefined {
@@ -87,7 +92,7 @@ export class Heartbeats {
   start(): void {
     this.#options.registry.storeStatusChanged(this.#options.witness.standing)
     this.#isStarted = true
-    this.#beat()
+    this.#ticker.runNow()
   }
 
   /** The own store is known to have forgotten: no group votes any more, and the others are told. */
@@ -115,8 +120,7 @@ export class Heartbeats {
   }
 
   stop(): void {
-    this.#timer?.cancel()
-    this.#timer = undefined
+    this.#ticker.stop()
   }
 
   heard(peer: BrokerId): void {
@@ -149,7 +153,6 @@ export class Heartbeats {
   #beat(): void {
     this.#sendAll()
     this.#look()
-    this.#timer = this.#options.clock.later(() => this.#beat(), this.#options.heartbeatMs)
   }
 
   #sendAll(): void {
@@ -166,11 +169,8 @@ export class Heartbeats {
 
   /** Of the time that a write has waited what this process was awake for: what the disk answered meanwhile is not seen yet. */
   #awake(waitedMs: number): number {
-    const { clock, heartbeatMs } = this.#options
-    const nowMs = clock.nowMs()
-    const sleptMs = Math.max(0, nowMs - this.#sentAtMs - 2 * heartbeatMs)
+    const sleptMs = this.#sendPauses.check(this.#options.clock.nowMs())
     this.#sleptMs = Math.min(waitedMs, this.#sleptMs + sleptMs)
-    this.#sentAtMs = nowMs
     return waitedMs - this.#sleptMs
   }
 
@@ -186,17 +186,15 @@ export class Heartbeats {
    * takes two turns of the event loop at most.
    */
   #look(): void {
-    const { clock, heartbeatMs } = this.#options
-    const nowMs = clock.nowMs()
-    const stoodStill = nowMs - this.#lookedAtMs > 2 * heartbeatMs
-    this.#lookedAtMs = nowMs
+    const { clock } = this.#options
+    const wasPaused = this.#checkPauses.check(clock.nowMs()) > 0
     if (this.#isCatchingUp) return
-    if (!stoodStill) return this.#judge()
+    if (!wasPaused) return this.#judge()
     this.#isCatchingUp = true
     clock.soon(() =>
       clock.soon(() => {
         this.#isCatchingUp = false
-        if (this.#timer !== undefined) this.#judge()
+        if (this.#isStarted && !this.#ticker.isStopped) this.#judge()
       }),
     )
   }

@@ -1,10 +1,13 @@
+import { Waiters } from '../../time/waiters.ts'
 import type { BrokerId, GroupId } from '../../types/ids.ts'
 import type { LinkView } from '../../paxos/link-view.ts'
 import type { Message } from '../../paxos/messages.ts'
 import type { StoreStatus } from '../../paxos/may-vote.ts'
 import type { Partition } from '../log/partition.ts'
 import type { Replica } from '../replica/replica.ts'
-import { Wakeups } from '../replica/wakeups.ts'
+
+/** A leader change wakes at most this many callers at once. The others wait for their timeout. */
+export const WATCHERS_MAX = 10_000
 
 /** What the registry needs of a group; the controller's group is one as well as each partition. */
 export type AnyReplica = Pick<
@@ -32,7 +35,7 @@ export class Registry {
   readonly #replicas = new Map<GroupId, AnyReplica>()
   readonly #partitions = new Map<GroupId, Partition>()
   /** Who waits for a group to get a leader. */
-  readonly leaderChanges = new Wakeups<GroupId>()
+  readonly leaderChanges = new Waiters<GroupId>({ wakeMax: WATCHERS_MAX })
   /** Of replicas that are gone: what was counted counts on. */
   #formerRepairedCount = 0
   #links: LinkView | undefined

@@ -1,78 +1,54 @@
+import type { Timers } from '../../time/clock.ts'
+import { Waiters } from '../../time/waiters.ts'
 import { invariant } from '../../types/invariant.ts'
 import type { SynodError } from '../../errors.ts'
 import { outcomeUnknown, REFUSALS } from '../replica/proposals.ts'
 
-/** Appends of one partition that want all replicas in sync to have them; more are refused as 'overloaded'. */
-export const FULL_ACKS_MAX = 10_000
+/** The limit of concurrent `acks=all` appends per partition. */
+export const ALL_ACKS_MAX = 10_000
 
-interface FullAck {
-  readonly slot: number
-  resolve(): void
-  reject(error: SynodError): void
-}
-
-/** One append's place, taken before anything is proposed so that the refusal is a certain one. */
-export interface FullAckPlace {
-  /** Resolves when every replica in sync has the slot on disk. Error: 'outcome-unknown', though a majority has it. */
-  wait(slot: number, timeoutMs: number): Promise<void>
-  release(): void
-}
-
-/** Those who wait with `acks=all` for more than a majority (docs/protocol.md#accept). */
+/** Appends with `acks=all` that wait for all in-sync replicas (docs/protocol.md#accept). */
 export class AllInSyncAcks {
-  readonly #waiting = new Set<FullAck>()
-  readonly #later: (run: () => void, delayMs: number) => { cancel(): void }
-  #placeCount = 0
+  readonly #waiters = new Waiters<number>()
+  readonly #clock: Timers
+  #reservedCount = 0
 
-  constructor(later: (run: () => void, delayMs: number) => { cancel(): void }) {
-    this.#later = later
+  constructor(clock: Timers) {
+    this.#clock = clock
   }
 
-  /** Those who wait now. */
   get count(): number {
-    return this.#waiting.size
+    return this.#waiters.count
   }
 
-  reserve(): FullAckPlace {
-    if (this.#placeCount >= FULL_ACKS_MAX) throw REFUSALS.full()
-    this.#placeCount++
-    return {
-      wait: (slot, timeoutMs) => this.#wait(slot, timeoutMs),
-      release: () => {
-        invariant(this.#placeCount > 0, 'A place is released once.')
-        this.#placeCount--
-      },
-    }
+  /** Call this before proposing, so that the error 'overloaded' guarantees that nothing was stored. */
+  reserve(): void {
+    if (this.#reservedCount >= ALL_ACKS_MAX) throw REFUSALS.full()
+    this.#reservedCount++
   }
 
-  /** Every replica in sync has everything up to `slot` on disk. */
+  release(): void {
+    invariant(this.#reservedCount > 0, 'A reservation is released once.')
+    this.#reservedCount--
+  }
+
+  /** Resolves when the slot is durable on all in-sync replicas. Error: 'outcome-unknown'. */
+  wait(slot: number, timeoutMs: number): Promise<void> {
+    const error = () => onlyOnMajority('The request timed out')
+    return this.#waiters.wait(slot, { clock: this.#clock, ms: timeoutMs, error })
+  }
+
+  /** All slots up to `slot` are durable on all in-sync replicas. */
   reached(slot: number): void {
-    for (const ack of this.#waiting) if (ack.slot <= slot) ack.resolve()
+    this.#waiters.wakeThrough(slot)
   }
 
-  /** Nobody here can tell any more: the leader changed, or the partition stops. */
+  /** This replica lost leadership or stopped, so it no longer tracks the followers. */
   giveUp(): void {
-    for (const ack of this.#waiting) ack.reject(notByAll('The leader changed'))
-  }
-
-  #wait(slot: number, timeoutMs: number): Promise<void> {
-    return new Promise((resolve, reject) => {
-      const settle = (end: () => void) => {
-        timer.cancel()
-        this.#waiting.delete(ack)
-        end()
-      }
-      const ack: FullAck = {
-        slot,
-        resolve: () => settle(resolve),
-        reject: (error) => settle(() => reject(error)),
-      }
-      const timer = this.#later(() => ack.reject(notByAll('The time was over')), timeoutMs)
-      this.#waiting.add(ack)
-    })
+    this.#waiters.rejectAll(onlyOnMajority('The leader changed'))
   }
 }
 
-function notByAll(why: string): SynodError {
-  return outcomeUnknown(`${why} before all replicas in sync had the records; a majority has them.`)
+function onlyOnMajority(cause: string): SynodError {
+  return outcomeUnknown(`${cause} before all in-sync replicas had the records; a majority has them.`)
 }

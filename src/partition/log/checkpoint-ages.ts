@@ -1,6 +1,6 @@
 import type { ClusterTime } from '../../detector/cluster-time.ts'
 import type { Checkpoint } from '../../paxos/state.ts'
-import type { LoopClock } from '../replica/loop.ts'
+import type { Clock } from '../../time/clock.ts'
 import type { TimeSteps } from '../records/time-steps.ts'
 
 export type RecordTime = Pick<ClusterTime, 'nowMs' | 'settlesInMs'>
@@ -15,11 +15,11 @@ interface Checkpoints {
  * any wall clock says. Their dates can make them older, but only once the cluster's time has settled.
  */
 export class CheckpointAges {
-  readonly #clock: LoopClock
+  readonly #clock: Clock
   readonly #steps: TimeSteps
   readonly #seenAtMs = new WeakMap<Checkpoint, number>()
 
-  constructor(clock: LoopClock, steps: TimeSteps) {
+  constructor(clock: Clock, steps: TimeSteps) {
     this.#clock = clock
     this.#steps = steps
   }

@@ -1,6 +1,6 @@
 import type { PaxosTuning } from '../../paxos/options.ts'
-import type { LoopClock } from '../replica/loop.ts'
 import type { Paxos } from '../../paxos/paxos.ts'
+import type { Clock } from '../../time/clock.ts'
 
 /** The newest slot that was known to be chosen at some moment, and when that was. */
 interface Mark {
@@ -14,13 +14,13 @@ interface Mark {
  */
 export class OwnLag {
   readonly #paxos: Pick<Paxos, 'commit' | 'leader' | 'progress' | 'role'>
-  readonly #clock: Pick<LoopClock, 'nowMs'>
+  readonly #clock: Pick<Clock, 'nowMs'>
   #tuning: PaxosTuning
   #mark: Mark | undefined
 
   constructor(
     paxos: Pick<Paxos, 'commit' | 'leader' | 'progress' | 'role'>,
-    clock: Pick<LoopClock, 'nowMs'>,
+    clock: Pick<Clock, 'nowMs'>,
     tuning: PaxosTuning,
   ) {
     this.#paxos = paxos

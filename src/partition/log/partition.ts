@@ -1,8 +1,9 @@
+import { Waiters } from '../../time/waiters.ts'
 import type { GroupId, Replica as ReplicaId } from '../../types/ids.ts'
 import { slot } from '../../types/ids.ts'
 import type { CommittedBatch } from '../../types/record.ts'
 import type { TopicConfig } from '../../types/topic-settings.ts'
-import type { SynodError } from '../../errors.ts'
+import { SynodError } from '../../errors.ts'
 import type { PaxosTuning } from '../../paxos/options.ts'
 import { DEFAULT_TUNING } from '../../paxos/options.ts'
 import { ENTRY_KIND, type Entry, type EntryKind, type RecoveredState } from '../../paxos/state.ts'
@@ -22,7 +23,6 @@ import type { ReplicaHost } from '../replica/replica-host.ts'
 import type { TailCache, TailCacheView } from './tail-cache.ts'
 import { nextAppendTime } from '../records/time-steps.ts'
 import { Trimming } from './trimming.ts'
-import { Waiters } from './waiters.ts'
 
 export interface PartitionRead {
   readonly batches: readonly CommittedBatch[]
@@ -60,6 +60,8 @@ export interface PartitionOptions {
 
 /** Marks read at once from the index when the cache cannot serve. */
 const MARKS_COUNT_MAX = 512
+/** The limit of readers that wait for new records of one partition. */
+const READERS_MAX = 100_000
 
 /** One partition of a topic on this broker: records in, offsets out, committed batches to read. */
 export class Partition {
@@ -68,7 +70,7 @@ export class Partition {
   readonly #machine: RecordMachine
   readonly #options: PartitionOptions
   readonly #cache: TailCacheView
-  readonly #waiters = new Waiters()
+  readonly #waiters = new Waiters<number>({ total: { max: READERS_MAX, error: tooManyReaders } })
   readonly #allInSyncAcks: AllInSyncAcks
   readonly #trimming: Trimming
   readonly #ownLag: OwnLag
@@ -90,7 +92,7 @@ export class Partition {
     this.#stampedMs = options.lastAppendedAtMs
     this.#toldHighWatermark = options.nextOffset
     const { clock } = options.host.loop
-    this.#allInSyncAcks = new AllInSyncAcks((run, delayMs) => clock.later(run, delayMs))
+    this.#allInSyncAcks = new AllInSyncAcks(clock)
     this.replica = new Replica<AppliedBatch>({
       group: options.group,
       self: options.self,
@@ -153,16 +155,16 @@ export class Partition {
     if (options.acks === 'majority') return outcomeOf((await this.#propose(value, options.timeoutMs)).result)
     const { clock } = this.#options.host.loop
     const deadlineMs = clock.nowMs() + options.timeoutMs
-    const place = this.#allInSyncAcks.reserve()
+    this.#allInSyncAcks.reserve()
     try {
       const { result, slot: at } = await this.#propose(value, options.timeoutMs)
       const outcome = outcomeOf(result)
-      const isOnAll = place.wait(at, deadlineMs - clock.nowMs())
+      const isOnAll = this.#allInSyncAcks.wait(at, deadlineMs - clock.nowMs())
       this.#checkFullAcks()
       await isOnAll
       return outcome
     } finally {
-      place.release()
+      this.#allInSyncAcks.release()
     }
   }
 
@@ -171,7 +173,7 @@ export class Partition {
     const from = bounds.fromOffset
     this.#checkHeld(from)
     if (from >= this.highWatermark && bounds.waitMs > 0)
-      await this.#waitFor(from, bounds.waitMs, bounds.signal)
+      await this.#waiters.next(from, bounds.waitMs, this.#options.host.loop.clock, bounds.signal)
     if (this.#stopError !== undefined) throw this.#stopError
     const batches = from < this.highWatermark ? await this.#unlessStopped(() => this.#held(from, bounds)) : []
     return { batches, logStart: this.logStart, highWatermark: this.highWatermark }
@@ -205,7 +207,7 @@ export class Partition {
   stop(error: SynodError): void {
     this.#stopError = error
     this.replica.stop(error)
-    this.#waiters.wakeAll()
+    this.#waiters.wakeThrough(Infinity)
     this.#allInSyncAcks.giveUp()
     this.#cache.clear()
   }
@@ -271,22 +273,7 @@ export class Partition {
     const highWatermark = this.highWatermark
     if (highWatermark === this.#toldHighWatermark) return
     this.#toldHighWatermark = highWatermark
-    this.#waiters.advanced(highWatermark)
-  }
-
-  #waitFor(offset: number, waitMs: number, signal: AbortSignal | undefined): Promise<void> {
-    if (signal?.aborted) return Promise.resolve()
-    return new Promise((resolve) => {
-      const done = () => {
-        timer.cancel()
-        signal?.removeEventListener('abort', done)
-        stopWaiting()
-        resolve()
-      }
-      const stopWaiting = this.#waiters.add(offset, done)
-      const timer = this.#options.host.loop.clock.later(done, waitMs)
-      signal?.addEventListener('abort', done, { once: true })
-    })
+    this.#waiters.wakeThrough(highWatermark - 1)
   }
 
   async #batchesFrom(from: number, piece: Piece): Promise<readonly CommittedBatch[]> {
@@ -338,4 +325,11 @@ function tuningOf(config: TopicConfig): PaxosTuning {
     maxLagSlots: config.maxLagSlots,
     minInSync: config.minInSync ?? undefined,
   }
+}
+
+function tooManyReaders(): SynodError {
+  return new SynodError('overloaded', `${READERS_MAX} readers are already waiting for this partition.`, {
+    hint: 'Read from another broker, or without waiting.',
+    retryAfterMs: 1_000,
+  })
 }

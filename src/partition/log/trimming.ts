@@ -1,9 +1,9 @@
 import { SynodError } from '../../errors.ts'
 import { ENTRY_KIND } from '../../paxos/state.ts'
 import { encodeTrim, type Trim } from '../../paxos/trim/trim-body.ts'
+import type { Clock } from '../../time/clock.ts'
 import type { TopicConfig } from '../../types/topic-settings.ts'
 import { CheckpointAges, type RecordTime } from './checkpoint-ages.ts'
-import type { LoopClock } from '../replica/loop.ts'
 import type { AppliedBatch, RecordMachine } from '../records/record-machine.ts'
 import type { Replica } from '../replica/replica.ts'
 import { isFull, nextStep, type Holdings } from './retention.ts'
@@ -22,7 +22,7 @@ const KEY_BYTES = 120
 export class Trimming {
   readonly #replica: Replica<AppliedBatch>
   readonly #machine: RecordMachine
-  readonly #clock: LoopClock
+  readonly #clock: Clock
   readonly #time: RecordTime
   readonly #ages: CheckpointAges
   #config: TopicConfig
@@ -34,7 +34,7 @@ export class Trimming {
     readonly replica: Replica<AppliedBatch>
     readonly machine: RecordMachine
     readonly config: TopicConfig
-    readonly clock: LoopClock
+    readonly clock: Clock
     readonly time: RecordTime
   }) {
     this.#replica = options.replica

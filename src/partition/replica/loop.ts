@@ -1,4 +1,5 @@
 import type { Moment } from '../../paxos/effects.ts'
+import type { Clock } from '../../time/clock.ts'
 import { DeadlineHeap } from './deadline-heap.ts'
 
 /** Who takes turns in the loop. */
@@ -7,17 +8,6 @@ export interface TurnTaker {
   takeTurn(moment: Moment): number | undefined
   /** Proposes what waits; called when the disk's writer is idle, after every taker's turn. Returns as `takeTurn` does. */
   offerProposals(moment: Moment): number | undefined
-}
-
-/** Time and chance, from outside so that whole brokers can run in virtual time. */
-export interface LoopClock {
-  /** Monotonic. */
-  nowMs(): number
-  random(): number
-  moment(): Moment
-  /** Runs soon, after what already waits to run. */
-  soon(run: () => void): void
-  later(run: () => void, delayMs: number): { cancel(): void }
 }
 
 /**
@@ -32,7 +22,7 @@ export const TURN_MS_MAX = 50
  * replicas work off everything that has come in. Groups that nobody woke cost nothing.
  */
 export class Loop {
-  readonly clock: LoopClock
+  readonly clock: Clock
   readonly #awake = new Set<TurnTaker>()
   readonly #proposing = new Set<TurnTaker>()
   readonly #deadlines = new DeadlineHeap<TurnTaker>()
@@ -41,7 +31,7 @@ export class Loop {
   #isStopped = false
   #timer: { atMs: number; cancel(): void } | undefined
 
-  constructor(clock: LoopClock, isWriterIdle: () => boolean) {
+  constructor(clock: Clock, isWriterIdle: () => boolean) {
     this.clock = clock
     this.#isWriterIdle = isWriterIdle
   }

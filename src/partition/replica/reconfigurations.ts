@@ -1,6 +1,6 @@
 import { SynodError } from '../../errors.ts'
 import type { ReconfigureRefusal } from '../../paxos/effects.ts'
-import type { LoopClock } from './loop.ts'
+import type { Clock } from '../../time/clock.ts'
 import { REFUSALS } from './proposals.ts'
 
 /** Who wants to change a group's voters, at once; more are refused as 'overloaded'. */
@@ -20,7 +20,7 @@ interface Asked {
 export class Reconfigurations {
   readonly #asked = new Map<number, Asked>()
 
-  ask(token: number, timeoutMs: number, clock: Pick<LoopClock, 'later'>): Promise<Reconfigured> {
+  ask(token: number, timeoutMs: number, clock: Pick<Clock, 'later'>): Promise<Reconfigured> {
     return new Promise((resolve, reject) => {
       if (this.#asked.size >= RECONFIGURATIONS_MAX) return reject(REFUSALS.full())
       const timer = clock.later(() => this.#settle(token)?.reject(unknown()), timeoutMs)

@@ -1,5 +1,5 @@
+import { Waiters } from '../../time/waiters.ts'
 import type { BrokerId, GroupId } from '../../types/ids.ts'
-import { Wakeups } from '../replica/wakeups.ts'
 
 /** An append that is on its way. */
 export interface Sending {
@@ -38,7 +38,7 @@ const HOLD_UP_MS = 250
  */
 export class AppendSequencer {
   /** Who waits for its turn is woken when it may have come. */
-  readonly turns = new Wakeups<Sending>()
+  readonly turns = new Waiters<Sending>()
   readonly #lines = new Map<GroupId, Line>()
   readonly #isReachable: (broker: BrokerId) => boolean
 

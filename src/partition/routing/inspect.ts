@@ -1,3 +1,4 @@
+import type { Clock } from '../../time/clock.ts'
 import type { BrokerId, GroupId, Replica } from '../../types/ids.ts'
 import type { PartitionPlacement, Topic } from '../../types/topic.ts'
 import { SynodError } from '../../errors.ts'
@@ -6,7 +7,6 @@ import type { VoterProgress } from '../../paxos/options.ts'
 import type { Role } from '../../paxos/state.ts'
 import type { LogStore } from '../../storage/log-store.ts'
 import { decodeJson, encodeJson } from './forward.ts'
-import type { LoopClock } from '../replica/loop.ts'
 import type { Registry } from '../hosting/registry.ts'
 import type { Router } from './router.ts'
 
@@ -42,14 +42,14 @@ export class Inspector {
   readonly #registry: Registry
   readonly #router: Router
   readonly #store: Pick<LogStore, 'groupBytes'>
-  readonly #clock: LoopClock
+  readonly #clock: Clock
 
   constructor(options: {
     self: BrokerId
     registry: Registry
     router: Router
     store: Pick<LogStore, 'groupBytes'>
-    clock: LoopClock
+    clock: Clock
   }) {
     this.#self = options.self
     this.#registry = options.registry

@@ -1,9 +1,9 @@
+import type { Clock } from '../../time/clock.ts'
 import type { BrokerId, GroupId } from '../../types/ids.ts'
 import { SynodError, type ErrorCode } from '../../errors.ts'
 import { majority } from '../../paxos/quorum.ts'
 import { PeerLost, PeerUnreachable, type Transport } from '../../transport/transport.ts'
 import { PeerAbortSignals } from './peer-abort-signals.ts'
-import type { LoopClock } from '../replica/loop.ts'
 import type { Registry } from '../hosting/registry.ts'
 import { AppendSequencer, type Sending } from './append-sequencer.ts'
 
@@ -71,7 +71,7 @@ export class Router {
   readonly #self: BrokerId
   readonly #registry: Registry
   readonly #transport: Transport
-  readonly #clock: LoopClock
+  readonly #clock: Clock
   readonly #isAlive: (broker: BrokerId) => boolean
   readonly #hints = new Map<GroupId, BrokerId>()
   readonly #abortSignals = new PeerAbortSignals()
@@ -81,7 +81,7 @@ export class Router {
     self: BrokerId
     registry: Registry
     transport: Transport
-    clock: LoopClock
+    clock: Clock
     isAlive: (broker: BrokerId) => boolean
   }) {
     this.#self = options.self
@@ -185,10 +185,10 @@ export class Router {
       }
       const leftMs = Math.min(search.giveUpMs, endMs) - this.#clock.nowMs()
       if (leftMs <= 0) throw this.#givenUp(routed, search)
-      const later = (run: () => void, delayMs: number) => this.#clock.later(run, delayMs)
       const waitMs = isNext ? Math.min(leftMs, RETRY_MS) : leftMs
-      if (sending !== undefined && (isHeldUp || !isNext)) await this.#order.turns.next(sending, waitMs, later)
-      else await this.#registry.leaderChanges.next(routed.group, waitMs, later)
+      if (sending !== undefined && (isHeldUp || !isNext))
+        await this.#order.turns.next(sending, waitMs, this.#clock)
+      else await this.#registry.leaderChanges.next(routed.group, waitMs, this.#clock)
     }
   }
 

@@ -3,7 +3,7 @@ import { test } from 'node:test'
 import { SynodError } from '../../../src/errors.ts'
 import { TopicFollower, type Chunk, type FollowOptions } from '../../../src/gateway/follow/follow.ts'
 import type { Log, ReadRequest } from '../../../src/gateway/ports.ts'
-import { systemTimers } from '../../../src/gateway/server/timers.ts'
+import { SYSTEM_CLOCK } from '../../../src/time/clock.ts'
 import type { Topic } from '../../../src/types/topic.ts'
 import { eventually } from '../../support/eventually.ts'
 import { fakePorts, type FakePorts } from '../fakes.ts'
@@ -12,7 +12,7 @@ import { VirtualTimers } from './virtual-timers.ts'
 const defaults: FollowOptions = {
   ends: undefined,
   bytesMax: 4_096,
-  timers: systemTimers,
+  timers: SYSTEM_CLOCK,
   findTopic: undefined,
 }
 

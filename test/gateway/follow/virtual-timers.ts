@@ -1,4 +1,4 @@
-import type { Timers } from '../../../src/gateway/server/timers.ts'
+import type { Timers } from '../../../src/time/clock.ts'
 
 interface Pending {
   readonly atMs: number
@@ -18,10 +18,10 @@ export class VirtualTimers implements Timers {
     return this.#nowMs
   }
 
-  after(delayMs: number, call: () => void): () => void {
+  later(call: () => void, delayMs: number): { cancel(): void } {
     const pending = { atMs: this.#nowMs + delayMs, call }
     this.#pending.add(pending)
-    return () => void this.#pending.delete(pending)
+    return { cancel: () => void this.#pending.delete(pending) }
   }
 
   /** Time passes and nothing is called, as when the process is stopped: what became due is called late. */

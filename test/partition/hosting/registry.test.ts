@@ -1,8 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { LinkView } from '../../../src/paxos/link-view.ts'
-import { Registry, type AnyReplica } from '../../../src/partition/hosting/registry.ts'
-import { WATCHERS_MAX } from '../../../src/partition/replica/wakeups.ts'
+import { Registry, WATCHERS_MAX, type AnyReplica } from '../../../src/partition/hosting/registry.ts'
 import { brokerId, groupId, type BrokerId } from '../../../src/types/ids.ts'
 import { VirtualClock } from '../../support/virtual-clock.ts'
 
@@ -26,8 +25,7 @@ function fakeReplica(group: number, voters: readonly number[]) {
 function open() {
   const clock = new VirtualClock()
   const registry = new Registry()
-  const next = (waitMs: number) =>
-    registry.leaderChanges.next(GROUP, waitMs, (run, delayMs) => clock.later(run, delayMs))
+  const next = (waitMs: number) => registry.leaderChanges.next(GROUP, waitMs, clock)
   return { clock, registry, next }
 }
 

@@ -1,7 +1,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 
 import { SynodError } from '../../../errors.ts'
-import type { Timers } from '../../server/timers.ts'
+import type { Timers } from '../../../time/clock.ts'
 import type { RequestContext } from '../../server/context.ts'
 
 interface InflowParts {
@@ -83,10 +83,9 @@ export class Inflow {
   async change(): Promise<void> {
     const { timers, context } = this.#parts
     const leftMs = context.options.bodyTimeoutMs - (timers.nowMs() - (this.#stuckSinceMs ?? 0))
-    const cancel =
-      this.#stuckSinceMs === undefined ? () => undefined : timers.after(Math.max(0, leftMs), this.#wake)
+    const timer = this.#stuckSinceMs === undefined ? undefined : timers.later(this.#wake, Math.max(0, leftMs))
     await new Promise<void>((resolve) => (this.#resolve = resolve))
-    cancel()
+    timer?.cancel()
   }
 
   wake(): void {

@@ -3,7 +3,7 @@ import type { ServerResponse } from 'node:http'
 import { jsonLine } from '../../../types/json-line.ts'
 import type { GatewayOptions } from '../../options.ts'
 import type { Problem } from '../../problem.ts'
-import type { Timers } from '../../server/timers.ts'
+import type { Timer, Timers } from '../../../time/clock.ts'
 import { abortWithProblem, sendProblem, streamHeaders } from '../../server/response.ts'
 import type { ByteBudget } from '../../server/byte-budget.ts'
 import { HeldReceipts, isBehindHalfDuplexProxy, tooManyHeldReceipts } from './held-receipts.ts'
@@ -26,7 +26,7 @@ export class IngestResponse {
   readonly #parts: ResponseParts
   /** Set while receipts must wait for the end of the upload. */
   #held: HeldReceipts | undefined
-  #cancelEarlyHead: (() => void) | undefined
+  #earlyHeadTimer: Timer | undefined
 
   constructor(response: ServerResponse, parts: ResponseParts) {
     this.#response = response
@@ -46,16 +46,16 @@ export class IngestResponse {
     if (request.headers['content-length'] !== undefined) return
     // After `100 Continue` the body needs another round trip.
     const silenceMs = this.#parts.options.ingestSilenceMs * (awaitsContinue ? 2 : 1)
-    this.#cancelEarlyHead = this.#parts.timers.after(silenceMs, () => {
+    this.#earlyHeadTimer = this.#parts.timers.later(() => {
       this.#sendHead()
       this.#response.flushHeaders()
-    })
+    }, silenceMs)
   }
 
   /** A record has arrived. Its outcome decides the status, however long that takes. */
   holdHead(): void {
-    this.#cancelEarlyHead?.()
-    this.#cancelEarlyHead = undefined
+    this.#earlyHeadTimer?.cancel()
+    this.#earlyHeadTimer = undefined
   }
 
   sendReceipts(lines: string): void {

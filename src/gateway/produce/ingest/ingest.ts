@@ -2,7 +2,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http'
 
 import { SynodError } from '../../../errors.ts'
 import type { Topic } from '../../../types/topic.ts'
-import { systemTimers, type Timers } from '../../server/timers.ts'
+import { SYSTEM_CLOCK, type Timers } from '../../../time/clock.ts'
 import { checkSize, placeOf, recordBytesMax, termsOf } from '../../records/append.ts'
 import type { PlacedDraft, ProduceParts, Terms } from '../../records/append.ts'
 import { parseRecord } from '../../records/batch-body.ts'
@@ -54,7 +54,7 @@ export async function handleIngest(
   const { query } = input
   if (redirectedUnread(request, response, context, { query, topic, partitions })) return
   if (context.closing.aborted) throw draining()
-  const timers = input.timers ?? systemTimers
+  const timers = input.timers ?? SYSTEM_CLOCK
   const inflow = new Inflow(request, response, { context, timers })
   const answer = new IngestResponse(response, { ...context, timers, wantsReceipts })
   answer.invite(input.awaitsContinue)

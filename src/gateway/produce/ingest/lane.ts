@@ -4,7 +4,7 @@ import { invariant } from '../../../types/invariant.ts'
 import type { StoredRecord } from '../../../types/record.ts'
 import type { Topic } from '../../../types/topic.ts'
 import type { AppendReceipt } from '../../ports.ts'
-import type { Timers } from '../../server/timers.ts'
+import { sleep, type Timers } from '../../../time/clock.ts'
 import { append, receiptJson } from '../../records/append.ts'
 import type { StoredAt, Terms } from '../../records/append.ts'
 import { BATCH_RECORDS_MAX } from '../../records/batch-body.ts'
@@ -126,7 +126,7 @@ export class Lane {
         const isTransient = isUnknown ? isRecognised : PASSING.has(error.code)
         // What an earlier try may have stored is not told to be missing because the last one was refused.
         if (!isTransient || timers.nowMs() >= endMs || this.#parts.isStopped()) throw lost ?? error
-        await new Promise<void>((resolve) => timers.after(error.retryAfterMs ?? PAUSE_MS, resolve))
+        await sleep(timers, error.retryAfterMs ?? PAUSE_MS)
       }
     }
   }

@@ -3,7 +3,7 @@ import type { CommittedBatch, RecordDraft, StoredRecord } from '../../../types/r
 import type { Topic } from '../../../types/topic.ts'
 import type { Freshness, Log, ReadResult } from '../../ports.ts'
 import { retryFor } from '../../follow/retry.ts'
-import type { Timers } from '../../server/timers.ts'
+import type { Timers } from '../../../time/clock.ts'
 
 /** Records looked through in one step back from the end. */
 const STEP_RECORDS = 10_000

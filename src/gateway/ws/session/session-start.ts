@@ -4,7 +4,7 @@ import type { Ports } from '../../ports.ts'
 import { resolveCursor, resolvePlan } from '../../follow/resolve-plan.ts'
 import { CURSOR_PREFIX } from '../../follow/start-position.ts'
 import { findTarget } from '../../follow/target.ts'
-import type { Timers } from '../../server/timers.ts'
+import type { Timers } from '../../../time/clock.ts'
 
 /** Where a subscription begins. */
 export interface SessionStart {

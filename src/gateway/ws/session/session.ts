@@ -1,7 +1,7 @@
 import { SynodError } from '../../../errors.ts'
 import type { SessionParts } from './session-parts.ts'
 import { toProblem } from '../../problem.ts'
-import type { Timers } from '../../server/timers.ts'
+import type { Timers } from '../../../time/clock.ts'
 import { CLOSE_CODE, findsNoQuorum } from '../close-code.ts'
 import type { WebSocketConnection } from '../connection.ts'
 import { SERVER_FRAME_BYTES_MAX } from '../frame-size.ts'
