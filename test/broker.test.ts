@@ -56,7 +56,7 @@ test('a broker alone is a cluster: it stores, serves, stops, and comes back with
   assert.equal((await json(posted))['offset'], 0)
   const metrics = await (await fetch(`${first.publicUrl}/metrics`)).text()
   assert.match(metrics, /^synod_consistency_checks_total 0$/m, 'A broker alone has nobody to compare with.')
-  assert.match(metrics, /^synod_digest_differences_total 0$/m)
+  assert.match(metrics, /^synod_consistency_check_failures_total 0$/m)
   await first.stop()
   await first.done
   await assert.rejects(fetch(`${first.publicUrl}/readyz`))

@@ -15,12 +15,12 @@ export function describeMetrics(
   gauge('replicas', 'Partitions that this broker holds a replica of.', () => registry.replicaCount)
   gauge('leaders', 'Partitions that this broker leads.', () => registry.leaderCount)
   counter(
-    'digests_sent_total',
+    'consistency_checks_total',
     'Messages by which this broker told others what it holds, for comparison.',
     () => engine.digests.sentCount,
   )
   counter(
-    'digest_differences_total',
+    'consistency_check_failures_total',
     'Times at which another broker held something else at the same slot: never, unless data is damaged.',
     () => engine.digests.differenceCount,
   )

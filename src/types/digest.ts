@@ -1,26 +1,27 @@
 import type { GroupId, Slot } from './ids.ts'
 
-/** What a replica holds of its group: how far it is, and what stands for all that lies below. Equal places, equal replicas. */
-export interface Place {
+/** A summary of the log that a replica has applied. Replicas with equal positions hold the same data. */
+export interface AppliedPosition {
   readonly group: GroupId
-  /** The slot applied last: everything up to it is known to be chosen. */
+  /** The last applied slot. */
   readonly slot: Slot
-  /** The chain value at that slot; it stands for every entry up to it. u32. */
+  /** The running checksum (u32) of all entries up to that slot. */
   readonly chain: number
   /** The offset after that slot; 0 in a group that holds no records. */
   readonly nextOffset: number
 }
 
 /**
- * `tell`: this is where I am. `reply`: you are behind me, and this is where I am. `confirm`: I was at the place that you told, and
- * held this there.
+ * - `probe`: the sender's current position.
+ * - `reply`: the same, in response to a probe from a replica that is behind.
+ * - `ack`: the sender's position at the slot that it was probed with.
  */
-export type DigestKind = 'tell' | 'reply' | 'confirm'
+export type DigestKind = 'probe' | 'reply' | 'ack'
 
-/** What one broker tells another about the groups that both hold, at most `DIGEST_PLACES_MAX` at once. */
+/** One message of a consistency check: positions of groups that both brokers host. */
 export interface Digest {
   readonly kind: DigestKind
-  readonly places: readonly Place[]
+  readonly positions: readonly AppliedPosition[]
 }
 
-export const DIGEST_PLACES_MAX = 64
+export const DIGEST_POSITIONS_MAX = 64

@@ -1,5 +1,5 @@
 import { ConsistencyChecks, type ComparedReplica } from '../../src/partition/hosting/consistency-checks.ts'
-import type { Digest, Place } from '../../src/types/digest.ts'
+import type { Digest, AppliedPosition } from '../../src/types/digest.ts'
 import { brokerId, groupId, slot, type BrokerId, type GroupId } from '../../src/types/ids.ts'
 import { VirtualClock } from '../support/virtual-clock.ts'
 
@@ -9,7 +9,7 @@ export interface Held {
   nextOffset: number
 }
 
-/** One broker with groups whose places the test sets; what it sends arrives at once, unless the test loses it. */
+/** One broker with groups whose positions the test sets; what it sends arrives at once, unless the test loses it. */
 class ComparedBroker {
   readonly id: BrokerId
   readonly digests: ConsistencyChecks
@@ -62,7 +62,7 @@ class ComparedBroker {
           fromSlot: slot(0),
         },
       },
-      place: placeOf(group, this.groups.get(group)!),
+      position: placeOf(group, this.groups.get(group)!),
       told: (from, commitThere) => void this.told.push({ group, from, commit: commitThere }),
     }
   }
@@ -77,7 +77,7 @@ export class Compared {
   loses: (from: number, to: number, digest: Digest) => boolean = () => false
 
   constructor(size = 3) {
-    this.voters = Array.from({ length: size }, (_, place) => brokerId(place + 1))
+    this.voters = Array.from({ length: size }, (_, position) => brokerId(position + 1))
     this.brokers = this.voters.map((id) => new ComparedBroker(id, this))
     for (const { digests } of this.brokers) digests.start()
   }
@@ -93,7 +93,8 @@ export class Compared {
 
   /** Puts a group's replicas where they stand, in the order of the brokers. */
   hold(group: number, ...held: readonly Held[]): void {
-    for (const [place, each] of held.entries()) this.brokers[place]!.groups.set(groupId(group), { ...each })
+    for (const [position, each] of held.entries())
+      this.brokers[position]!.groups.set(groupId(group), { ...each })
   }
 
   /** ConsistencyChecks since the last call. */
@@ -106,6 +107,6 @@ export function at(commit: number, chain = commit * 11, nextOffset = commit * 2)
   return { commit, chain, nextOffset }
 }
 
-export function placeOf(group: number, held: Held): Place {
+export function placeOf(group: number, held: Held): AppliedPosition {
   return { group: groupId(group), slot: slot(held.commit), chain: held.chain, nextOffset: held.nextOffset }
 }

@@ -36,7 +36,7 @@ export function openDigests(broker: Comparing): ConsistencyChecks {
     replica: (group) => hosts.get(group),
     isAlive: (other) => broker.isAlive(other),
     send: (to, digest) => {
-      for (const place of digest.places) scene.oracles.told(id, place)
+      for (const position of digest.positions) scene.oracles.told(id, position)
       broker.transmit(to, digest)
     },
     error: (sentence) => scene.failed(new Violation('I7', sentence)),

@@ -1,5 +1,5 @@
 import { crc32 } from 'node:zlib'
-import type { Place } from '../../src/types/digest.ts'
+import type { AppliedPosition } from '../../src/types/digest.ts'
 import { slot, type BrokerId, type GroupId, type Slot } from '../../src/types/ids.ts'
 import { unreachable } from '../../src/types/invariant.ts'
 import { sameBallot, type Ballot } from '../../src/paxos/ballot.ts'
@@ -36,7 +36,7 @@ export interface Surroundings {
   stepped(host: GroupHost): void
   noteApply(host: GroupHost, entry: Entry): void
   /** A replica stands here now. */
-  applied(place: Place): void
+  applied(position: AppliedPosition): void
   noteRole(host: GroupHost, effect: Extract<Effect, { kind: 'role' }>): void
   /** Runs the rest of something asynchronous, unless the broker has stopped meanwhile. */
   resume(run: () => void): void
@@ -93,7 +93,7 @@ export class GroupHost {
     this.broker = broker
   }
 
-  get place(): Place {
+  get position(): AppliedPosition {
     const { nextOffset } = this.machine
     return { group: this.group, slot: this.appliedSlot, chain: this.appliedChain, nextOffset }
   }
@@ -275,7 +275,7 @@ export class GroupHost {
       marks,
       rows: machine.takeRows(),
     })
-    broker.applied(this.place)
+    broker.applied(this.position)
     if (entry.kind === ENTRY_KIND.TRIM) {
       const parts = [...encodeRows(machine.allRows(), broker.partBytesMax)]
       const facts = { offset: nextOffset, lastAppendedAtMs, logBytes }
@@ -307,7 +307,7 @@ export class GroupHost {
       rows,
       isReset: true,
     })
-    broker.applied(this.place)
+    broker.applied(this.position)
     for (const [at, { waiting }] of this.appended) {
       if (at > this.appliedSlot) continue
       this.appended.delete(at)

@@ -4,7 +4,7 @@ import { fieldsOf, MESSAGE_TYPES, type FieldForm } from '../../src/transport/cod
 import type { Message, MessageKind } from '../../src/paxos/messages.ts'
 import { ENTRY_KIND } from '../../src/paxos/state.ts'
 import type { Heartbeat } from '../../src/detector/heartbeat.ts'
-import { DIGEST_PLACES_MAX, type Digest } from '../../src/types/digest.ts'
+import { DIGEST_POSITIONS_MAX, type Digest } from '../../src/types/digest.ts'
 import { groupId, slot, storeId, type BrokerId } from '../../src/types/ids.ts'
 
 const u32 = fc.oneof(fc.nat(100), fc.integer({ min: 0, max: 0xffffffff }), fc.constant(0xffffffff))
@@ -102,15 +102,15 @@ export const arbitraryHeartbeat: Arbitrary<Heartbeat> = fc.record({
 })
 
 export const arbitraryDigest: Arbitrary<Digest> = fc.record({
-  kind: fc.constantFrom('tell', 'reply', 'confirm'),
-  places: fc.array(
+  kind: fc.constantFrom('probe', 'reply', 'ack'),
+  positions: fc.array(
     fc.record({
       group: u32.map(groupId),
       slot: count.map(slot),
       chain: u32,
       nextOffset: count,
     }),
-    { maxLength: DIGEST_PLACES_MAX },
+    { maxLength: DIGEST_POSITIONS_MAX },
   ),
 })
 

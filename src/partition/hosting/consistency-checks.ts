@@ -1,11 +1,16 @@
 import type { Clock, Timer } from '../../time/clock.ts'
 import { Ticker } from '../../time/ticker.ts'
-import { DIGEST_PLACES_MAX, type Digest, type DigestKind, type Place } from '../../types/digest.ts'
+import {
+  DIGEST_POSITIONS_MAX,
+  type Digest,
+  type DigestKind,
+  type AppliedPosition,
+} from '../../types/digest.ts'
 import type { BrokerId, GroupId, Slot } from '../../types/ids.ts'
 import { InvariantError } from '../../types/invariant.ts'
 import type { Paxos } from '../../paxos/paxos.ts'
 import { majority } from '../../paxos/quorum.ts'
-import { describeDifference, isSamePlace, type Difference } from './difference.ts'
+import { describeDifference, isSamePosition, type Difference } from './difference.ts'
 
 /** How often groups in which something was chosen are compared. */
 export const EXCHANGE_MS = 10_000
@@ -22,7 +27,7 @@ export interface ComparedReplica {
   readonly group: GroupId
   readonly paxos: Pick<Paxos, 'commit' | 'chainAt' | 'configuration'>
   /** Where it has applied its log to. After a start that can be below commit for a moment. */
-  readonly place: Place
+  readonly position: AppliedPosition
   /** Another broker knows everything up to `commit` to be chosen. */
   told(from: BrokerId, commit: Slot): void
 }
@@ -48,9 +53,9 @@ interface Pair {
   /** The highest slot at which both were found equal; 0: none. */
   agreed: number
   /** What was told last and not confirmed yet. */
-  told: Place | undefined
+  told: AppliedPosition | undefined
   /** What the other one said of a slot that is not applied here yet: compared when it is. */
-  awaited: Place | undefined
+  awaited: AppliedPosition | undefined
   isAtOdds: boolean
 }
 
@@ -73,7 +78,7 @@ interface Dispute extends Difference {
 export class ConsistencyChecks {
   readonly #options: DigestsOptions
   readonly #pages = new Map<GroupId, Page>()
-  readonly #outbox = new Map<BrokerId, Map<DigestKind, Place[]>>()
+  readonly #outbox = new Map<BrokerId, Map<DigestKind, AppliedPosition[]>>()
   readonly #disputes = new Map<GroupId, Dispute>()
   readonly #ticker: Ticker
   #gathering: Timer | undefined
@@ -108,26 +113,26 @@ export class ConsistencyChecks {
   }
 
   received(from: BrokerId, digest: Digest): void {
-    for (const place of digest.places) {
-      const replica = this.#options.replica(place.group)
+    for (const position of digest.positions) {
+      const replica = this.#options.replica(position.group)
       if (replica === undefined || from === this.#options.self) continue
       const pair = this.#pair(replica, from)
-      if (pair !== undefined) this.#hear(replica, pair, from, digest.kind, place)
+      if (pair !== undefined) this.#hear(replica, pair, from, digest.kind, position)
       // It may vote in a configuration that this replica has not heard of.
-      else if (place.slot > replica.paxos.commit) replica.told(from, place.slot)
+      else if (position.slot > replica.paxos.commit) replica.told(from, position.slot)
     }
   }
 
   /** A replica has applied a slot, and is here now. Somebody may have said before what has to be there. */
-  applied(place: Place): void {
-    const page = this.#pages.get(place.group)
+  applied(position: AppliedPosition): void {
+    const page = this.#pages.get(position.group)
     if (page === undefined) return
     for (const pair of page.pairs.values()) {
       const { broker, awaited } = pair
-      if (awaited === undefined || awaited.slot > place.slot) continue
+      if (awaited === undefined || awaited.slot > position.slot) continue
       pair.awaited = undefined
-      if (awaited.slot === place.slot && this.#agrees(pair, broker, place, awaited))
-        this.#put(broker, 'confirm', place)
+      if (awaited.slot === position.slot && this.#agrees(pair, broker, position, awaited))
+        this.#put(broker, 'ack', position)
     }
   }
 
@@ -140,26 +145,32 @@ export class ConsistencyChecks {
     for (const replica of replicas()) {
       present.add(replica.group)
       const page = this.#page(replica)
-      const { slot } = replica.place
+      const { slot } = replica.position
       const hasMoved = page.applied !== slot
       page.applied = slot
       if (!hasMoved && !isFull) continue
       for (const { broker } of replica.paxos.configuration.voters) {
         const agreed = page.pairs.get(broker)?.agreed ?? 0
         if (broker === self || !isAlive(broker) || agreed === slot) continue
-        this.#tell(replica, broker, 'tell')
+        this.#tell(replica, broker, 'probe')
       }
     }
     for (const group of this.#pages.keys()) if (!present.has(group)) this.#pages.delete(group)
     this.#sendAll()
   }
 
-  #hear(replica: ComparedReplica, pair: Pair, from: BrokerId, kind: DigestKind, theirs: Place): void {
-    const own = replica.place
+  #hear(
+    replica: ComparedReplica,
+    pair: Pair,
+    from: BrokerId,
+    kind: DigestKind,
+    theirs: AppliedPosition,
+  ): void {
+    const own = replica.position
     const known = own.slot === theirs.slot ? own : pair.told?.slot === theirs.slot ? pair.told : undefined
     if (known !== undefined && !this.#agrees(pair, from, known, theirs)) return
     if (theirs.slot === own.slot) {
-      if (kind !== 'confirm') this.#put(from, 'confirm', own)
+      if (kind !== 'ack') this.#put(from, 'ack', own)
     } else if (theirs.slot > own.slot) {
       pair.awaited = theirs
       replica.told(from, theirs.slot)
@@ -167,12 +178,12 @@ export class ConsistencyChecks {
       const chain = replica.paxos.chainAt(theirs.slot)
       if (chain !== undefined && chain !== theirs.chain)
         this.#differ(pair, from, { ...theirs, chain, nextOffset: undefined }, theirs)
-      else if (kind === 'tell') this.#tell(replica, from, 'reply')
+      else if (kind === 'probe') this.#tell(replica, from, 'reply')
     }
   }
 
-  #agrees(pair: Pair, broker: BrokerId, own: Place, theirs: Place): boolean {
-    if (!isSamePlace(own, theirs)) {
+  #agrees(pair: Pair, broker: BrokerId, own: AppliedPosition, theirs: AppliedPosition): boolean {
+    if (!isSamePosition(own, theirs)) {
       this.#differ(pair, broker, own, theirs)
       return false
     }
@@ -186,7 +197,7 @@ export class ConsistencyChecks {
    * One of the two is wrong. The other has to notice as well, and the other voters may know better: all are told once more, and
    * asked by that, before anybody stops.
    */
-  #differ(pair: Pair, broker: BrokerId, own: Difference['own'], theirs: Place): void {
+  #differ(pair: Pair, broker: BrokerId, own: Difference['own'], theirs: AppliedPosition): void {
     const { group, slot } = theirs
     if (this.#ticker.isStopped || this.#disputes.has(group)) return
     this.#differenceCount++
@@ -216,7 +227,7 @@ export class ConsistencyChecks {
     }
     dispute.looksLeft--
     for (const voter of replica.paxos.configuration.voters)
-      if (voter.broker !== this.#options.self) this.#tell(replica, voter.broker, 'tell')
+      if (voter.broker !== this.#options.self) this.#tell(replica, voter.broker, 'probe')
     this.#sendAll()
     dispute.timer = clock.later(() => this.#look(dispute), LOOK_EVERY_MS)
   }
@@ -232,7 +243,7 @@ export class ConsistencyChecks {
   #tell(replica: ComparedReplica, to: BrokerId, kind: DigestKind): void {
     const pair = this.#pair(replica, to)
     if (pair === undefined) return
-    pair.told = replica.place
+    pair.told = replica.position
     this.#put(to, kind, pair.told)
   }
 
@@ -257,14 +268,14 @@ export class ConsistencyChecks {
   }
 
   /** What goes to one broker gathers, so that a thousand groups need few messages. */
-  #put(to: BrokerId, kind: DigestKind, place: Place): void {
+  #put(to: BrokerId, kind: DigestKind, position: AppliedPosition): void {
     if (this.#ticker.isStopped) return
     let kinds = this.#outbox.get(to)
     if (kinds === undefined) this.#outbox.set(to, (kinds = new Map()))
-    const places = kinds.get(kind) ?? []
-    kinds.set(kind, places)
-    places.push(place)
-    if (places.length === DIGEST_PLACES_MAX) this.#send(to, kind, kinds)
+    const positions = kinds.get(kind) ?? []
+    kinds.set(kind, positions)
+    positions.push(position)
+    if (positions.length === DIGEST_POSITIONS_MAX) this.#send(to, kind, kinds)
     this.#gathering ??= this.#options.clock.later(() => this.#sendAll(), GATHER_MS)
   }
 
@@ -275,11 +286,11 @@ export class ConsistencyChecks {
     this.#outbox.clear()
   }
 
-  #send(to: BrokerId, kind: DigestKind, kinds: Map<DigestKind, Place[]>): void {
-    const places = kinds.get(kind)
+  #send(to: BrokerId, kind: DigestKind, kinds: Map<DigestKind, AppliedPosition[]>): void {
+    const positions = kinds.get(kind)
     kinds.delete(kind)
-    if (places === undefined) return
+    if (positions === undefined) return
     this.#sentCount++
-    this.#options.send(to, { kind, places })
+    this.#options.send(to, { kind, positions })
   }
 }

@@ -15,7 +15,7 @@ export type AnyReplica = Pick<
   | 'group'
   | 'paxos'
   | 'machine'
-  | 'place'
+  | 'position'
   | 'receive'
   | 'told'
   | 'exchange'

@@ -1,5 +1,5 @@
 import type { Stages } from '../../observability/stages.ts'
-import type { Place } from '../../types/digest.ts'
+import type { AppliedPosition } from '../../types/digest.ts'
 import type { BrokerId, GroupId, Replica as ReplicaId } from '../../types/ids.ts'
 import type { Ballot } from '../../paxos/ballot.ts'
 import type { LinkView } from '../../paxos/link-view.ts'
@@ -27,7 +27,7 @@ export interface ReplicaHost {
   /** The detector's view as of now; undefined before its first one. */
   links(): LinkView | undefined
   /** A replica stands here now; it is still in the middle of its step. */
-  applied(place: Place): void
+  applied(position: AppliedPosition): void
   /** A broken invariant or a damaged entry: the broker stops with this sentence. */
   fatal(error: unknown): void
 }

@@ -1,6 +1,6 @@
 import { slot, type BrokerId, type GroupId, type Replica as ReplicaId, type Slot } from '../../types/ids.ts'
 import { invariant } from '../../types/invariant.ts'
-import type { Place } from '../../types/digest.ts'
+import type { AppliedPosition } from '../../types/digest.ts'
 import type { SynodError } from '../../errors.ts'
 import { Paxos } from '../../paxos/paxos.ts'
 import type { Effect, Moment, PaxosEvent, Proposal } from '../../paxos/effects.ts'
@@ -89,7 +89,7 @@ export class Replica<Result> implements TurnTaker {
   }
 
   /** What this replica holds as of the slot applied last: other replicas are the same there. */
-  get place(): Place {
+  get position(): AppliedPosition {
     const { nextOffset } = this.machine
     return { group: this.group, slot: this.#appliedSlot, chain: this.#appliedChain, nextOffset }
   }
@@ -434,7 +434,7 @@ export class Replica<Result> implements TurnTaker {
     this.#indexApplied(mark === undefined ? [] : [mark], this.machine.takeRows())
     if (entry.kind === ENTRY_KIND.TRIM) this.#tellCheckpoint(entry.slot)
     this.#proposals.applied(entry.slot, entry.origin, result)
-    this.#host.applied(this.place)
+    this.#host.applied(this.position)
   }
 
   #indexApplied(marks: readonly OffsetMark[], rows: readonly Row[], isReset = false): void {
@@ -472,7 +472,7 @@ export class Replica<Result> implements TurnTaker {
     this.#host.snapshots.drop(this)
     this.#untoldMarkCount = 0
     this.#proposals.passedOver(this.#appliedSlot)
-    this.#host.applied(this.place)
+    this.#host.applied(this.position)
     this.#listener.wasReset?.()
   }
 

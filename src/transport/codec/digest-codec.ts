@@ -1,19 +1,28 @@
-import { DIGEST_PLACES_MAX, type Digest, type DigestKind, type Place } from '../../types/digest.ts'
+import {
+  DIGEST_POSITIONS_MAX,
+  type Digest,
+  type DigestKind,
+  type AppliedPosition,
+} from '../../types/digest.ts'
 import { groupId, type Slot } from '../../types/ids.ts'
 import { invariant } from '../../types/invariant.ts'
 import { MalformedFrameError, type ByteReader } from './byte-reader.ts'
 import type { ByteWriter } from './byte-writer.ts'
 
-/** A kind's number on the wire is its place here: keep them stable. */
-const KINDS: readonly DigestKind[] = ['tell', 'reply', 'confirm']
+/** A kind's number on the wire is its index here: keep them stable. */
+const KINDS: readonly DigestKind[] = ['probe', 'reply', 'ack']
 
 /** `u8 kind | u8 count | (u32 group, u64 slot, u32 chain, u64 next offset) …` */
 export function encodeDigest(writer: ByteWriter, digest: Digest): void {
-  const { kind, places } = digest
-  invariant(places.length <= DIGEST_PLACES_MAX, 'A digest has a bounded number of places.', places.length)
+  const { kind, positions } = digest
+  invariant(
+    positions.length <= DIGEST_POSITIONS_MAX,
+    'A digest has a bounded number of positions.',
+    positions.length,
+  )
   writer.u8(KINDS.indexOf(kind))
-  writer.u8(places.length)
-  for (const { group, slot, chain, nextOffset } of places) {
+  writer.u8(positions.length)
+  for (const { group, slot, chain, nextOffset } of positions) {
     writer.u32(group)
     writer.count(slot)
     writer.u32(chain)
@@ -27,10 +36,10 @@ export function decodeDigest(reader: ByteReader): Digest {
   const kind = KINDS[number]
   if (kind === undefined) throw new MalformedFrameError(`There is no digest of kind ${number}.`)
   const count = reader.u8()
-  if (count > DIGEST_PLACES_MAX) throw new MalformedFrameError(`A digest has ${count} places.`)
-  const places: Place[] = []
-  while (places.length < count) {
-    places.push({
+  if (count > DIGEST_POSITIONS_MAX) throw new MalformedFrameError(`A digest has ${count} positions.`)
+  const positions: AppliedPosition[] = []
+  while (positions.length < count) {
+    positions.push({
       group: groupId(reader.u32()),
       slot: reader.count() as Slot,
       chain: reader.u32(),
@@ -38,5 +47,5 @@ export function decodeDigest(reader: ByteReader): Digest {
     })
   }
   reader.expectEnd()
-  return { kind, places }
+  return { kind, positions }
 }

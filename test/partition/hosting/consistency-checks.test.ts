@@ -6,7 +6,7 @@ import {
   LOOKS_MAX,
   LOOK_EVERY_MS,
 } from '../../../src/partition/hosting/consistency-checks.ts'
-import { DIGEST_PLACES_MAX } from '../../../src/types/digest.ts'
+import { DIGEST_POSITIONS_MAX } from '../../../src/types/digest.ts'
 import { brokerId } from '../../../src/types/ids.ts'
 import { at, Compared, placeOf } from '../compared.ts'
 
@@ -19,7 +19,7 @@ test('replicas that agree tell each other once, and nothing more until something
   world.clock.advance(EXCHANGE_MS + ANSWERED_MS)
   const first = world.takeSent()
   assert.ok(first.length <= 12, `${first.length} messages.`)
-  assert.ok(first.some(({ kind }) => kind === 'confirm'))
+  assert.ok(first.some(({ kind }) => kind === 'ack'))
   world.clock.advance(EXCHANGE_MS * FULL_EXCHANGE_EVERY * 3)
   assert.deepEqual(world.takeSent(), [])
   world.hold(1, at(6), at(6), at(6))
@@ -38,10 +38,10 @@ test('a thousand groups are told in messages of 64, and cost nothing while they 
   const sent = world.takeSent()
   const perPair = sent.length / 6
   assert.ok(
-    perPair <= 2 * Math.ceil(1_000 / DIGEST_PLACES_MAX) + 2,
+    perPair <= 2 * Math.ceil(1_000 / DIGEST_POSITIONS_MAX) + 2,
     `${perPair} messages a pair and direction.`,
   )
-  assert.ok(sent.every(({ places }) => places.length <= DIGEST_PLACES_MAX))
+  assert.ok(sent.every(({ positions }) => positions.length <= DIGEST_POSITIONS_MAX))
   world.clock.advance(EXCHANGE_MS * FULL_EXCHANGE_EVERY * 2)
   assert.deepEqual(world.takeSent(), [])
 })
@@ -57,7 +57,7 @@ test('a replica that is behind is told, and confirms when it has got there', () 
   world.clock.advance(ANSWERED_MS)
   assert.deepEqual(
     world.takeSent().map(({ kind }) => kind),
-    ['confirm', 'confirm'],
+    ['ack', 'ack'],
   )
   // Its own next exchange, because it moved, finds all told.
   world.clock.advance(EXCHANGE_MS * FULL_EXCHANGE_EVERY)
@@ -81,13 +81,13 @@ test('a tell from below is replied to, a reply is not', () => {
   const world = new Compared(2)
   world.hold(1, at(5), at(5))
   const { digests, sent } = world.at(1)
-  digests.received(brokerId(2), { kind: 'reply', places: [placeOf(1, at(4))] })
+  digests.received(brokerId(2), { kind: 'reply', positions: [placeOf(1, at(4))] })
   world.clock.advance(ANSWERED_MS)
   assert.deepEqual(sent, [])
-  digests.received(brokerId(2), { kind: 'tell', places: [placeOf(1, at(4))] })
+  digests.received(brokerId(2), { kind: 'probe', positions: [placeOf(1, at(4))] })
   world.clock.advance(ANSWERED_MS)
-  assert.deepEqual(sent[0], { to: 2, digest: { kind: 'reply', places: [placeOf(1, at(5))] } })
-  assert.equal(world.at(2).sent[0]!.digest.kind, 'confirm')
+  assert.deepEqual(sent[0], { to: 2, digest: { kind: 'reply', positions: [placeOf(1, at(5))] } })
+  assert.equal(world.at(2).sent[0]!.digest.kind, 'ack')
 })
 
 test('nothing is remembered of a group that was removed', () => {
@@ -99,7 +99,7 @@ test('nothing is remembered of a group that was removed', () => {
   world.takeSent()
   world.hold(1, at(5), at(5))
   world.clock.advance(EXCHANGE_MS)
-  assert.ok(world.takeSent().some(({ kind }) => kind === 'tell'))
+  assert.ok(world.takeSent().some(({ kind }) => kind === 'probe'))
 })
 
 test('a broker that is not heard is told nothing until it is back', () => {
@@ -118,8 +118,8 @@ test('groups that are not here, and what a broker says to itself, change nothing
   const world = new Compared(2)
   world.hold(1, at(5), at(5))
   const { digests, told, sent } = world.at(1)
-  digests.received(brokerId(2), { kind: 'tell', places: [placeOf(2, at(7))] })
-  digests.received(brokerId(1), { kind: 'tell', places: [placeOf(1, at(7))] })
+  digests.received(brokerId(2), { kind: 'probe', positions: [placeOf(2, at(7))] })
+  digests.received(brokerId(1), { kind: 'probe', positions: [placeOf(1, at(7))] })
   world.clock.advance(ANSWERED_MS)
   assert.deepEqual([told, sent], [[], []])
 })
@@ -128,8 +128,8 @@ test('of a broker without a vote it is heard that more is chosen, and nothing is
   const world = new Compared(2)
   world.hold(1, at(5), at(5))
   const { digests, told, sent } = world.at(1)
-  digests.received(brokerId(9), { kind: 'tell', places: [placeOf(1, { ...at(5), nextOffset: 77 })] })
-  digests.received(brokerId(9), { kind: 'tell', places: [placeOf(1, at(7))] })
+  digests.received(brokerId(9), { kind: 'probe', positions: [placeOf(1, { ...at(5), nextOffset: 77 })] })
+  digests.received(brokerId(9), { kind: 'probe', positions: [placeOf(1, at(7))] })
   world.clock.advance(ANSWERED_MS)
   assert.deepEqual(told, [{ group: 1, from: 9, commit: 7 }])
   assert.deepEqual([sent, digests.differenceCount], [[], 0])
@@ -200,9 +200,7 @@ test('replicas that never stand still are compared all the same', () => {
   world.hold(1, at(2), at(1), at(1))
   move()
   world.clock.advance(EXCHANGE_MS * 2 + ANSWERED_MS)
-  const confirmed = world.brokers.flatMap(({ sent }) =>
-    sent.filter(({ digest }) => digest.kind === 'confirm'),
-  )
+  const confirmed = world.brokers.flatMap(({ sent }) => sent.filter(({ digest }) => digest.kind === 'ack'))
   assert.ok(confirmed.length > 0)
   assert.ok(world.brokers.every(({ digests }) => digests.differenceCount === 0))
 })
@@ -222,6 +220,6 @@ test('after stop nothing is timed and nothing is sent', () => {
   world.clock.advance(EXCHANGE_MS + 2)
   for (const { digests } of world.brokers) digests.stop()
   world.takeSent()
-  world.at(1).digests.received(brokerId(2), { kind: 'tell', places: [placeOf(1, at(5))] })
+  world.at(1).digests.received(brokerId(2), { kind: 'probe', positions: [placeOf(1, at(5))] })
   assert.deepEqual([world.clock.timerCount, world.takeSent()], [0, []])
 })

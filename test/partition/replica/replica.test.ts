@@ -186,12 +186,12 @@ test('what a start finds chosen is not told to others as held before it is appli
     host,
     listener: { stamp: () => {}, applied: () => {}, turnEnded: () => {}, roleChanged: () => {} },
   })
-  const place = { group: replica.group, nextOffset: 0 }
+  const position = { group: replica.group, nextOffset: 0 }
   assert.equal(replica.paxos.commit, through)
-  assert.deepEqual(replica.place, { ...place, slot: NO_SLOT, chain: FIRST_CHAIN })
+  assert.deepEqual(replica.position, { ...position, slot: NO_SLOT, chain: FIRST_CHAIN })
   replica.standing(ADMITTED.standing)
   await turns(8)
-  assert.deepEqual(replica.place, { ...place, slot: through, chain: log[1]?.chain })
+  assert.deepEqual(replica.position, { ...position, slot: through, chain: log[1]?.chain })
 })
 
 test('a stop answers everybody and takes nothing more', async () => {

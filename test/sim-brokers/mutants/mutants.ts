@@ -12,7 +12,7 @@ import { Replica } from '../../../src/partition/replica/replica.ts'
 import { Router } from '../../../src/partition/routing/router.ts'
 import { Paxos } from '../../../src/paxos/paxos.ts'
 import { JournaledStore } from '../../../src/storage/journaled-store.ts'
-import type { Place } from '../../../src/types/digest.ts'
+import type { AppliedPosition } from '../../../src/types/digest.ts'
 import { groupId } from '../../../src/types/ids.ts'
 import { indexBeforeJournal } from '../../sim/mutants/store-mutants.ts'
 import { DAMAGE_MUTANTS } from './damage-mutants.ts'
@@ -56,16 +56,16 @@ export const MUTANTS: readonly BrokersMutant[] = [
     swarm: { ...BLACKOUTS, turnDelayMsMax: 50, exchangeMs: 100 },
     install: () => {
       const { prototype } = Replica<unknown>
-      const original = Object.getOwnPropertyDescriptor(prototype, 'place')!
-      const place = original.get as (this: AnyReplica) => Place
-      Object.defineProperty(prototype, 'place', {
+      const original = Object.getOwnPropertyDescriptor(prototype, 'position')!
+      const position = original.get as (this: AnyReplica) => AppliedPosition
+      Object.defineProperty(prototype, 'position', {
         ...original,
         get(this: AnyReplica) {
           const { commit: slot } = this.paxos
-          return { ...place.call(this), slot, chain: this.paxos.chainAt(slot) ?? 0 }
+          return { ...position.call(this), slot, chain: this.paxos.chainAt(slot) ?? 0 }
         },
       })
-      return () => Object.defineProperty(prototype, 'place', original)
+      return () => Object.defineProperty(prototype, 'position', original)
     },
   },
   {

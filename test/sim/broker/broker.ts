@@ -180,9 +180,9 @@ export class SimulatedBroker {
   receiveDigest(from: BrokerId, digest: Digest): void {
     this.whenAwake(() => {
       const { queue, trace } = this.scene
-      const { kind, places } = digest
-      trace.note(TRACED.DELIVER, this.id, places.length, queue.nowMs, () => {
-        const told = places.map(({ group, slot, nextOffset }) => `g${group} ${slot} (${nextOffset})`)
+      const { kind, positions } = digest
+      trace.note(TRACED.DELIVER, this.id, positions.length, queue.nowMs, () => {
+        const told = positions.map(({ group, slot, nextOffset }) => `g${group} ${slot} (${nextOffset})`)
         return `${from} > ${this.id}  ${kind} ${told.join(', ')}`
       })
       this.process?.digests.received(from, digest)

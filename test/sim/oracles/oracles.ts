@@ -1,5 +1,5 @@
 import { crc32 } from 'node:zlib'
-import type { Place } from '../../../src/types/digest.ts'
+import type { AppliedPosition } from '../../../src/types/digest.ts'
 import type { BrokerId, GroupId } from '../../../src/types/ids.ts'
 import { compareBallots, formatBallot, sameBallot, type Ballot } from '../../../src/paxos/ballot.ts'
 import type { Write } from '../../../src/paxos/effects.ts'
@@ -202,7 +202,7 @@ export class Oracles {
   }
 
   /** A broker tells what it holds: it is chosen, and gives the offset that it gave everywhere. */
-  told(broker: BrokerId, place: Place): void {
+  told(broker: BrokerId, place: AppliedPosition): void {
     const outcome = this.of(place.group).outcomes[place.slot]
     const isSo =
       place.slot === 0 || (outcome?.chain === place.chain && outcome.nextOffset === place.nextOffset)

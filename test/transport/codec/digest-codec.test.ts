@@ -4,7 +4,7 @@ import fc from 'fast-check'
 import { ByteReader, MalformedFrameError } from '../../../src/transport/codec/byte-reader.ts'
 import { ByteWriter } from '../../../src/transport/codec/byte-writer.ts'
 import { decodeDigest, encodeDigest } from '../../../src/transport/codec/digest-codec.ts'
-import { DIGEST_PLACES_MAX, type Digest } from '../../../src/types/digest.ts'
+import { DIGEST_POSITIONS_MAX, type Digest } from '../../../src/types/digest.ts'
 import { groupId, slot } from '../../../src/types/ids.ts'
 import { arbitraryDigest, comparable } from '../../support/arbitrary-messages.ts'
 
@@ -24,18 +24,18 @@ test('a digest comes back as it was', () => {
   )
 })
 
-test(`more than ${DIGEST_PLACES_MAX} places are neither written nor read`, () => {
-  const places = Array.from({ length: DIGEST_PLACES_MAX + 1 }, () => PLACE)
-  assert.throws(() => bytesOf({ kind: 'tell', places }), /bounded number of places\. Found: 65\.$/)
-  const full = bytesOf({ kind: 'tell', places: places.slice(1) })
-  const longer = Buffer.concat([full, bytesOf({ kind: 'tell', places: [PLACE] }).subarray(2)])
-  longer[1] = DIGEST_PLACES_MAX + 1
+test(`more than ${DIGEST_POSITIONS_MAX} positions are neither written nor read`, () => {
+  const positions = Array.from({ length: DIGEST_POSITIONS_MAX + 1 }, () => PLACE)
+  assert.throws(() => bytesOf({ kind: 'probe', positions }), /bounded number of positions\. Found: 65\.$/)
+  const full = bytesOf({ kind: 'probe', positions: positions.slice(1) })
+  const longer = Buffer.concat([full, bytesOf({ kind: 'probe', positions: [PLACE] }).subarray(2)])
+  longer[1] = DIGEST_POSITIONS_MAX + 1
   assert.throws(() => decodeDigest(new ByteReader(longer)), MalformedFrameError)
 })
 
 test('bytes that are no digest are refused with a typed error, or decode to something', () => {
   assert.throws(() => decodeDigest(new ByteReader(Buffer.from([3, 0]))), MalformedFrameError)
-  const whole = bytesOf({ kind: 'reply', places: [PLACE] })
+  const whole = bytesOf({ kind: 'reply', positions: [PLACE] })
   for (let end = 0; end < whole.length; end++)
     assert.throws(() => decodeDigest(new ByteReader(whole.subarray(0, end))), MalformedFrameError)
   fc.assert(
