@@ -1,18 +1,10 @@
 import assert from 'node:assert/strict'
-import { existsSync, readFileSync } from 'node:fs'
+import { readFileSync } from 'node:fs'
 import { describe, test } from 'node:test'
 import { parse } from 'yaml'
 import { ERROR_CODES } from '../../src/errors.ts'
 import { CLOSE_CODE } from '../../src/gateway/ws/close-code.ts'
 import { BINARY_FRAMES, CLIENT_FRAMES, SERVER_FRAMES } from '../../src/gateway/ws/session/session-frames.ts'
-
-interface Row {
-  readonly section: string
-  /** What stands in backticks. */
-  readonly names: readonly string[]
-  readonly path: string
-  readonly title: string
-}
 
 interface Operation {
   readonly operationId: string
@@ -20,23 +12,12 @@ interface Operation {
   readonly responses: Readonly<Record<string, { readonly headers?: Readonly<Record<string, unknown>> }>>
 }
 
-const page = readFileSync('docs/api-tests.md', 'utf8')
-const rows = page.split(/^## /m).flatMap((section): Row[] => {
-  const [title = ''] = section.split('\n')
-  return [...section.matchAll(/^\| (.*) \| \[.*\]\(\.\.\/(.*)\): (.*) \|$/gm)].map(
-    ([, what = '', path = '', name = '']) => ({
-      section: title,
-      names: [...what.matchAll(/`([^`]+)`/g)].map(([, word = '']) => word.toLowerCase()),
-      path,
-      title: name,
-    }),
-  )
-})
-
 const document = parse(readFileSync('openapi/openapi.yaml', 'utf8')) as {
   readonly paths: Readonly<Record<string, Readonly<Record<string, Operation>>>>
 }
-const operations = Object.values(document.paths).flatMap((methods) => Object.values(methods))
+const operations = Object.entries(document.paths).flatMap(([path, methods]) =>
+  Object.entries(methods).map(([method, operation]) => ({ ...operation, method, path })),
+)
 
 function parameters(kind: string): string[] {
   return operations.flatMap((operation) =>
@@ -44,58 +25,56 @@ function parameters(kind: string): string[] {
   )
 }
 
-const answered = operations.flatMap(({ responses }) =>
+const responseHeaders = operations.flatMap(({ responses }) =>
   Object.values(responses).flatMap(({ headers }) => Object.keys(headers ?? {})),
 )
 
-const due: Readonly<Record<string, readonly string[]>> = {
+const required: Readonly<Record<string, readonly string[]>> = {
   Operations: operations.map(({ operationId }) => operationId),
   Parameters: parameters('query'),
-  Headers: [...parameters('header'), ...answered],
+  Headers: [...parameters('header'), ...responseHeaders],
   Frames: Object.keys({ ...CLIENT_FRAMES, ...SERVER_FRAMES, ...BINARY_FRAMES }),
   'Close codes': Object.values(CLOSE_CODE).map(String),
-  'Codes of problems': ERROR_CODES,
+  'Error codes': ERROR_CODES,
+}
+
+/** Whether the code of a test file uses a name of the API. Comments and test titles do not count. */
+function uses(source: string, section: string, name: string): boolean {
+  const code = source.replaceAll(/^\s*(?:\/\/|\/?\*|test\(|describe\().*/gm, '')
+  return patternsOf(section, name).every((pattern) => new RegExp(pattern, 'i').test(code))
+}
+
+function patternsOf(section: string, name: string): string[] {
+  if (section === 'Parameters') return [`\\b${name}=`]
+  if (section === 'Frames' && name in BINARY_FRAMES) return ['binary', `'${name.slice('binary'.length)}'`]
+  if (section === 'Frames' || section === 'Error codes') return [`['"]${name}['"]`]
+  if (section !== 'Operations') return [`\\b${name.replace('…', '')}\\b`]
+  const operation = operations.find(({ operationId }) => operationId === name)
+  assert.ok(operation, `The API has no operation ${name}.`)
+  const lastSegment = operation.path.split('/').findLast((segment) => !segment.startsWith('{'))
+  return [`/${lastSegment}\\b`, ...(operation.method === 'get' ? [] : [`\\b${operation.method}\\b`])]
 }
 
 describe('docs/api-tests.md', () => {
-  for (const [section, names] of Object.entries(due)) {
-    test(`has every one of the ${section.toLowerCase()}`, () => {
+  const sections = readFileSync('docs/api-tests.md', 'utf8').split(/^## /m)
+  for (const [section, names] of Object.entries(required))
+    test(`lists all ${section.toLowerCase()}, each with a test file that uses it`, () => {
       assert.ok(names.length >= 7, `Only ${names.length} were found.`)
-      const shown = new Set(rows.filter((row) => row.section === section).flatMap((row) => row.names))
-      assert.deepEqual(
-        names.filter((name) => !shown.has(name.toLowerCase())),
-        [],
-      )
+      const text = sections.find((each) => each.startsWith(section)) ?? ''
+      const missing = new Set(names.map((name) => name.toLowerCase()))
+      const unused: string[] = []
+      for (const [, path = '', list = ''] of text.matchAll(/^- .*\(\.\.\/(.*\.test\.ts)\): (.*)/gm))
+        for (const [, name = ''] of list.matchAll(/`([^`]+)`/g)) {
+          missing.delete(name.toLowerCase())
+          if (!uses(readFileSync(path, 'utf8'), section, name)) unused.push(`${path}: ${name}`)
+        }
+      assert.deepEqual({ missing: [...missing], unused }, { missing: [], unused: [] })
     })
-  }
 
-  test('names tests that are there', () => {
-    const lines = page.split('\n').filter((line) => line.startsWith('| ') && !line.startsWith('| what '))
-    assert.equal(rows.length, lines.length, 'Some row is not written as the others are.')
-    assert.deepEqual(
-      rows.filter(({ path, title }) => !hasTest(path, title)).map(({ path, title }) => `${path}: ${title}`),
-      [],
-    )
-  })
-
-  test('would notice a test that has another name, or is somewhere else', () => {
-    const { path, title } = rows[0]!
-    assert.ok(hasTest(path, title))
-    assert.ok(!hasTest(path, `${title}.`))
-    assert.ok(!hasTest(path, title.slice(1)))
-    assert.ok(!hasTest('test/nowhere.test.ts', title))
+  test('does not accept a comment, a title, another name or another method as use', () => {
+    assert.ok(uses("get('/a?wait=1')", 'Parameters', 'wait'))
+    for (const source of ['// wait=1', "test('wait=1 waits', () => {", "get('/a?await=1')"])
+      assert.ok(!uses(source, 'Parameters', 'wait'), source)
+    assert.ok(!uses("get('/v1/topics/t')", 'Operations', 'deleteTopic'))
   })
 })
-
-/** Whether a test begins with exactly this name in the file. */
-function hasTest(path: string, title: string): boolean {
-  if (!existsSync(path)) return false
-  const source = readFileSync(path, 'utf8')
-  return [`'`, '"', '`'].some((quote) =>
-    new RegExp(`\\btest\\(\\s*${quote}${escaped(title)}${quote},`).test(source),
-  )
-}
-
-function escaped(text: string): string {
-  return text.replaceAll(/[.*+?^${}()|[\]\\]/g, '\\$&')
-}

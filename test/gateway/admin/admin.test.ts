@@ -239,6 +239,7 @@ test('the document is served in both forms', async (t) => {
   const { call } = await openGateway(t)
   const json = (await call('GET', '/openapi.json')).json() as { openapi: string }
   assert.equal(json.openapi, '3.1.0')
+  assert.match((await call('GET', '/asyncapi.json')).text, /^{"asyncapi":"3.0.0"/)
   assert.ok((await call('GET', '/openapi.yaml')).text.startsWith('openapi: 3.1.0\n'))
 })
 
