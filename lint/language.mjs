@@ -18,7 +18,7 @@ const RULES = [
   [/\bany more\b/, 'Write "no longer".'],
   [/\b(?:after|for|within|at most|every) so (?:long|many|much)\b/i, 'Write "this long" or "this many".'],
   [
-    /outsider|canvass|\bendors|\bwitness|\bvouch|\bcondemn|\blifeline|\bsetback|\bmend(?:s|ed|ing)?\b/i,
+    /outsider(?!\\?\.json)|canvass|\bendors|\bwitness|\bvouch|\bcondemn|\blifeline|\bsetback|\bmend(?:s|ed|ing)?\b/i,
     'Use the term from docs/glossary.md.',
   ],
   [

@@ -1727,7 +1727,7 @@ components:
           maximum: 9007199254740991
           description: Those that are alive.
           format: int64
-        outsiders:
+        fencedBrokers:
           type: array
           items:
             type: string
@@ -1740,7 +1740,7 @@ components:
         - version
         - brokerCount
         - aliveCount
-        - outsiders
+        - fencedBrokers
     BrokerList:
       type: object
       properties:
@@ -1766,7 +1766,7 @@ components:
             - alive
             - draining
             - dead
-            - outsider
+            - fenced
           description: "An outsider is there and takes part in no vote: its disk forgot something, or is another one."
         reason:
           type: string

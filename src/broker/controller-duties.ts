@@ -57,7 +57,7 @@ export class ControllerDuties {
     this.#balance.stop()
   }
 
-  /** An outsider is as good as gone; a broker on another store is on its way to be given its votes. */
+  /** A fenced broker is as good as gone; a broker on another store is on its way to be given its votes. */
   #isAlive(broker: BrokerId): boolean {
     const { self, heartbeats } = this.#options.engine
     const present = this.#options.group.metadata.presentStore(broker)

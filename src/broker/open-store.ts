@@ -48,7 +48,7 @@ async function replace(folder: string, storeId: string): Promise<string> {
 }
 
 async function fencedReason(folder: string, present: string | undefined): Promise<string | undefined> {
-  const { storeId, reason } = ((await new NotesOnDisk(folder).read('outsider')) ?? {}) as Record<
+  const { storeId, reason } = ((await new NotesOnDisk(folder).read('fenced')) ?? {}) as Record<
     string,
     unknown
   >

@@ -10,8 +10,8 @@ import type { MetadataGroup } from './metadata/metadata-group.ts'
 /** A broker with what this one knows of its present state. */
 export interface BrokerStatus extends Member {
   /** 'draining' is one that is about to stop; what it holds moves away when its membership says so. */
-  readonly state: 'alive' | 'draining' | 'dead' | 'outsider'
-  /** Why it is an outsider: a sentence. */
+  readonly state: 'alive' | 'draining' | 'dead' | 'fenced'
+  /** Why it is fenced: a sentence. */
   readonly reason: string | undefined
   readonly leaderCount: number
   readonly replicaCount: number
@@ -93,7 +93,7 @@ export class ClusterStatus {
       const reason = this.#reasonOf(broker)
       return {
         ...broker,
-        state: reason === undefined ? this.#stateOf(broker.id) : 'outsider',
+        state: reason === undefined ? this.#stateOf(broker.id) : 'fenced',
         reason,
         leaderCount: leaderCounts.get(broker.id) ?? 0,
         replicaCount: metadata.load(broker.id).replicaCount,

@@ -197,8 +197,8 @@ export interface ClusterView {
 }
 
 export interface BrokerState extends Member {
-  readonly state: 'alive' | 'draining' | 'dead' | 'outsider'
-  /** Why it is an outsider, in a sentence. */
+  readonly state: 'alive' | 'draining' | 'dead' | 'fenced'
+  /** Why it is fenced, in a sentence. */
   readonly reason?: string | undefined
   /** Of `brokers`: as far as this broker has heard. */
   readonly leaderCount: number

@@ -5,10 +5,10 @@ import { exists, readText, syncFolder } from './folder.ts'
 
 /**
  * Small facts beside the journal (docs/protocol.md#lost-writes). `clean`: where the journal ended when the store was closed in good order.
- * `seen`: what others said of their stores. `starts`: what the newest starts found. `outsider`: this store forgot something and never votes again. `replaces`: it took the
+ * `seen`: what others said of their stores. `starts`: what the newest starts found. `fenced`: this store forgot something and never votes again. `replaces`: it took the
  * place of such a one, so it is part of a cluster already. `short-runs`: how many runs in a row ended soon, and badly.
  */
-export type NoteName = 'clean' | 'seen' | 'starts' | 'outsider' | 'replaces' | 'short-runs'
+export type NoteName = 'clean' | 'seen' | 'starts' | 'fenced' | 'replaces' | 'short-runs'
 
 export interface Notes {
   /** Undefined when there is none, or none that can be read: a note is knowledge, what is lost of it is no damage. */
@@ -75,7 +75,8 @@ export class NotesOnDisk implements Notes {
   }
 
   #path(name: NoteName): string {
-    return join(this.#folder, `${name}.json`)
+    // Existing data folders use this file name. A broker that overlooked the file would let a fenced store vote.
+    return join(this.#folder, name === 'fenced' ? 'outsider.json' : `${name}.json`)
   }
 }
 

@@ -31,7 +31,7 @@ test('a store that an earlier start found to have forgotten is set aside as it i
   const old = await open()
   const { storeId } = old.identity
   await old.notes.write('seen', ['what was seen of others stays'])
-  await old.notes.write('outsider', { storeId, reason: 'It has forgotten.' })
+  await old.notes.write('fenced', { storeId, reason: 'It has forgotten.' })
   await old.close()
   const next = await open()
   assert.notEqual(next.identity.storeId, storeId)
@@ -73,7 +73,7 @@ for (const [what, parts] of [
       await persist(old, GROUP, [new SampleLog().promise(1)])
       await old.close()
       await old.notes.write('short-runs', { count: 1 })
-      await old.notes.write('outsider', { storeId, reason: 'It has forgotten.' })
+      await old.notes.write('fenced', { storeId, reason: 'It has forgotten.' })
       const isNamed = parts.includes('store.json')
       if (!isNamed) await rm(join(folder, 'store.json'))
       const replaced = isNamed ? storeId : 'unknown'
@@ -89,7 +89,7 @@ for (const [what, parts] of [
       const next = await open()
       assert.notEqual(next.identity.storeId, storeId)
       assert.deepEqual(await next.notes.read('replaces'), { storeId: replaced })
-      assert.equal(await next.notes.read('outsider'), undefined)
+      assert.equal(await next.notes.read('fenced'), undefined)
       const kept = await readdir(place)
       for (const each of parts) assert.ok(kept.includes(each), each)
     })

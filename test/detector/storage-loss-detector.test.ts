@@ -84,7 +84,7 @@ test('what a start wrote itself speaks for the next one, never against this one'
   assert.deepEqual([next.isFenced, next.answers], [false, [two.storeId]])
 })
 
-test('a store that found less than somebody saw is an outsider, and everybody who hears so remembers it', () => {
+test('a store that found less than somebody saw is fenced, and everybody who hears so remembers it', () => {
   const [one, two] = [new Process(1, 'a', { recovered: 7 }), new Process(2, 'a', { recovered: 3 })]
   one.durableLsn = 100
   one.meet(two)
@@ -137,7 +137,7 @@ test('a witness that was started again knows what was noted', () => {
   assert.equal(old.witness.lost, 10)
 })
 
-test("an outsider's answer does not count, its objection does", () => {
+test("a fenced broker's answer does not count, its objection does", () => {
   const [one, two] = [new Process(1, 'a', { recovered: 20 }), new Process(2, 'a', { recovered: 0 })]
   assert.equal(two.witness.exclude(), true)
   assert.equal(two.witness.exclude(), false)

@@ -27,7 +27,7 @@ export const KINDS: readonly Kind[] = [
   kind('index/MANIFEST', 'index', /^MANIFEST-/),
   kind('index/CURRENT', 'index', /^CURRENT$/),
   kind('store.json', '', /^store\.json$/),
-  kind('other *.json', '', /^(clean|seen|outsider|replaces)\.json$/),
+  kind('other *.json', '', /^((clean|seen|replaces)\.json|outsider\.json)$/),
 ]
 
 /** Flips one bit of one file of this kind and says which; undefined when there is none. */

@@ -261,7 +261,7 @@ class World implements Scene {
       let leaderCount = 0
       for (const voter of newest.voters) {
         const broker = this.brokers.get(voter.broker) as SimulatedBroker
-        // An outsider stays as it is until its store is replaced.
+        // A fenced broker stays as it is until its store is replaced.
         if (!broker.isUp || broker.isFenced || this.isStranded(broker, voter, group)) continue
         const paxos = broker.host(group)?.paxos
         if (paxos?.role === 'leader') leaderCount++
@@ -285,7 +285,7 @@ class World implements Scene {
 
   private isIdle(): boolean {
     for (const broker of this.brokers.values()) {
-      // Who has no vote asks for what is chosen, again and again; an outsider keeps the end of its log.
+      // Who has no vote asks for what is chosen, again and again; a fenced broker keeps the end of its log.
       if (hasNewStore(this, broker.id, broker.disk.storeId) || broker.isFenced) continue
       for (const host of broker.hosts) {
         const { deadlineMs, memoryBytes } = host.paxos

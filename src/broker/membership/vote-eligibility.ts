@@ -55,7 +55,7 @@ export class VoteEligibility {
     const { starts } = await this.#noteStart()
     witness.began(starts, seenStores(await store.notes.read('seen')))
     const isLost = store.hasLostWrites || hasShrunk(starts)
-    if (isLost || (await store.notes.read('outsider')) !== undefined) heartbeats.exclude()
+    if (isLost || (await store.notes.read('fenced')) !== undefined) heartbeats.exclude()
     this.#look()
   }
 
@@ -76,7 +76,7 @@ export class VoteEligibility {
     const { storeId } = store.identity
     this.#reason = `${this.#proof(storeId)} It takes part in no vote, and its store has to be replaced.`
     error(this.#reason)
-    this.#write(() => store.notes.write('outsider', { storeId, reason: this.#reason })).catch(fatal)
+    this.#write(() => store.notes.write('fenced', { storeId, reason: this.#reason })).catch(fatal)
   }
 
   /** Ends where it is, as a process that is killed. */
@@ -100,7 +100,7 @@ export class VoteEligibility {
   async fence(damage: string): Promise<void> {
     const { store } = this.#options
     await this.#write(() =>
-      store.notes.write('outsider', { storeId: store.identity.storeId, reason: damage }),
+      store.notes.write('fenced', { storeId: store.identity.storeId, reason: damage }),
     )
   }
 

@@ -90,7 +90,7 @@ async function recover(
   const own = found.find(({ group }) => group === CONTROLLER_GROUP)
   if (own === undefined || clusterId === '')
     throw refusal('The folder belongs to no cluster: there is nothing to recover.')
-  if (store.hasLostWrites || (await store.notes.read('outsider')) !== undefined)
+  if (store.hasLostWrites || (await store.notes.read('fenced')) !== undefined)
     throw refusal('The disk has lost writes that it had confirmed: this folder is not to be trusted.')
   const rows = await store.recoverRows(CONTROLLER_GROUP)
   // All that is held counts as chosen from now on.

@@ -89,7 +89,7 @@ function judgeBroker(
       ),
     ]
   const findings: Finding[] = []
-  if (state === 'outsider')
+  if (state === 'fenced')
     findings.push(
       problem(
         'cluster',

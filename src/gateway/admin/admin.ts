@@ -148,7 +148,7 @@ function addCluster(app: Admin): void {
       version: options.version,
       brokerCount: brokers.length,
       aliveCount: brokers.filter(({ state }) => state === 'alive').length,
-      outsiders: brokers.filter(({ state }) => state === 'outsider').map(({ id }) => String(id)),
+      fencedBrokers: brokers.filter(({ state }) => state === 'fenced').map(({ id }) => String(id)),
     }
     return c.json(controller === undefined ? answer : { ...answer, controller: String(controller) }, 200)
   })

@@ -34,11 +34,11 @@ export const brokerSchema = z
   .object({
     id: brokerText('The broker’s id.'),
     url: z.string().openapi({ description: 'Where clients reach it.' }),
-    state: z.enum(['alive', 'draining', 'dead', 'outsider']).openapi({
+    state: z.enum(['alive', 'draining', 'dead', 'fenced']).openapi({
       description:
-        'An outsider is there and takes part in no vote: its disk forgot something, or is another one.',
+        '`fenced`: reachable, but excluded from voting because its store lost data or was replaced.',
     }),
-    reason: z.string().optional().openapi({ description: 'Why it is an outsider.' }),
+    reason: z.string().optional().openapi({ description: 'Why it is fenced.' }),
     pendingStore: z
       .string()
       .optional()
@@ -75,8 +75,8 @@ export const clusterSchema = z
     version: z.string().openapi({ description: 'The version of who answers.' }),
     brokerCount: count('Brokers of the cluster.'),
     aliveCount: count('Those that are alive.'),
-    outsiders: z.array(brokerText('A broker.')).openapi({
-      description: 'Brokers that are there and take part in no vote; the list of brokers says why.',
+    fencedBrokers: z.array(brokerText('A broker.')).openapi({
+      description: 'Brokers that are reachable but excluded from voting. `GET /v1/brokers` gives the reasons.',
     }),
   })
   .openapi('Cluster')

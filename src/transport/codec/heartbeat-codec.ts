@@ -6,7 +6,7 @@ import type { ByteWriter } from './byte-writer.ts'
 
 const STALLED = 1
 const DRAINING = 2
-const OUTSIDER = 4
+const FENCED = 4
 const FULL = 8
 const SEEN_MAX = 0xff
 const STARTS_MAX = 0xff
@@ -50,7 +50,7 @@ export function encodeHeartbeat(writer: ByteWriter, heartbeat: Heartbeat): void 
 
 function flagsOf({ stalled, draining, full, store }: Heartbeat): number {
   const pulse = (stalled ? STALLED : 0) | (draining ? DRAINING : 0) | (full ? FULL : 0)
-  return pulse | (store.isFenced ? OUTSIDER : 0)
+  return pulse | (store.isFenced ? FENCED : 0)
 }
 
 /** Throws `MalformedFrameError`. */
@@ -62,9 +62,9 @@ export function decodeHeartbeat(reader: ByteReader): Heartbeat {
   const heard: BrokerId[] = []
   for (let left = reader.u16(); left > 0; left--) heard.push(readBroker(reader))
   const flags = reader.u8()
-  if (flags > (STALLED | DRAINING | OUTSIDER | FULL))
+  if (flags > (STALLED | DRAINING | FENCED | FULL))
     throw new MalformedFrameError(`A heartbeat has unknown flags ${flags}.`)
-  const store = readStore(reader, (flags & OUTSIDER) !== 0)
+  const store = readStore(reader, (flags & FENCED) !== 0)
   reader.expectEnd()
   return {
     bootId,

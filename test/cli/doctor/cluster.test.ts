@@ -30,8 +30,8 @@ describe('doctor on a cluster', () => {
 
   test('names who is silent, who votes in nothing, and who controls nothing', () => {
     const silent = broker('2', { state: 'dead' }, { hasAnswered: false })
-    const outsider = broker('3', { state: 'outsider', reason: 'Its disk is another one.' })
-    assert.deepEqual(judged(undefined, broker('1'), silent, outsider), [
+    const fenced = broker('3', { state: 'fenced', reason: 'Its disk is another one.' })
+    assert.deepEqual(judged(undefined, broker('1'), silent, fenced), [
       'problem: Nobody controls cluster c: no majority of its brokers hear each other.',
       'problem: Broker 2 at http://b2 is silent.',
       'problem: Broker 3 takes part in no vote: Its disk is another one.',
@@ -45,26 +45,26 @@ describe('doctor on a cluster', () => {
   })
 
   test('says that a store which forgot something waits for a start, and a new one for its votes', () => {
-    const outsider = (changes: Partial<BrokerView>) =>
+    const fenced = (changes: Partial<BrokerView>) =>
       judgeCluster({
         id: 'c',
         controller: '1',
         brokers: [
           broker('1'),
           broker('2'),
-          broker('3', { state: 'outsider', reason: 'It lost.', ...changes }),
+          broker('3', { state: 'fenced', reason: 'It lost.', ...changes }),
         ],
       }).find(({ level }) => level === 'problem')
-    assert.match(outsider({})?.sentence ?? '', /no vote: It lost\.$/)
-    assert.match(outsider({})?.todo ?? '', /^Start it again/)
-    assert.match(outsider({ pendingStore: 'abc' })?.todo ?? '', /^Leave it running/)
+    assert.match(fenced({})?.sentence ?? '', /no vote: It lost\.$/)
+    assert.match(fenced({})?.todo ?? '', /^Start it again/)
+    assert.match(fenced({ pendingStore: 'abc' })?.todo ?? '', /^Leave it running/)
   })
 
   test('sends nobody to start a broker again whose store may be the newest copy that is left', () => {
-    const broker3 = broker('3', { state: 'outsider', reason: 'It lost.' })
+    const broker3 = broker('3', { state: 'fenced', reason: 'It lost.' })
     const findings = judgeCluster({ id: 'c', controller: undefined, brokers: [broker('1'), broker3] })
-    const outsider = findings.find(({ sentence }) => sentence.startsWith('Broker 3'))
-    assert.match(outsider?.todo ?? '', /^Do not start it again before a majority/)
+    const fenced = findings.find(({ sentence }) => sentence.startsWith('Broker 3'))
+    assert.match(fenced?.todo ?? '', /^Do not start it again before a majority/)
   })
 
   test('names who cannot be reached by clients, is not ready, or has another clock or version', () => {

@@ -10,9 +10,9 @@ async function sendWhileItMoves(
   idempotency?: (seq: number) => Idempotency,
 ) {
   const { cluster, topic, leader, followers } = await withTopic(t, 4)
-  const [outsider] = cluster.others(leader, ...followers)
+  const [nonReplica] = cluster.others(leader, ...followers)
   const sent: string[] = []
-  for (const at of [outsider!, leader, followers[0]!]) {
+  for (const at of [nonReplica!, leader, followers[0]!]) {
     const appends: Promise<unknown>[] = []
     const send = async (count: number) => {
       for (; count > 0; count--) {
@@ -43,28 +43,28 @@ test('a numbered producer that does not wait for answers meets no gap while the 
 
 test('who asks a leader that is cut off from the others is not held up for long by all that hangs there', async (t) => {
   const { cluster, topic, leader, followers } = await withTopic(t, 4)
-  const [outsider] = cluster.others(leader, ...followers)
+  const [nonReplica] = cluster.others(leader, ...followers)
   for (const follower of followers) cluster.network.cut(brokerId(leader), brokerId(follower))
-  for (let count = 0; count < 20; count++) cluster.append(outsider!, topic, 'hangs').catch(() => {})
+  for (let count = 0; count < 20; count++) cluster.append(nonReplica!, topic, 'hangs').catch(() => {})
   await cluster.until(() => assert.ok(leadersAmong(cluster, topic, followers) === 1))
   const startedMs = cluster.clock.nowMs()
-  await cluster.finish(cluster.append(outsider!, topic, 'goes on'))
+  await cluster.finish(cluster.append(nonReplica!, topic, 'goes on'))
   const tookMs = cluster.clock.nowMs() - startedMs
   assert.ok(tookMs < 700, `${tookMs} ms`)
 })
 
 test('records do not wait for an order to move the leadership that is refused again and again', async (t) => {
   const { cluster, topic, leader, followers } = await withTopic(t, 4)
-  const [outsider] = cluster.others(leader, ...followers)
-  await cluster.finish(cluster.append(outsider!, topic, 'first'))
+  const [nonReplica] = cluster.others(leader, ...followers)
+  await cluster.finish(cluster.append(nonReplica!, topic, 'first'))
   cluster.isolate(followers[0]!)
   await cluster.pass(2_000)
-  const move = cluster.services(outsider!).moves.move(topic, 0, brokerId(followers[0]!))
+  const move = cluster.services(nonReplica!).moves.move(topic, 0, brokerId(followers[0]!))
   const refused = cluster.refused(move, 'not-enough-in-sync')
   let slowestMs = 0
   for (let count = 0; count < 20; count++) {
     const startedMs = cluster.clock.nowMs()
-    await cluster.finish(cluster.append(outsider!, topic, `${count}`))
+    await cluster.finish(cluster.append(nonReplica!, topic, `${count}`))
     slowestMs = Math.max(slowestMs, cluster.clock.nowMs() - startedMs)
   }
   await refused

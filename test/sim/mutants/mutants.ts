@@ -423,7 +423,7 @@ export const MUTANTS: readonly Mutant[] = [
     about: 'As W2, noticed only by what users see.',
     isUnasked: true,
     swarm: { ...STORMY, ...UNNOTICED, harm: 'lie' },
-    ignored: new Set<Rule>([...EARLY_RULES, 'outsider', 'exception']),
+    ignored: new Set<Rule>([...EARLY_RULES, 'fenced', 'exception']),
   },
   {
     name: 'M5-harm',
@@ -431,7 +431,7 @@ export const MUTANTS: readonly Mutant[] = [
     isUnasked: true,
     keepsStoreId: true,
     swarm: { ...STORMY, ...UNNOTICED, harm: 'wipe' },
-    ignored: new Set<Rule>([...EARLY_RULES, 'outsider', 'exception']),
+    ignored: new Set<Rule>([...EARLY_RULES, 'fenced', 'exception']),
   },
   {
     name: 'M9-harm',

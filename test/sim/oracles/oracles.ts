@@ -159,7 +159,7 @@ export class Oracles {
     this.mustVote(broker, truth, message)
     this.mustBeDurable(broker, truth, message)
     this.mustBeWhole(broker, group, message)
-    judge.demand(!VOTES.has(message.kind) || !truth.isOutside(broker, configOf(message)), 'outsider', () => {
+    judge.demand(!VOTES.has(message.kind) || !truth.isOutside(broker, configOf(message)), 'fenced', () => {
       return `broker ${broker}, which has forgotten what it confirmed, sends ${message.kind}`
     })
   }
@@ -184,8 +184,8 @@ export class Oracles {
     for (const [group, { truth }] of this.groups)
       this.judge.demand(
         truth.hasLostWrites(broker),
-        'outsider',
-        () => `broker ${broker} is called an outsider of g${group}, and has forgotten nothing`,
+        'fenced',
+        () => `broker ${broker} is fenced in g${group}, and has forgotten nothing`,
       )
   }
 

@@ -233,7 +233,7 @@ export class Truth {
     const isRaised = !sameBallot(accepted, before)
     // Who learns takes up configurations as well, by a ballot that nobody campaigns with.
     const isVote = isRaised && accepted.round > 0
-    judge.demand(!isVote || !this.isOutside(broker, accepted.config), 'outsider', () => {
+    judge.demand(!isVote || !this.isOutside(broker, accepted.config), 'fenced', () => {
       return `broker ${broker}, which has forgotten, accepts ${formatBallot(accepted)}`
     })
     if (isRaised && accepted.broker === broker) this.adopt(accepted, shadow)

@@ -183,8 +183,8 @@ export class Disk {
   /** As the start of a broker does: a store that was found to have forgotten is not used again, an empty one takes its place. */
   async setAsideFenced(): Promise<void> {
     const { storeId: replaced } = this
-    const { storeId: outsider } = ((await this.notes.read('outsider')) ?? {}) as { readonly storeId?: string }
-    if (outsider === replaced) await this.setAside()
+    const { storeId: fenced } = ((await this.notes.read('fenced')) ?? {}) as { readonly storeId?: string }
+    if (fenced === replaced) await this.setAside()
   }
 
   /** An empty store takes the place of this one, and knows that it must not found a cluster. */

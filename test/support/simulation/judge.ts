@@ -13,7 +13,7 @@ type OutwardRule =
 
 /** What the protocol promises itself (docs/protocol.md#invariants); a break is seen before anybody is harmed by it. */
 type ProtocolRule =
-  'outsider' | 'I1' | 'I2' | 'I3' | 'I4' | 'I7' | 'I8' | 'chosen' | 'commit' | 'holes' | 'configuration'
+  'fenced' | 'I1' | 'I2' | 'I3' | 'I4' | 'I7' | 'I8' | 'chosen' | 'commit' | 'holes' | 'configuration'
 
 /** What a host and its disk owe the core, and what must not happen to any program. */
 type DutyRule = 'durable' | 'recovery' | 'spin' | 'exception'

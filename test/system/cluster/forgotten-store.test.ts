@@ -53,9 +53,9 @@ test('A broker that is started from an old copy of its folder votes in nothing, 
     assert.equal(ready.status, 503)
     assert.match(String(ready.body['reason']), /has lost writes that it had confirmed/)
     const { state, reason } = await stateOf(cluster)
-    assert.equal(state, 'outsider')
+    assert.equal(state, 'fenced')
     assert.match(reason ?? '', /takes part in no vote/)
-    assert.deepEqual((await call(url, '/v1/cluster')).body['outsiders'], [OLD])
+    assert.deepEqual((await call(url, '/v1/cluster')).body['fencedBrokers'], [OLD])
   }, PATIENT)
   await eventually(
     async () => assert.equal((await produce(url, 'orders', 'without it')).status, 201),
@@ -65,7 +65,7 @@ test('A broker that is started from an old copy of its folder votes in nothing, 
   await whileStopped(cluster, 'SIGKILL', async () => {})
   await eventually(async () => {
     const { state, pendingStore } = await stateOf(cluster)
-    assert.equal(state, 'outsider')
+    assert.equal(state, 'fenced')
     assert.match(pendingStore ?? '', /^[0-9a-f]{32}$/)
     const page = await call(cluster.broker(OLD).url, '/v1/topics/orders/partitions/0/records')
     const values = (page.body as { records: { text: string }[] }).records.map(({ text }) => text)
