@@ -23,7 +23,7 @@ import type {
   Activation,
   AskedConfiguration,
   Candidacy,
-  Canvassing,
+  PreVoteRound,
   Gathering,
   Leadership,
   Learner,
@@ -80,16 +80,16 @@ export class Core {
   knownCommits: number[] = []
   candidacy: Candidacy | undefined
   leadership: Leadership | undefined
-  canvassing: Canvassing | undefined
-  /** How many canvasses in a row have failed since a leader was known. */
-  canvassCount = 0
+  preVoteRound: PreVoteRound | undefined
+  /** How many starts a pre-vote in a row have failed since a leader was known. */
+  preVoteCount = 0
   pull: Pull | undefined
   /** Marks that were handed to the state machine and whose checkpoints it has not told yet. */
   readonly openMarks: OpenMark[] = []
   gathering: Gathering | undefined
 
   // Deadlines, monotonic milliseconds. Those of the sub-states stand in them.
-  canvassAtMs = NEVER
+  preVoteAtMs = NEVER
   /** A replica that no leader reaches asks others for what is chosen. */
   pollAtMs = NEVER
   /** A follower forgets what it holds in memory of chosen slots. */
@@ -217,7 +217,7 @@ export class Core {
     return !this.hasVote && !this.isLearner
   }
 
-  /** The gate of every promise, acceptance, endorsement and campaign. */
+  /** The gate of every promise, acceptance, granted pre-vote and campaign. */
   get isVoter(): boolean {
     return (
       this.hasVote && this.standing !== undefined && mayVote(this.self, this.configuration, this.standing)

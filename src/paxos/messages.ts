@@ -7,9 +7,9 @@ import type { Checkpoint, Entry } from './state.ts'
  * `commit` is always the sender's highest slot known to be chosen.
  */
 export type Message =
-  | Canvass
-  | Endorse
-  | Refuse
+  | PreVote
+  | PreVoteGranted
+  | PreVoteRejected
   | Prepare
   | Promised
   | PrepareRequest
@@ -33,8 +33,8 @@ export type Message =
 export type MessageKind = Message['kind']
 
 /** Pre-vote: would you support me? Promises nothing. */
-export interface Canvass {
-  readonly kind: 'canvass'
+export interface PreVote {
+  readonly kind: 'preVote'
   readonly configNumber: number
   readonly commit: Slot
   readonly accepted: Ballot
@@ -42,14 +42,14 @@ export interface Canvass {
   /** 1, 2, … of this candidacy; the MaxLag condition is waived from the third. */
   readonly attempt: number
 }
-export interface Endorse {
-  readonly kind: 'endorse'
+export interface PreVoteGranted {
+  readonly kind: 'preVoteGranted'
   readonly configNumber: number
   readonly attempt: number
   readonly commit: Slot
 }
-export interface Refuse {
-  readonly kind: 'refuse'
+export interface PreVoteRejected {
+  readonly kind: 'preVoteRejected'
   readonly configNumber: number
   readonly attempt: number
   readonly commit: Slot

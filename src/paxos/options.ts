@@ -7,10 +7,10 @@ export interface PaxosTuning {
   readonly maxLagSlots: number
   /** In-sync voters needed to admit a proposal; undefined: a majority. */
   readonly minInSync: number | undefined
-  /** Spread of the delay before a canvass, and the extra delay per rank in the voters' list. */
-  readonly canvassJitterMs: number
-  readonly canvassRankMs: number
-  /** A candidacy or canvass without an answer is given up after this. */
+  /** Spread of the delay before a pre-vote, and the extra delay per rank in the voters' list. */
+  readonly preVoteJitterMs: number
+  readonly preVoteRankMs: number
+  /** A candidacy or pre-vote without an answer is given up after this. */
   readonly electionTimeoutMs: number
   readonly retransmitMs: number
   /**
@@ -38,8 +38,8 @@ export const DEFAULT_TUNING: PaxosTuning = {
   maxLagMs: 10_000,
   maxLagSlots: 1_000,
   minInSync: undefined,
-  canvassJitterMs: 300,
-  canvassRankMs: 75,
+  preVoteJitterMs: 300,
+  preVoteRankMs: 75,
   electionTimeoutMs: 1_000,
   retransmitMs: 500,
   learnDelayMs: 1,

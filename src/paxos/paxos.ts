@@ -8,11 +8,11 @@ import { Core, NEVER } from './core.ts'
 import type { Effect, Moment, PaxosEvent } from './effects.ts'
 import {
   electionTick,
-  onCanvass,
-  onEndorse,
+  onPreVote,
+  onPreVoteGranted,
   onLinks,
   onNack,
-  onRefuse,
+  onPreVoteRejected,
   onResign,
 } from './election/election.ts'
 import { assertStepInvariants } from './invariants.ts'
@@ -152,12 +152,12 @@ export class Paxos {
     const core = this.#core
     if (from === core.self || (isSilenced(core) && !HARMLESS.has(message.kind))) return
     switch (message.kind) {
-      case 'canvass':
-        return onCanvass(core, from, message)
-      case 'endorse':
-        return onEndorse(core, from, message)
-      case 'refuse':
-        return onRefuse(core, from, message)
+      case 'preVote':
+        return onPreVote(core, from, message)
+      case 'preVoteGranted':
+        return onPreVoteGranted(core, from, message)
+      case 'preVoteRejected':
+        return onPreVoteRejected(core, from, message)
       case 'prepare':
         return onPrepare(core, from, message)
       case 'promise':
@@ -223,11 +223,11 @@ export class Paxos {
     const core = this.#core
     const { candidacy, leadership } = core
     let at = Math.min(
-      core.canvassAtMs,
+      core.preVoteAtMs,
       core.pollAtMs,
       core.restAtMs,
       core.repairAtMs,
-      core.canvassing?.deadlineMs ?? NEVER,
+      core.preVoteRound?.deadlineMs ?? NEVER,
       core.pull?.retryAtMs ?? NEVER,
     )
     if (candidacy !== undefined) at = Math.min(at, candidacy.deadlineMs, candidacy.retransmitAtMs)

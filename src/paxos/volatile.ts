@@ -4,10 +4,10 @@ import type { Promised } from './messages.ts'
 import type { Checkpoint, Configuration, Entry } from './state.ts'
 
 /** A pre-vote round that is under way (docs/protocol.md#leader-election). */
-export interface Canvassing {
+export interface PreVoteRound {
   readonly attempt: number
-  readonly endorsed: Set<BrokerId>
-  readonly refused: Set<BrokerId>
+  readonly granted: Set<BrokerId>
+  readonly rejected: Set<BrokerId>
   readonly deadlineMs: number
 }
 

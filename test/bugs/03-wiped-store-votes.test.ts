@@ -34,7 +34,7 @@ test('bug 3: a broker that comes back with an empty disk makes no majority with 
   await assertStored(scene, ['only two have it', 'after it'])
 })
 
-test('bug 3: a replica in another store than the one that was given a vote promises and endorses nothing', () => {
+test('bug 3: a replica in another store than the one that was given a vote neither promises nor grants a pre-vote', () => {
   const { voters, ...rest } = configurationOf(3)
   const lost = storeId('f'.repeat(32))
   const configuration = {
@@ -44,7 +44,7 @@ test('bug 3: a replica in another store than the one that was given a vote promi
   const replica = new LoneReplica({ self: 2, state: { configuration } })
   const log = { accepted: NO_BALLOT, through: slot(0), commit: slot(0) }
   assert.deepEqual(replica.receive(3, { kind: 'prepare', ballot: ballot(1, 3), ...log }), [])
-  assert.deepEqual(replica.receive(3, { kind: 'canvass', configNumber: 1, ...log, attempt: 1 }), [])
+  assert.deepEqual(replica.receive(3, { kind: 'preVote', configNumber: 1, ...log, attempt: 1 }), [])
   assert.deepEqual(replica.written, [])
 })
 

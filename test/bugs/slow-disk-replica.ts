@@ -52,11 +52,11 @@ export class SlowDiskReplica {
     this.step({ kind: 'links', links: linksTo([2]) })
     this.replica.nowMs = Math.max(this.replica.nowMs, this.paxos.deadlineMs ?? 0)
     this.step({ kind: 'tick' })
-    const [canvass] = this.replica.sentTo(3)
+    const [preVote] = this.replica.sentTo(3)
     // A group that nobody has led yet begins without asking.
-    if (canvass?.kind === 'canvass') {
-      const { attempt } = canvass
-      this.hear(3, { kind: 'endorse', configNumber: 1, attempt, commit: slot(0) })
+    if (preVote?.kind === 'preVote') {
+      const { attempt } = preVote
+      this.hear(3, { kind: 'preVoteGranted', configNumber: 1, attempt, commit: slot(0) })
     }
     assert.equal(this.paxos.role, 'candidate')
     this.synced()

@@ -101,9 +101,9 @@ export class Stranger {
     const { base, chainAtBase, entries } = this.entries()
     const number = random.chance(0.9) ? 1 : 2
     const messages: readonly Message[] = [
-      { kind: 'canvass', configNumber: number, commit, accepted, through, attempt },
-      { kind: 'endorse', configNumber: number, attempt, commit },
-      { kind: 'refuse', configNumber: number, attempt, commit, promised: accepted },
+      { kind: 'preVote', configNumber: number, commit, accepted, through, attempt },
+      { kind: 'preVoteGranted', configNumber: number, attempt, commit },
+      { kind: 'preVoteRejected', configNumber: number, attempt, commit, promised: accepted },
       { kind: 'prepare', ballot, accepted, through, commit },
       {
         kind: 'promise',

@@ -70,7 +70,7 @@ class Victim {
     this.step({ kind: 'tick' })
     for (const peer of others) {
       const { commit } = replica.paxos
-      this.#hear(peer, { kind: 'endorse', configNumber: 1, attempt: 1, commit })
+      this.#hear(peer, { kind: 'preVoteGranted', configNumber: 1, attempt: 1, commit })
     }
     this.step({ kind: 'persisted', id: this.#lastPersist })
     const none = { accepted: NO_BALLOT, through: slot(0), base: slot(0), suffix: [] }

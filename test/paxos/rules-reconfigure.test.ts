@@ -57,13 +57,13 @@ function changeUnheard(cluster: VirtualCluster, ...voters: readonly number[]): v
   assert.deepEqual(numbers(cluster, 1, 2, 3), [2, 1, 1])
 }
 
-test('1.12: voters are added, and the old leader leads the new configuration without a canvass', () => {
+test('1.12: voters are added, and the old leader leads the new configuration without a pre-vote', () => {
   const cluster = ledCluster()
   cluster.learn(4, 5)
   cluster.run(50)
   const answers: string[] = []
   cluster.onEffect = (_replica, effect) => {
-    assert.notEqual(effect.kind === 'send' ? effect.message.kind : effect.kind, 'canvass')
+    assert.notEqual(effect.kind === 'send' ? effect.message.kind : effect.kind, 'preVote')
     if (effect.kind === 'reconfigured') answers.push(answerOf([effect]))
   }
   cluster.reconfigure(1, 1, 2, 3, 4, 5)

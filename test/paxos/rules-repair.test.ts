@@ -320,7 +320,7 @@ function leader(): LoneReplica {
   const replica = repairer(3, 1)
   seeAll(replica)
   tick(replica, 2_000)
-  replica.receive(2, { kind: 'endorse', configNumber: 1, attempt: 1, commit: slot(4) })
+  replica.receive(2, { kind: 'preVoteGranted', configNumber: 1, attempt: 1, commit: slot(4) })
   replica.step({ kind: 'persisted', id: replica.persistId })
   const { promised } = replica.paxos
   replica.receive(2, {
@@ -346,10 +346,10 @@ test('a leader that meets damage steps down when the first it asks does not mend
   assert.equal(replica.paxos.role, 'follower')
   assert.ok(kinds(replica.sentTo(2)).includes('resign'))
   tick(replica, 10_000)
-  assert.ok(!kinds(replica.sentTo(2)).includes('canvass'), 'It does not try while it is damaged.')
+  assert.ok(!kinds(replica.sentTo(2)).includes('preVote'), 'It does not try while it is damaged.')
   replica.receive(3, { kind: 'repairResponse', entry: LOG[1] as Entry })
   tick(replica, 10_000)
-  assert.ok(kinds(replica.sentTo(2)).includes('canvass'))
+  assert.ok(kinds(replica.sentTo(2)).includes('preVote'))
 })
 
 test('a leader that is mended at once leads on', () => {
@@ -375,7 +375,7 @@ test('a candidate asks a promiser that did not count again', () => {
   const replica = repairer(3, 1)
   seeAll(replica)
   tick(replica, 2_000)
-  replica.receive(2, { kind: 'endorse', configNumber: 1, attempt: 1, commit: slot(4) })
+  replica.receive(2, { kind: 'preVoteGranted', configNumber: 1, attempt: 1, commit: slot(4) })
   replica.step({ kind: 'persisted', id: replica.persistId })
   const { promised } = replica.paxos
   const answer = {

@@ -48,18 +48,18 @@ function refusal(effects: readonly Effect[]): string | undefined {
   return effect?.kind === 'transferRefused' ? effect.reason : undefined
 }
 
-test('transfer: the target leads after one round, without a canvass', () => {
+test('transfer: the target leads after one round, without a pre-vote', () => {
   const cluster = ledCluster()
   assert.deepEqual(kinds(transfer(cluster, 3)), ['transferStarted', 'transferNow'])
-  let canvassCount = 0
+  let preVoteCount = 0
   cluster.onEffect = (_replica, effect) => {
-    if (effect.kind === 'send' && effect.message.kind === 'canvass') canvassCount++
+    if (effect.kind === 'send' && effect.message.kind === 'preVote') preVoteCount++
   }
   cluster.stabilize()
   assert.equal(cluster.leader?.id, 3)
   assert.equal(cluster.paxos(1).role, 'follower')
   assert.equal(cluster.paxos(1).leader, 3)
-  assert.equal(canvassCount, 0)
+  assert.equal(preVoteCount, 0)
   cluster.propose(3, 'b')
   cluster.run(100)
   assert.deepEqual(cluster.replica(1).applied.filter(Boolean), ['a', 'b'])

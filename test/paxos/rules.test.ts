@@ -104,7 +104,7 @@ test('P2c: the log of the highest accepted ballot is adopted, not the longest', 
   const own = logOf(['a', A], ['x', A], ['y', A])
   const other = logOf(['a', A], ['b', B])
   const replica = new LoneReplica({ self: 1, state: { promised: B, acceptedBallot: A }, log: own, commit: 1 })
-  campaignByCanvass(replica)
+  campaignByPreVote(replica)
   const promise: Message = {
     kind: 'promise',
     ballot: replica.paxos.promised,
@@ -130,7 +130,7 @@ test('P2c: the log of the highest accepted ballot is adopted, not the longest', 
 
 test('promise: a candidate leads only when its own promise is durable too', () => {
   const replica = new LoneReplica({ self: 1, state: { promised: A } })
-  campaignByCanvass(replica)
+  campaignByPreVote(replica)
   const { promised } = replica.paxos
   const promise: Message = {
     kind: 'promise',
@@ -151,7 +151,7 @@ test('promise: a candidate leads only when its own promise is durable too', () =
 
 test('promise: a candidate that is too far behind pulls when the others have not answered by the time to ask again', () => {
   const replica = new LoneReplica({ self: 1, state: { promised: A } })
-  campaignByCanvass(replica)
+  campaignByPreVote(replica)
   replica.step({ kind: 'persisted', id: 1 })
   const promise: Message = {
     kind: 'promise',
@@ -172,8 +172,8 @@ test('promise: a candidate that is too far behind pulls when the others have not
   assert.equal(only(replica.sentTo(3), 'syncRequest').fromSlot, 1)
 })
 
-/** Links to everybody, a canvass and one endorsement. */
-function campaignByCanvass(replica: LoneReplica): void {
+/** Links to everybody, a pre-vote and one granted pre-vote. */
+function campaignByPreVote(replica: LoneReplica): void {
   const peers = new Map(
     [1, 2, 3]
       .filter((id) => id !== 1)
@@ -192,7 +192,7 @@ function campaignByCanvass(replica: LoneReplica): void {
   replica.step({ kind: 'links', links: { selfStalled: false, selfDraining: false, selfFull: false, peers } })
   replica.nowMs = replica.paxos.deadlineMs ?? Infinity
   replica.step({ kind: 'tick' })
-  replica.receive(3, { kind: 'endorse', configNumber: 1, attempt: 1, commit: slot(0) })
+  replica.receive(3, { kind: 'preVoteGranted', configNumber: 1, attempt: 1, commit: slot(0) })
   assert.equal(replica.paxos.role, 'candidate')
   assert.equal(replica.gate, replica.persistId, 'A Prepare waits for the own promise.')
 }

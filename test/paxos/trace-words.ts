@@ -13,10 +13,10 @@ function entriesInWords(entries: readonly Entry[]): string {
 /** One message as a line of a trace shows it. */
 export function messageInWords(message: Message): string {
   switch (message.kind) {
-    case 'canvass':
-      return `canvass attempt=${message.attempt} accepted=${formatBallot(message.accepted)} through=${message.through} commit=${message.commit}`
-    case 'endorse':
-    case 'refuse':
+    case 'preVote':
+      return `preVote attempt=${message.attempt} accepted=${formatBallot(message.accepted)} through=${message.through} commit=${message.commit}`
+    case 'preVoteGranted':
+    case 'preVoteRejected':
       return `${message.kind} attempt=${message.attempt} commit=${message.commit}`
     case 'prepare':
       return `prepare ${formatBallot(message.ballot)} accepted=${formatBallot(message.accepted)} through=${message.through} commit=${message.commit}`

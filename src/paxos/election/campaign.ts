@@ -16,7 +16,7 @@ import type { Candidacy } from '../volatile.ts'
 
 /**
  * It takes two syncs and four turns of event loops, which are seconds on busy processors: given up too early it is begun anew for ever.
- * Nobody is held up by a slow one, because others canvass half a timeout after they have promised.
+ * Nobody is held up by a slow one, because others pre-vote half a timeout after they have promised.
  */
 const CANDIDACY_TIMEOUTS = 4
 
@@ -31,8 +31,8 @@ export function campaign(core: Core): void {
     broker: core.self,
   }
   forgetLeader(core)
-  core.canvassing = undefined
-  core.canvassAtMs = NEVER
+  core.preVoteRound = undefined
+  core.preVoteAtMs = NEVER
   core.role = 'candidate'
   core.ballot = ballot
   const accepted = core.acceptedBallot

@@ -13,15 +13,15 @@ import {
 import { passesConfigGate } from '../membership/config-gate.ts'
 import { NEVER, type Core } from '../core.ts'
 import type { LinkView } from '../link-view.ts'
-import type { Canvass, Endorse, Nack, Refuse } from '../messages.ts'
+import type { PreVote, PreVoteGranted, Nack, PreVoteRejected } from '../messages.ts'
 import { greet, resign, tellCommit, tellLearners } from '../log/replication.ts'
 import { findPeer } from '../log/progress.ts'
-import { canvassDelayMs, forgetLeader, postponeCanvass, reconsider, stepDown } from './role.ts'
+import { preVoteDelayMs, forgetLeader, postponePreVote, reconsider, stepDown } from './role.ts'
 import { pullFrom } from '../log/synchronize.ts'
 import type { Learner } from '../volatile.ts'
 import { noteRound } from './rounds.ts'
 
-/** From this attempt on a canvasser is endorsed however far behind it is: a live majority never stays leaderless. */
+/** From this attempt on a pre-candidate is endorsed however far behind it is: a live majority never stays leaderless. */
 const WAIVING_ATTEMPT = 3
 
 /** The detector sees the brokers of this group otherwise than before. */
@@ -32,11 +32,11 @@ export function onLinks(core: Core, links: LinkView): void {
   if (core.role !== 'follower') return
   if (core.leader !== undefined) core.leaderBootId ??= bootIdOf(core, core.leader)
   reconsider(core)
-  if (!isFresh(core) || core.canvassAtMs === NEVER) return
+  if (!isFresh(core) || core.preVoteAtMs === NEVER) return
   // A group that nobody has led yet begins without asking: its first voter campaigns at once. The others wait for it, or of a
   // thousand that are made together most would be led by the broker that heard of them first.
-  if (beginsFresh(core)) core.canvassAtMs = core.nowMs
-  else if (mayLead(core, core.voters[0]!)) postponeCanvass(core, core.tuning.electionTimeoutMs / 2)
+  if (beginsFresh(core)) core.preVoteAtMs = core.nowMs
+  else if (mayLead(core, core.voters[0]!)) postponePreVote(core, core.tuning.electionTimeoutMs / 2)
 }
 
 /** Nobody has led the group yet, as far as this replica knows. */
@@ -71,25 +71,25 @@ function leaderLinks(core: Core, before: LinkView | undefined): void {
 
 /** The election's deadlines of a follower. */
 export function electionTick(core: Core): void {
-  const { canvassing } = core
-  if (canvassing !== undefined && core.nowMs >= canvassing.deadlineMs) failCanvass(core)
-  if (core.nowMs < core.canvassAtMs) return
-  core.canvassAtMs = NEVER
+  const { preVoteRound } = core
+  if (preVoteRound !== undefined && core.nowMs >= preVoteRound.deadlineMs) failPreVote(core)
+  if (core.nowMs < core.preVoteAtMs) return
+  core.preVoteAtMs = NEVER
   if (isLeaderQuorumConnected(core) || !isEligible(core)) return
   if (beginsFresh(core)) return campaign(core)
-  canvass(core)
+  preVote(core)
 }
 
 /** Asks all voters whether they would support a campaign; raises no ballot, so a replica cut off disturbs nobody. */
-function canvass(core: Core): void {
-  core.canvassCount++
-  const attempt = core.canvassCount
+function preVote(core: Core): void {
+  core.preVoteCount++
+  const attempt = core.preVoteCount
   const deadlineMs = core.nowMs + core.tuning.electionTimeoutMs
-  core.canvassing = { attempt, endorsed: new Set([core.self]), refused: new Set(), deadlineMs }
+  core.preVoteRound = { attempt, granted: new Set([core.self]), rejected: new Set(), deadlineMs }
   const { log, acceptedBallot, configuration } = core
   core.sendToVoters(
     {
-      kind: 'canvass',
+      kind: 'preVote',
       configNumber: configuration.number,
       commit: log.commit,
       accepted: acceptedBallot,
@@ -98,76 +98,76 @@ function canvass(core: Core): void {
     },
     0,
   )
-  campaignIfEndorsed(core)
+  campaignIfGranted(core)
 }
 
-function campaignIfEndorsed(core: Core): void {
-  if (core.canvassing !== undefined && core.canvassing.endorsed.size >= core.majority) campaign(core)
+function campaignIfGranted(core: Core): void {
+  if (core.preVoteRound !== undefined && core.preVoteRound.granted.size >= core.majority) campaign(core)
 }
 
-function failCanvass(core: Core): void {
-  core.canvassing = undefined
-  core.canvassAtMs = core.nowMs + canvassDelayMs(core)
+function failPreVote(core: Core): void {
+  core.preVoteRound = undefined
+  core.preVoteAtMs = core.nowMs + preVoteDelayMs(core)
 }
 
 /** A voter endorses when it misses its leader as well; endorsing promises nothing. */
-export function onCanvass(core: Core, from: BrokerId, message: Canvass): void {
+export function onPreVote(core: Core, from: BrokerId, message: PreVote): void {
   const { log, configuration } = core
   core.noteCommit(from, message.commit)
   if (!passesConfigGate(core, from, message.configNumber, message.commit)) return
-  // Who canvasses does not lead.
+  // Who starts a pre-vote does not lead.
   if (core.leader === from) forgetLeader(core)
   const { attempt } = message
   const isBehind = message.commit < log.commit - core.tuning.maxLagSlots && attempt < WAIVING_ATTEMPT
   if (!isLeaderQuorumConnected(core) && !isBehind) {
-    core.send(from, { kind: 'endorse', configNumber: configuration.number, attempt, commit: log.commit }, 0)
+    core.send(from, { kind: 'preVoteGranted', configNumber: configuration.number, attempt, commit: log.commit }, 0)
     // Only for a first attempt: one that goes on failing must not keep the one who could succeed from trying.
-    if (core.canvassing === undefined && attempt === 1)
-      postponeCanvass(core, core.tuning.electionTimeoutMs / 2)
+    if (core.preVoteRound === undefined && attempt === 1)
+      postponePreVote(core, core.tuning.electionTimeoutMs / 2)
     return
   }
   const peer = core.leadership === undefined ? undefined : findPeer(core.leadership, from)
   // Its word as the leader is all that is needed; a refusal that overtook it would look as if it led no more (seed 249352).
   if (core.leadership !== undefined && peer !== undefined) return tellCommit(core, core.leadership, peer)
-  const refuse: Refuse = {
-    kind: 'refuse',
+  const rejection: PreVoteRejected = {
+    kind: 'preVoteRejected',
     configNumber: configuration.number,
     attempt,
     commit: log.commit,
     promised: core.promised,
   }
-  core.send(from, refuse, core.promisePersist)
+  core.send(from, rejection, core.promisePersist)
 }
 
-export function onEndorse(core: Core, from: BrokerId, message: Endorse): void {
+export function onPreVoteGranted(core: Core, from: BrokerId, message: PreVoteGranted): void {
   core.noteCommit(from, message.commit)
   if (core.role === 'follower' && core.leader === from) forgetLeader(core)
-  const { canvassing } = core
-  if (canvassing === undefined || !isAnswer(core, from, message)) return
-  canvassing.endorsed.add(from)
-  canvassing.refused.delete(from)
-  campaignIfEndorsed(core)
+  const { preVoteRound } = core
+  if (preVoteRound === undefined || !isAnswer(core, from, message)) return
+  preVoteRound.granted.add(from)
+  preVoteRound.rejected.delete(from)
+  campaignIfGranted(core)
 }
 
-export function onRefuse(core: Core, from: BrokerId, message: Refuse): void {
+export function onPreVoteRejected(core: Core, from: BrokerId, message: PreVoteRejected): void {
   core.noteCommit(from, message.commit)
   noteRound(core, message.promised)
   if (core.role === 'follower' && core.leader === from) forgetLeader(core)
-  const { canvassing } = core
-  if (canvassing === undefined || !isAnswer(core, from, message)) return
-  canvassing.refused.add(from)
+  const { preVoteRound } = core
+  if (preVoteRound === undefined || !isAnswer(core, from, message)) return
+  preVoteRound.rejected.add(from)
   // Others are led while no leader reaches this replica: it catches up from whom it can reach.
-  const isBehind = message.commit > core.log.commit && canvassing.attempt > 1
-  if (core.voters.length - canvassing.refused.size < core.majority) failCanvass(core)
+  const isBehind = message.commit > core.log.commit && preVoteRound.attempt > 1
+  if (core.voters.length - preVoteRound.rejected.size < core.majority) failPreVote(core)
   if (isBehind && core.pull === undefined) {
     pullFrom(core, from, { target: message.commit, isRequired: false })
   }
 }
 
-function isAnswer(core: Core, from: BrokerId, message: Endorse | Refuse): boolean {
+function isAnswer(core: Core, from: BrokerId, message: PreVoteGranted | PreVoteRejected): boolean {
   return (
     message.configNumber === core.configuration.number &&
-    message.attempt === core.canvassing?.attempt &&
+    message.attempt === core.preVoteRound?.attempt &&
     core.voters.includes(from)
   )
 }

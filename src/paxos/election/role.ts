@@ -4,39 +4,39 @@ import { bootIdOf, hasToPoll, isEligible, isLeaderQuorumConnected, rank } from '
 import { NEVER, type Core } from '../core.ts'
 import { noteRound } from './rounds.ts'
 
-/** How much the wait before a canvass grows with each one that failed, at most. */
+/** How much the wait before a pre-vote grows with each one that failed, at most. */
 const BACKOFF_MAX = 4
 
-/** A random wait, so that voters which miss their leader at the same moment do not all canvass at the same moment. */
-export function canvassDelayMs(core: Core): number {
-  const spread = core.random * core.tuning.canvassJitterMs * Math.min(core.canvassCount + 1, BACKOFF_MAX)
-  return spread + rank(core) * core.tuning.canvassRankMs
+/** A random wait, so that voters which miss their leader at the same moment do not all pre-vote at the same moment. */
+export function preVoteDelayMs(core: Core): number {
+  const spread = core.random * core.tuning.preVoteJitterMs * Math.min(core.preVoteCount + 1, BACKOFF_MAX)
+  return spread + rank(core) * core.tuning.preVoteRankMs
 }
 
 /**
- * Looks again whether a leader is there. A happy replica has no deadline; an unhappy one that could lead canvasses
+ * Looks again whether a leader is there. A happy replica has no deadline; an unhappy one that could lead starts a pre-vote
  * after a wait, at least `graceMs` long.
  */
 export function reconsider(core: Core, graceMs = 0): void {
   if (core.role !== 'follower') return
   if (isLeaderQuorumConnected(core)) {
-    core.canvassAtMs = NEVER
-    core.canvassing = undefined
-    core.canvassCount = 0
+    core.preVoteAtMs = NEVER
+    core.preVoteRound = undefined
+    core.preVoteCount = 0
   } else if (!isEligible(core)) {
-    core.canvassAtMs = NEVER
-    core.canvassing = undefined
-  } else if (core.canvassAtMs === NEVER && core.canvassing === undefined) {
-    core.canvassAtMs = core.nowMs + graceMs + canvassDelayMs(core)
+    core.preVoteAtMs = NEVER
+    core.preVoteRound = undefined
+  } else if (core.preVoteAtMs === NEVER && core.preVoteRound === undefined) {
+    core.preVoteAtMs = core.nowMs + graceMs + preVoteDelayMs(core)
   }
   if (!hasToPoll(core)) core.pollAtMs = NEVER
   else if (core.pollAtMs === NEVER) core.pollAtMs = core.nowMs
 }
 
-/** Gives a candidate that was promised or endorsed time before the own canvass. */
-export function postponeCanvass(core: Core, graceMs: number): void {
-  if (core.canvassAtMs === NEVER) return
-  core.canvassAtMs = Math.max(core.canvassAtMs, core.nowMs + graceMs + canvassDelayMs(core))
+/** Gives a candidate that was promised or endorsed time before the own pre-vote. */
+export function postponePreVote(core: Core, graceMs: number): void {
+  if (core.preVoteAtMs === NEVER) return
+  core.preVoteAtMs = Math.max(core.preVoteAtMs, core.nowMs + graceMs + preVoteDelayMs(core))
 }
 
 /** Leaves candidacy or leadership. Reads that wait are refused; the fate of open proposals shows when their slots are chosen. */
@@ -52,7 +52,7 @@ export function stepDown(core: Core): void {
   core.leadership = undefined
   core.leader = undefined
   core.ballot = NO_BALLOT
-  core.canvassAtMs = NEVER
+  core.preVoteAtMs = NEVER
   core.restAtMs = core.nowMs + core.tuning.retransmitMs
 }
 
@@ -84,9 +84,9 @@ export function followLeader(core: Core, ballot: Ballot): void {
   core.leader = ballot.broker
   core.ballot = core.promised
   core.leaderBootId = bootId
-  core.canvassAtMs = NEVER
-  core.canvassing = undefined
-  core.canvassCount = 0
+  core.preVoteAtMs = NEVER
+  core.preVoteRound = undefined
+  core.preVoteCount = 0
   reconsider(core)
 }
 

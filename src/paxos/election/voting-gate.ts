@@ -16,7 +16,7 @@ export function onStoreStatus(core: Core, standing: StoreStatus): void {
   core.standing = standing
   if (core.isVoter === wasVoter) return
   if (!core.isVoter) return leaveVoters(core)
-  if (core.voters.length === 1) core.canvassAtMs = core.nowMs
+  if (core.voters.length === 1) core.preVoteAtMs = core.nowMs
   reconsider(core)
   askToBePrepared(core)
 }
@@ -24,8 +24,8 @@ export function onStoreStatus(core: Core, standing: StoreStatus): void {
 /** What it led or tried is for those to take over whose memory is whole. */
 function leaveVoters(core: Core): void {
   stepDown(core)
-  core.canvassing = undefined
-  core.canvassAtMs = NEVER
+  core.preVoteRound = undefined
+  core.preVoteAtMs = NEVER
   forgetLeader(core)
 }
 

@@ -6,7 +6,7 @@ import type { Write } from '../effects.ts'
 import { areLinked, learnChosen } from './learner.ts'
 import { repairFrom } from '../repair/apply-repair.ts'
 import type { Accept, AcceptSync, Learn, Prepare } from '../messages.ts'
-import { followLeader, forgetLeader, postponeCanvass, raisePromise, stepDown } from '../election/role.ts'
+import { followLeader, forgetLeader, postponePreVote, raisePromise, stepDown } from '../election/role.ts'
 import { isFar, noteRound } from '../election/rounds.ts'
 import type { Entry } from '../state.ts'
 import { pullMore } from './synchronize.ts'
@@ -27,9 +27,9 @@ export function onPrepare(core: Core, from: BrokerId, message: Prepare): void {
     if (former !== from && former !== core.self && core.voters.includes(former)) nack(core, former)
     // The candidate gets time to lead before this replica tries itself.
     const graceMs = core.tuning.electionTimeoutMs / 2
-    core.canvassing = undefined
+    core.preVoteRound = undefined
     forgetLeader(core, graceMs)
-    postponeCanvass(core, graceMs)
+    postponePreVote(core, graceMs)
   }
   sendPromise(core, from, message)
 }

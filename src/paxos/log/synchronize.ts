@@ -4,7 +4,7 @@ import { NEVER, type Core } from '../core.ts'
 import { learnChosen, learnChunk, tellStopSign } from './learner.ts'
 import type { SyncChunk, SyncReset } from '../messages.ts'
 import { isBelowCommit, onResetBelow } from '../repair/repair.ts'
-import { canvassDelayMs } from '../election/role.ts'
+import { preVoteDelayMs } from '../election/role.ts'
 import { gatherReset } from '../trim/trim.ts'
 
 /** What a catch-up is for. */
@@ -19,7 +19,7 @@ export interface PullGoal {
 export function pullFrom(core: Core, from: BrokerId, goal: PullGoal): void {
   if (from === core.self) return
   core.pull = { from, ...goal, isUnanswered: false, retryAtMs: NEVER }
-  keepFromCanvassing(core)
+  deferPreVote(core)
   request(core)
 }
 
@@ -44,9 +44,9 @@ export function pullMore(core: Core, from: BrokerId, commit: number): boolean {
   return true
 }
 
-/** A replica that is busy to come near does not canvass meanwhile; one that gets no answer does. */
-function keepFromCanvassing(core: Core): void {
-  if (core.canvassAtMs !== NEVER) core.canvassAtMs = core.nowMs + core.tuning.electionTimeoutMs
+/** A replica that is busy to come near does not start a pre-vote meanwhile; one that gets no answer does. */
+function deferPreVote(core: Core): void {
+  if (core.preVoteAtMs !== NEVER) core.preVoteAtMs = core.nowMs + core.tuning.electionTimeoutMs
 }
 
 /** Asks for what follows the own commit; asks again when no answer comes. */
@@ -129,7 +129,7 @@ function goOn(core: Core, from: BrokerId, hasAdvanced: boolean): void {
   const { pull } = core
   if (from !== pull?.from || !hasAdvanced) return
   pull.isUnanswered = false
-  keepFromCanvassing(core)
+  deferPreVote(core)
   request(core)
 }
 
@@ -170,7 +170,7 @@ function finishIfThere(core: Core): boolean {
   if (pull.isRequired && core.leader !== undefined && core.leader !== core.self) {
     core.send(core.leader, { kind: 'prepareRequest', ballot: core.ballot }, 0)
   }
-  if (core.canvassAtMs !== NEVER) core.canvassAtMs = core.nowMs + canvassDelayMs(core)
+  if (core.preVoteAtMs !== NEVER) core.preVoteAtMs = core.nowMs + preVoteDelayMs(core)
   return true
 }
 

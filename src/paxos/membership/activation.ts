@@ -60,9 +60,9 @@ function tellFormerPeers({ leadership, log, self, effects }: Core): void {
 function forgetVolatile(core: Core): void {
   core.leader = undefined
   core.leaderBootId = undefined
-  core.canvassing = undefined
-  core.canvassCount = 0
-  core.canvassAtMs = NEVER
+  core.preVoteRound = undefined
+  core.preVoteCount = 0
+  core.preVoteAtMs = NEVER
   core.pollAtMs = NEVER
   core.status = 'ok'
   // What is missing above the stop-sign is missing still, but no leader waits for it.

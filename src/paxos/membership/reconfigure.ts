@@ -75,7 +75,7 @@ function haveMajorities(core: Core, leadership: Leadership, voters: readonly Rep
 /**
  * At the end of a step that took up a configuration: answers who ordered it, and lets one voter campaign at once. That is the
  * leader of the configuration before; when it votes no more, the first live one of those that voted before. The others wait
- * for its Prepare, and canvass as after any other loss of a leader when none comes.
+ * for its Prepare, and pre-vote as after any other loss of a leader when none comes.
  */
 export function beginConfiguration(core: Core): void {
   const { activation } = core

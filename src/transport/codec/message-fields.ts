@@ -34,9 +34,9 @@ type FieldsOf<M extends Message> = {
  * names each field of `paxos/messages.ts` with a fitting form.
  */
 const FIELDS = {
-  canvass: { configNumber: 'u32', commit: 'slot', accepted: 'ballot', through: 'slot', attempt: 'u32' },
-  endorse: { configNumber: 'u32', attempt: 'u32', commit: 'slot' },
-  refuse: { configNumber: 'u32', attempt: 'u32', commit: 'slot', promised: 'ballot' },
+  preVote: { configNumber: 'u32', commit: 'slot', accepted: 'ballot', through: 'slot', attempt: 'u32' },
+  preVoteGranted: { configNumber: 'u32', attempt: 'u32', commit: 'slot' },
+  preVoteRejected: { configNumber: 'u32', attempt: 'u32', commit: 'slot', promised: 'ballot' },
   prepare: { ballot: 'ballot', accepted: 'ballot', through: 'slot', commit: 'slot' },
   promise: {
     ballot: 'ballot',
@@ -69,9 +69,9 @@ const FIELDS = {
 
 /** The type byte of each message's frame. They are spoken between versions: keep them stable, never use one twice. */
 export const MESSAGE_TYPES = {
-  canvass: 1,
-  endorse: 2,
-  refuse: 3,
+  preVote: 1,
+  preVoteGranted: 2,
+  preVoteRejected: 3,
   prepare: 4,
   promise: 5,
   prepareRequest: 6,

@@ -3,9 +3,9 @@ import { CONTROL_MESSAGE_BYTES_MAX, type LaneName } from '../limits.ts'
 
 /** Votes and commits in `ctl`, entries and their acceptance in `data`, catching up and repair in `bulk`. */
 const LANE_OF_KIND: Readonly<Record<MessageKind, LaneName>> = {
-  canvass: 'ctl',
-  endorse: 'ctl',
-  refuse: 'ctl',
+  preVote: 'ctl',
+  preVoteGranted: 'ctl',
+  preVoteRejected: 'ctl',
   prepare: 'ctl',
   promise: 'ctl',
   prepareRequest: 'ctl',

@@ -25,8 +25,8 @@ const PREPARE: Message = {
   through: slot(0),
   commit: slot(0),
 }
-const CANVASS: Message = {
-  kind: 'canvass',
+const PRE_VOTE: Message = {
+  kind: 'preVote',
   configNumber: 1,
   commit: slot(0),
   accepted: PREPARE.accepted,
@@ -107,10 +107,10 @@ test(`at most ${TAPS_MAX} people speak the protocol by hand at once`, async () =
 
 test(`of messages that come before a turn no more than ${INBOX_MAX} are kept`, async () => {
   const { replica, sent } = await openReplica({ voterCount: 3 })
-  for (let count = 0; count < INBOX_MAX + 10; count++) replica.receive(TWO, CANVASS)
+  for (let count = 0; count < INBOX_MAX + 10; count++) replica.receive(TWO, PRE_VOTE)
   await turns(3)
   assert.equal(sent.length, INBOX_MAX)
-  replica.receive(TWO, CANVASS)
+  replica.receive(TWO, PRE_VOTE)
   await turns(3)
   assert.equal(sent.length, INBOX_MAX + 1)
 })

@@ -102,7 +102,7 @@ test('every undirected graph of five voters with a quorum-connected one gets a s
   checkGraphs(5, { isDirected: false })
 })
 
-test('a follower that hears its leader through another voter only does not canvass, and keeps up', () => {
+test('a follower that hears its leader through another voter only does not start a pre-vote, and keeps up', () => {
   const detected = new DetectedCluster(3, seeded(7))
   const { cluster } = detected
   detected.run(1500)

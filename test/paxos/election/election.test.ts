@@ -57,9 +57,9 @@ function follower(commit = 0): LoneReplica {
   return replica
 }
 
-function canvass(attempt = 1, commit = 0): Message {
+function preVote(attempt = 1, commit = 0): Message {
   return {
-    kind: 'canvass',
+    kind: 'preVote',
     configNumber: 1,
     commit: slot(commit),
     accepted: A,
@@ -82,27 +82,27 @@ function wake(replica: LoneReplica): string[] {
 test('a follower with a happy leader wants no ticks and endorses nobody', () => {
   const replica = follower()
   assert.equal(replica.paxos.deadlineMs, undefined)
-  assert.deepEqual(kinds(replica.receive(3, canvass())), ['refuse'])
+  assert.deepEqual(kinds(replica.receive(3, preVote())), ['preVoteRejected'])
 })
 
-test('a follower canvasses when its leader is dead', () => {
+test('a follower starts a pre-vote when its leader is dead', () => {
   const replica = follower()
   see(replica, { dead: [1] })
-  assert.deepEqual(wake(replica), ['canvass'])
-  assert.equal(replica.paxos.role, 'follower', 'A canvass raises no ballot.')
+  assert.deepEqual(wake(replica), ['preVote'])
+  assert.equal(replica.paxos.role, 'follower', 'A pre-vote raises no ballot.')
   assert.deepEqual(replica.paxos.promised, A)
 })
 
-test('a follower canvasses when its leader lost its quorum', () => {
+test('a follower starts a pre-vote when its leader lost its quorum', () => {
   const replica = follower()
   see(replica, { links: { 1: [1] } })
-  assert.deepEqual(wake(replica), ['canvass'])
+  assert.deepEqual(wake(replica), ['preVote'])
 })
 
-test('a follower canvasses when its leader is another process now', () => {
+test('a follower starts a pre-vote when its leader is another process now', () => {
   const replica = follower()
   see(replica, { boots: { 1: 'second' } })
-  assert.deepEqual(wake(replica), ['canvass'])
+  assert.deepEqual(wake(replica), ['preVote'])
 })
 
 test('a leader that speaks on is no longer missed as another process: its first word came before its first heartbeat', () => {
@@ -110,21 +110,21 @@ test('a leader that speaks on is no longer missed as another process: its first 
   see(replica, { boots: { 1: 'second' } })
   replica.receive(1, { kind: 'learn', ballot: A, commit: slot(0) })
   assert.deepEqual([replica.paxos.leader, replica.paxos.deadlineMs], [brokerId(1), undefined])
-  assert.deepEqual(kinds(replica.receive(3, canvass())), ['refuse'])
+  assert.deepEqual(kinds(replica.receive(3, preVote())), ['preVoteRejected'])
   // A word that was on its way while it cannot be heard makes no other process of it.
   see(replica, { dead: [1] })
   replica.receive(1, { kind: 'learn', ballot: A, commit: slot(0) })
   see(replica, { boots: { 1: 'third' } })
-  assert.deepEqual(wake(replica), ['canvass'])
+  assert.deepEqual(wake(replica), ['preVote'])
 })
 
-test('a leader answers a canvass with its word alone, which no refusal can overtake', () => {
+test('a leader answers a pre-vote with its word alone, which no refusal can overtake', () => {
   const cluster = new VirtualCluster({ size: 3 })
   cluster.link()
   cluster.run(2_000)
   const leader = cluster.leader!.id
   const other = leader === 1 ? 2 : 1
-  const effects = cluster.step(leader, { kind: 'message', from: brokerId(other), message: canvass() })
+  const effects = cluster.step(leader, { kind: 'message', from: brokerId(other), message: preVote() })
   const sent = effects.flatMap((effect) => (effect.kind === 'send' ? [effect.message.kind] : []))
   assert.deepEqual(sent, ['learn'])
 })
@@ -142,31 +142,31 @@ test('a leader that was heard before its first heartbeat is not another process 
 test('a leader that only others hear, and that reaches a quorum, is happy', () => {
   const replica = follower()
   see(replica, { dead: [1], links: { 3: [1, 2, 3] } })
-  assert.deepEqual(kinds(replica.receive(3, canvass())), ['refuse'])
+  assert.deepEqual(kinds(replica.receive(3, preVote())), ['preVoteRejected'])
   assert.deepEqual(wake(replica), ['syncRequest'], 'It asks the one it hears for what is chosen.')
 })
 
-test('who reaches no quorum does not canvass', () => {
+test('who reaches no quorum does not start a pre-vote', () => {
   const replica = follower()
   see(replica, { dead: [1, 3] })
   assert.equal(replica.paxos.deadlineMs, undefined)
 })
 
-test('a broker that drains does not canvass, but endorses', () => {
+test('a broker that drains does not start a pre-vote, but endorses', () => {
   const replica = follower()
   see(replica, { dead: [1], draining: true })
   assert.equal(replica.paxos.deadlineMs, undefined)
-  assert.deepEqual(kinds(replica.receive(3, canvass())), ['endorse'])
+  assert.deepEqual(kinds(replica.receive(3, preVote())), ['preVoteGranted'])
 })
 
-test('a broker that is short of room canvasses after those that are not, and is not kept from it', () => {
+test('a broker that is short of room starts a pre-vote after those that are not, and is not kept from it', () => {
   const waitOf = (seen: Seen): number => {
     const replica = follower()
     see(replica, { dead: [1], ...seen })
     assert.ok(replica.paxos.deadlineMs !== undefined)
     return replica.paxos.deadlineMs
   }
-  const rankMs = DEFAULT_TUNING.canvassRankMs
+  const rankMs = DEFAULT_TUNING.preVoteRankMs
   assert.equal(waitOf({ full: true }), waitOf({}) + 2 * rankMs)
   assert.equal(waitOf({ full: true, fullPeers: [3] }), waitOf({}) + rankMs)
 })
@@ -186,10 +186,10 @@ test('a new group is not begun by the first of its replicas when that one is sho
     return (replica.paxos.deadlineMs ?? Infinity) - replica.nowMs
   }
   assert.equal(waitOf(false), 0)
-  assert.ok(waitOf(true) >= 3 * DEFAULT_TUNING.canvassRankMs)
+  assert.ok(waitOf(true) >= 3 * DEFAULT_TUNING.preVoteRankMs)
 })
 
-test('a leader that comes back before the canvass is left in peace', () => {
+test('a leader that comes back before the pre-vote is left in peace', () => {
   const replica = follower()
   see(replica, { dead: [1] })
   assert.notEqual(replica.paxos.deadlineMs, undefined)
@@ -197,12 +197,12 @@ test('a leader that comes back before the canvass is left in peace', () => {
   assert.equal(replica.paxos.deadlineMs, undefined)
 })
 
-test('a voter forgets its leader when that one canvasses, resigns, endorses or refuses', () => {
+test('a voter forgets its leader when that one starts a pre-vote, resigns, endorses or refuses', () => {
   const signs: Message[] = [
-    canvass(),
+    preVote(),
     { kind: 'resign', ballot: A },
-    { kind: 'endorse', configNumber: 1, attempt: 1, commit: slot(0) },
-    { kind: 'refuse', configNumber: 1, attempt: 1, commit: slot(0), promised: A },
+    { kind: 'preVoteGranted', configNumber: 1, attempt: 1, commit: slot(0) },
+    { kind: 'preVoteRejected', configNumber: 1, attempt: 1, commit: slot(0), promised: A },
   ]
   for (const sign of signs) {
     const replica = follower()
@@ -212,45 +212,45 @@ test('a voter forgets its leader when that one canvasses, resigns, endorses or r
   }
 })
 
-test('MaxLag: a canvasser that is far behind is refused twice, and endorsed the third time', () => {
+test('MaxLag: a pre-candidate that is far behind is refused twice, and endorsed the third time', () => {
   const replica = follower(5)
   see(replica, { dead: [1] })
-  assert.deepEqual(kinds(replica.receive(3, canvass(1, 3))), ['endorse'])
-  assert.deepEqual(kinds(replica.receive(3, canvass(1, 2))), ['refuse'])
-  assert.deepEqual(kinds(replica.receive(3, canvass(2, 2))), ['refuse'])
-  assert.deepEqual(kinds(replica.receive(3, canvass(3, 2))), ['endorse'])
+  assert.deepEqual(kinds(replica.receive(3, preVote(1, 3))), ['preVoteGranted'])
+  assert.deepEqual(kinds(replica.receive(3, preVote(1, 2))), ['preVoteRejected'])
+  assert.deepEqual(kinds(replica.receive(3, preVote(2, 2))), ['preVoteRejected'])
+  assert.deepEqual(kinds(replica.receive(3, preVote(3, 2))), ['preVoteGranted'])
 })
 
-test('an endorsement delays the own canvass for a first attempt only, so nobody who fails keeps others from trying', () => {
+test('a granted pre-vote delays the own pre-vote for a first attempt only, so nobody who fails keeps others from trying', () => {
   const replica = follower()
   see(replica, { dead: [1] })
   const { deadlineMs } = replica.paxos
-  replica.receive(3, canvass(2))
+  replica.receive(3, preVote(2))
   assert.equal(replica.paxos.deadlineMs, deadlineMs)
-  replica.receive(3, canvass(1))
+  replica.receive(3, preVote(1))
   assert.ok((replica.paxos.deadlineMs ?? 0) > (deadlineMs ?? 0))
 })
 
-test('a canvass that a majority refuses is tried again after a longer wait', () => {
+test('a pre-vote that a majority refuses is tried again after a longer wait', () => {
   const replica = follower()
   see(replica, { dead: [1] })
   wake(replica)
   const { deadlineMs } = replica.paxos
-  replica.receive(1, { kind: 'refuse', configNumber: 1, attempt: 1, commit: slot(0), promised: A })
+  replica.receive(1, { kind: 'preVoteRejected', configNumber: 1, attempt: 1, commit: slot(0), promised: A })
   assert.equal(replica.paxos.deadlineMs, deadlineMs)
-  replica.receive(3, { kind: 'refuse', configNumber: 1, attempt: 1, commit: slot(0), promised: A })
+  replica.receive(3, { kind: 'preVoteRejected', configNumber: 1, attempt: 1, commit: slot(0), promised: A })
   assert.ok((replica.paxos.deadlineMs ?? Infinity) < (deadlineMs ?? 0))
-  assert.deepEqual(wake(replica), ['canvass'])
+  assert.deepEqual(wake(replica), ['preVote'])
 })
 
 test('answers to an earlier attempt elect nobody', () => {
   const replica = follower()
   see(replica, { dead: [1] })
   wake(replica)
-  assert.deepEqual(wake(replica), ['canvass'], 'No answer came, so it asks again.')
-  replica.receive(3, { kind: 'endorse', configNumber: 1, attempt: 1, commit: slot(0) })
+  assert.deepEqual(wake(replica), ['preVote'], 'No answer came, so it asks again.')
+  replica.receive(3, { kind: 'preVoteGranted', configNumber: 1, attempt: 1, commit: slot(0) })
   assert.equal(replica.paxos.role, 'follower')
-  replica.receive(3, { kind: 'endorse', configNumber: 1, attempt: 2, commit: slot(0) })
+  replica.receive(3, { kind: 'preVoteGranted', configNumber: 1, attempt: 2, commit: slot(0) })
   assert.equal(replica.paxos.role, 'candidate')
 })
 
@@ -258,15 +258,15 @@ test('a campaign goes above every round that was met', () => {
   const replica = follower()
   see(replica, { dead: [1] })
   wake(replica)
-  replica.receive(1, { kind: 'refuse', configNumber: 1, attempt: 1, commit: slot(0), promised: ballot(7, 1) })
-  replica.receive(3, { kind: 'endorse', configNumber: 1, attempt: 1, commit: slot(0) })
+  replica.receive(1, { kind: 'preVoteRejected', configNumber: 1, attempt: 1, commit: slot(0), promised: ballot(7, 1) })
+  replica.receive(3, { kind: 'preVoteGranted', configNumber: 1, attempt: 1, commit: slot(0) })
   assert.deepEqual(replica.paxos.promised, ballot(8, 2))
 })
 
 test('only the first voter of a group that nobody has led campaigns without asking', () => {
   const second = new LoneReplica({ self: 2 })
   see(second)
-  assert.deepEqual(wake(second), ['canvass'])
+  assert.deepEqual(wake(second), ['preVote'])
 })
 
 test('the other voters of a new group give the first one time, unless it is dead', () => {

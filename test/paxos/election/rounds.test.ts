@@ -29,7 +29,7 @@ test('one message of the last round there is does not use the rounds up', () => 
   replica.receive(1, prepareOf(2 ** 32 - 1))
   replica.receive(3, { kind: 'nack', promised: ballot(2 ** 32 - 1, 1) })
   const told = { configNumber: 1, attempt: 1, commit: slot(0), promised: ballot(2 ** 32 - 1, 1) }
-  replica.receive(3, { kind: 'refuse', ...told })
+  replica.receive(3, { kind: 'preVoteRejected', ...told })
   replica.step({
     kind: 'links',
     links: { selfStalled: false, selfDraining: false, selfFull: false, peers: wholePeers() },
@@ -38,7 +38,7 @@ test('one message of the last round there is does not use the rounds up', () => 
     replica.nowMs += 5_000
     replica.step({ kind: 'tick' })
     for (const peer of [1, 3])
-      replica.receive(peer, { kind: 'endorse', configNumber: 1, attempt: tries + 1, commit: slot(0) })
+      replica.receive(peer, { kind: 'preVoteGranted', configNumber: 1, attempt: tries + 1, commit: slot(0) })
   }
   assert.equal(replica.paxos.role, 'candidate')
   const { round } = replica.paxos.ballot

@@ -25,7 +25,7 @@ function stand(replica: LoneReplica, answered: readonly number[], isFenced = fal
 
 /** What asks a replica for its vote, or tells it what to write. */
 const REQUESTS: readonly Message[] = [
-  { kind: 'canvass', configNumber: 1, ...LOG, attempt: 1 },
+  { kind: 'preVote', configNumber: 1, ...LOG, attempt: 1 },
   { kind: 'prepare', ballot: ballot(9, 1), ...LOG },
   { kind: 'acceptSync', ballot: ballot(9, 1), base: slot(0), chainAtBase: 0, entries: [], commit: slot(0) },
   { kind: 'accept', ballot: ballot(9, 1), previous: slot(0), entries: [], commit: slot(0) },

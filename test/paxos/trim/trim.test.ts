@@ -232,8 +232,8 @@ test('the first part from somebody who was not asked does not end what is being 
 test('what voters of a later configuration say does not end what is being gathered', () => {
   const checkpoint = checkpointOf(logWithMarks('a', 'b', 0), 3, 2)
   const replica = pulling()
-  const canvass = {
-    kind: 'canvass',
+  const preVote = {
+    kind: 'preVote',
     configNumber: 2,
     commit: slot(9),
     accepted: A,
@@ -241,8 +241,8 @@ test('what voters of a later configuration say does not end what is being gather
     attempt: 1,
   }
   replica.receive(1, reset(checkpoint, 0))
-  assert.deepEqual(requestIn(replica.receive(2, canvass as Message)), [])
-  assert.deepEqual(requestIn(replica.receive(3, canvass as Message)), [])
+  assert.deepEqual(requestIn(replica.receive(2, preVote as Message)), [])
+  assert.deepEqual(requestIn(replica.receive(3, preVote as Message)), [])
   assert.deepEqual(requestIn(replica.receive(1, reset(checkpoint, 1))), [4, 0, 0])
   assert.equal(replica.paxos.commit, 3)
 })

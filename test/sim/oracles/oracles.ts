@@ -13,8 +13,8 @@ import { Shadow, Truth } from './protocol-oracle.ts'
 
 /** What only a store may say that remembers all it said before. */
 const VOTES: ReadonlySet<MessageKind> = new Set<MessageKind>([
-  'canvass',
-  'endorse',
+  'preVote',
+  'preVoteGranted',
   'prepare',
   'promise',
   'acceptSync',
