@@ -44,7 +44,7 @@ export type PaxosEvent =
   | { readonly kind: 'standing'; readonly standing: StoreStatus }
   | { readonly kind: 'readIndex'; readonly token: number }
   /** Another broker says that everything up to `commit` is chosen: a replica that nobody else told of it fetches it. */
-  | { readonly kind: 'told'; readonly from: BrokerId; readonly commit: Slot }
+  | { readonly kind: 'commitHint'; readonly from: BrokerId; readonly commit: Slot }
   /** Operator or host wants this replica to give up leadership (disk stalled, draining). */
   | { readonly kind: 'resign' }
   /** Operator or host wants another voter to lead (docs/protocol.md#leader-transfer). `token` names it in the answer. */

@@ -34,7 +34,7 @@ import {
 } from './repair/repair.ts'
 import { Rules } from './rules.ts'
 import type { Checkpoint, Configuration, RecoveredState, ReplicaStatus, Role } from './state.ts'
-import { onSyncChunk, onSyncRequired, onSyncReset, onTold, pullTick } from './log/synchronize.ts'
+import { onSyncChunk, onSyncRequired, onSyncReset, onCommitHint, pullTick } from './log/synchronize.ts'
 import { advanceTransfer, onTransfer, onTransferNow, watchTransfer } from './election/transfer.ts'
 import { noteMarks, onCheckpointed } from './trim/trim.ts'
 
@@ -114,8 +114,8 @@ export class Paxos {
         return onStoreStatus(core, event.standing)
       case 'readIndex':
         return onReadIndex(core, event.token)
-      case 'told':
-        if (!isSilenced(core)) onTold(core, event.from, event.commit)
+      case 'commitHint':
+        if (!isSilenced(core)) onCommitHint(core, event.from, event.commit)
         return
       case 'resign':
         if (core.role === 'leader') resign(core)

@@ -147,8 +147,8 @@ export class GroupHost {
   }
 
   /** Another broker knows this much to be chosen. */
-  told(from: BrokerId, commit: Slot): void {
-    this.step({ kind: 'told', from, commit })
+  onCommitHint(from: BrokerId, commit: Slot): void {
+    this.step({ kind: 'commitHint', from, commit })
   }
 
   /** Asks for a linearizable read. */

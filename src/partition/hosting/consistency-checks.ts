@@ -29,7 +29,7 @@ export interface ComparedReplica {
   /** Where it has applied its log to. After a start that can be below commit for a moment. */
   readonly position: AppliedPosition
   /** Another broker knows everything up to `commit` to be chosen. */
-  told(from: BrokerId, commit: Slot): void
+  onCommitHint(from: BrokerId, commit: Slot): void
 }
 
 export interface DigestsOptions {
@@ -173,7 +173,7 @@ export class ConsistencyChecks {
       if (kind !== 'ack') this.#put(from, 'ack', own)
     } else if (theirs.slot > own.slot) {
       pair.awaited = theirs
-      replica.told(from, theirs.slot)
+      replica.onCommitHint(from, theirs.slot)
     } else {
       const chain = replica.paxos.chainAt(theirs.slot)
       if (chain !== undefined && chain !== theirs.chain)

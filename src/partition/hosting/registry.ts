@@ -17,7 +17,7 @@ export type AnyReplica = Pick<
   | 'machine'
   | 'position'
   | 'receive'
-  | 'told'
+  | 'onCommitHint'
   | 'exchange'
   | 'links'
   | 'damaged'

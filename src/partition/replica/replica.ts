@@ -133,8 +133,8 @@ export class Replica<Result> implements TurnTaker {
   }
 
   /** Another broker knows everything up to `commit` to be chosen. */
-  told(from: BrokerId, commit: Slot): void {
-    this.#push({ kind: 'told', from, commit })
+  onCommitHint(from: BrokerId, commit: Slot): void {
+    this.#push({ kind: 'commitHint', from, commit })
   }
 
   /** Lets a turn end soon, for the owner's sake. */

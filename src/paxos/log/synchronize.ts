@@ -91,7 +91,7 @@ export function onSyncRequired(core: Core, from: BrokerId, commit: number): void
  * and a leader finds out by counting: only a replica in which nothing moves goes and fetches it. Who tells need not be a voter
  * that this replica knows: those may all be gone, and their replicas deleted (core seed 378324).
  */
-export function onTold(core: Core, from: BrokerId, commit: Slot): void {
+export function onCommitHint(core: Core, from: BrokerId, commit: Slot): void {
   core.noteCommit(from, commit)
   if (core.role !== 'follower' || commit <= core.log.commit) return
   if (core.nowMs - core.lastChosenMs < core.tuning.retransmitMs) return

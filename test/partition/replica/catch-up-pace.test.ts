@@ -61,7 +61,7 @@ test('a replica that catches up faster than its disk writes waits for the disk, 
   const { clock, store, replica, sent, failures } = await openReplica({ voterCount: 3, journal })
   journal.slowBy(clock)
   const answers = chunks()
-  replica.told(TWO, COMMIT)
+  replica.onCommitHint(TWO, COMMIT)
   let pendingBytesMax = 0
   let oldestPendingMs = 0
   const beganAtMs = clock.nowMs()
