@@ -153,7 +153,7 @@ export class Core {
     this.readCounter = (options.bootNumber % 2 ** 32) * 2 ** 20
     if (this.log.damage.count > 0) this.repairAtMs = 0
     invariant(
-      this.log.through >= state.through,
+      this.log.lastSlot >= state.lastSlot,
       'The recovered log reaches at least as far as the state record says.',
     )
     const known = rules.knownChosen(recovered, state.configuration.fromSlot)
@@ -233,8 +233,8 @@ export class Core {
     this.unapplied = []
   }
 
-  /** The state record as of now, with the log cut at `through`; entries written after it in the same persist follow. */
-  stateRecord(through: Slot): StateRecord {
+  /** The state record as of now, with the log cut at `lastSlot`; entries written after it in the same persist follow. */
+  stateRecord(lastSlot: Slot): StateRecord {
     return {
       promised: this.promised,
       acceptedBallot: this.acceptedBallot,
@@ -242,7 +242,7 @@ export class Core {
       logStart: this.logStart,
       checkpoints: this.checkpoints,
       minConfiguration: this.minConfiguration,
-      through,
+      lastSlot,
     }
   }
 
@@ -257,13 +257,13 @@ export class Core {
 
   /** Everything but the log, which stays as it is. */
   persistState(): number {
-    return this.persist([{ kind: 'state', state: this.stateRecord(this.log.through) }])
+    return this.persist([{ kind: 'state', state: this.stateRecord(this.log.lastSlot) }])
   }
 
   /** A stop-sign is stored as chosen by the record that takes it up, or a start would find it so in the old configuration. */
   get #storedKnown(): Slot {
-    const { known, through, endsWithStopSign } = this.log
-    return endsWithStopSign && known === through ? ((through - 1) as Slot) : known
+    const { known, lastSlot, endsWithStopSign } = this.log
+    return endsWithStopSign && known === lastSlot ? ((lastSlot - 1) as Slot) : known
   }
 
   /** This persist and all before it are durable. */

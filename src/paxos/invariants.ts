@@ -10,7 +10,7 @@ export interface Watched {
   readonly logStartSlot: Slot
   readonly tailStart: Slot
   readonly commit: Slot
-  readonly through: Slot
+  readonly lastSlot: Slot
   readonly role: Role
   readonly ballot: Ballot
   /** Where the log of this leadership began to be its own; undefined when it does not lead. */
@@ -28,13 +28,13 @@ export function assertStepInvariants(promisedBefore: Ballot, now: Watched): void
     'I1: the accepted ballot is not above the promise.',
   )
   invariant(now.logStartSlot - 1 <= now.commit, 'I1: nothing above commit is trimmed.')
-  invariant(now.commit <= now.through, 'I1: commit is not above the end of the log.')
+  invariant(now.commit <= now.lastSlot, 'I1: commit is not above the end of the log.')
   invariant(now.tailStart <= now.commit, 'What is not chosen yet is in memory.')
   if (now.role !== 'leader') return
   invariant(sameBallot(now.promised, now.ballot), 'I2: a leader promised its own ballot and none higher.')
   invariant(sameBallot(now.acceptedBallot, now.ballot), 'I3: a leader holds the log of its own ballot.')
   invariant(
-    now.adopted !== undefined && now.through >= now.adopted,
+    now.adopted !== undefined && now.lastSlot >= now.adopted,
     'I3: a leader never loses what it adopted.',
   )
 }
@@ -65,8 +65,8 @@ export function assertApplyOrder(appliedThrough: number, entries: readonly Entry
  * over; and it raises no accepted ballot, because entries that were learned were not accepted at any.
  */
 export function assertLearned(
-  before: Pick<Watched, 'acceptedBallot' | 'through'>,
-  now: Pick<Watched, 'acceptedBallot' | 'through'>,
+  before: Pick<Watched, 'acceptedBallot' | 'lastSlot'>,
+  now: Pick<Watched, 'acceptedBallot' | 'lastSlot'>,
   differed: boolean,
 ): void {
   invariant(
@@ -74,7 +74,7 @@ export function assertLearned(
     'I5: learning does not change the accepted ballot.',
   )
   invariant(
-    differed || now.through >= before.through,
+    differed || now.lastSlot >= before.lastSlot,
     'I5: what stands above learned entries stays while the chains agree.',
   )
 }

@@ -38,7 +38,7 @@ export interface PreVote {
   readonly configNumber: number
   readonly commit: Slot
   readonly accepted: Ballot
-  readonly through: Slot
+  readonly lastSlot: Slot
   /** 1, 2, … of this candidacy; the MaxLag condition is waived from the third. */
   readonly attempt: number
 }
@@ -61,7 +61,7 @@ export interface Prepare {
   readonly kind: 'prepare'
   readonly ballot: Ballot
   readonly accepted: Ballot
-  readonly through: Slot
+  readonly lastSlot: Slot
   readonly commit: Slot
 }
 /** Phase 1b (the name Promise belongs to the language). */
@@ -69,7 +69,7 @@ export interface Promised {
   readonly kind: 'promise'
   readonly ballot: Ballot
   readonly accepted: Ballot
-  readonly through: Slot
+  readonly lastSlot: Slot
   readonly commit: Slot
   /** The suffix holds the slots (base, through] when the candidate lacks them, else it is empty. */
   readonly base: Slot
@@ -102,11 +102,11 @@ export interface Accept {
   readonly entries: readonly Entry[]
   readonly commit: Slot
 }
-/** Phase 2b: everything up to `through` is durable here at this ballot. */
+/** Phase 2b: everything up to `lastSlot` is durable here at this ballot. */
 export interface Accepted {
   readonly kind: 'accepted'
   readonly ballot: Ballot
-  readonly through: Slot
+  readonly lastSlot: Slot
   readonly commit: Slot
 }
 export interface Nack {

@@ -82,7 +82,7 @@ export class Paxos {
       logStartSlot: core.logStart.slot,
       tailStart: core.log.start,
       commit: core.log.commit,
-      through: core.log.through,
+      lastSlot: core.log.lastSlot,
       role: core.role,
       ballot: core.ballot,
       adopted: core.leadership?.adopted,
@@ -300,8 +300,8 @@ export class Paxos {
     return slot >= log.start && slot <= log.commit ? log.chainAt(slot) : undefined
   }
 
-  get through(): Slot {
-    return this.#core.log.through
+  get lastSlot(): Slot {
+    return this.#core.log.lastSlot
   }
 
   get logStart(): Checkpoint {

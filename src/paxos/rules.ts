@@ -7,7 +7,7 @@ import type { Checkpoint, Entry, RecoveredState } from './state.ts'
 /** How far a log reaches: the ballot whose log it is, and its last slot. */
 export interface LogExtent {
   readonly accepted: Ballot
-  readonly through: Slot
+  readonly lastSlot: Slot
 }
 
 /** A part of a leader's log as a message carries it: the slots (base, base + entries.length]. */
@@ -31,7 +31,7 @@ export class Rules {
   /** P2c: the highest accepted ballot wins, length decides only between logs of one ballot (docs/protocol.md#prepare). */
   holdsMore(a: LogExtent, b: LogExtent): boolean {
     const order = compareBallots(a.accepted, b.accepted)
-    return order > 0 || (order === 0 && a.through > b.through)
+    return order > 0 || (order === 0 && a.lastSlot > b.lastSlot)
   }
 
   /** A message leaves only when every persist up to the returned id is durable (table of docs/protocol.md#messages). */
@@ -65,7 +65,7 @@ export class Rules {
    * be called shorter instead: what cannot be read may have been accepted, and so be chosen (docs/protocol.md#lost-writes, mutant A1).
    */
   promisable(log: ReplicaLog): Slot | undefined {
-    return log.isAbstaining ? undefined : log.through
+    return log.isAbstaining ? undefined : log.lastSlot
   }
 
   /** Accepted says that every slot can be read back from this disk. */
@@ -98,13 +98,13 @@ export class Rules {
   }
 
   /** A TransferNow is of the moment at which its target held all that the leader had (docs/protocol.md#leader-transfer). */
-  matchesTransfer(lastSlot: Slot, through: Slot): boolean {
-    return lastSlot === through
+  matchesTransfer(expectedLastSlot: Slot, lastSlot: Slot): boolean {
+    return expectedLastSlot === lastSlot
   }
 
   /** Whether a leader that resumes has to make its log longer, so that a TransferNow on its way matches no more. */
-  mustOutdateTransfer(sentThrough: Slot | undefined, through: Slot): boolean {
-    return sentThrough === through
+  mustOutdateTransfer(sentLastSlot: Slot | undefined, lastSlot: Slot): boolean {
+    return sentLastSlot === lastSlot
   }
 
   /**
@@ -115,7 +115,7 @@ export class Rules {
   judgeReset(log: ReplicaLog, checkpoint: Checkpoint): 'ignore' | 'keep-tail' | 'drop-tail' {
     const last = checkpoint.slot - 1
     if (last <= log.commit) return 'ignore'
-    return last <= log.through && log.chainAt(last) === checkpoint.chain ? 'keep-tail' : 'drop-tail'
+    return last <= log.lastSlot && log.chainAt(last) === checkpoint.chain ? 'keep-tail' : 'drop-tail'
   }
 
   /**

@@ -73,7 +73,7 @@ export interface StateRecord {
   readonly checkpoints: readonly Checkpoint[]
   /** Votes only in configurations above this number (tombstone of a deleted replica); 0 is none. */
   readonly minConfiguration: number
-  readonly through: Slot
+  readonly lastSlot: Slot
 }
 
 /** What is still known of an entry whose stored copy is damaged: enough to recognise another copy (docs/protocol.md#lost-writes). */
@@ -117,7 +117,7 @@ export function initialState(configuration: Configuration, minConfiguration = 0)
     logStart: firstCheckpoint(configuration),
     checkpoints: [],
     minConfiguration,
-    through: 0 as Slot,
+    lastSlot: 0 as Slot,
   }
 }
 

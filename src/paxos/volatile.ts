@@ -18,7 +18,7 @@ export interface Candidacy {
   readonly persistId: number
   /** What the Prepares say of the own log. */
   readonly accepted: Ballot
-  readonly through: Slot
+  readonly lastSlot: Slot
   readonly commit: Slot
   isOwnPromiseDurable: boolean
   /** Counted promises of others. */
@@ -92,7 +92,7 @@ export interface Transfer {
   /** Until then the other replicas in sync are waited for too; NEVER when they are not any more. */
   patienceEndMs: number
   /** The end of the log that TransferNow named; undefined until the target holds all of it. */
-  sentThrough: Slot | undefined
+  sentLastSlot: Slot | undefined
 }
 
 /** Leadership of one ballot. */
@@ -102,12 +102,12 @@ export interface Leadership {
   readonly adopted: Slot
   /** The log that was taken over, by which a promiser's own is compared (docs/protocol.md#accept). */
   readonly bestAccepted: Ballot
-  readonly bestThrough: Slot
+  readonly bestLastSlot: Slot
   readonly peers: readonly Peer[]
   /** Durable here at this ballot. */
   ownAccepted: Slot
   /** Own writes under way, oldest first. */
-  readonly ownWrites: { readonly persistId: number; readonly through: Slot }[]
+  readonly ownWrites: { readonly persistId: number; readonly lastSlot: Slot }[]
   marks: ChosenMark[]
   /** The entries of the last Accept built, for the next follower that lacks the same. */
   lastBatch:

@@ -25,10 +25,10 @@ export interface GroupLog {
   state: StateRecord | undefined
   stateLsn: number
   stateRunFirst: number
-  through: number
+  lastSlot: number
   /** LSN of the last record that dropped entries above it: a read that was under way then may miss what it looked for. */
   cutLsn: number
-  /** Chain value at `through`; undefined after a cut, until the index was asked. */
+  /** Chain value at `lastSlot`; undefined after a cut, until the index was asked. */
   chain: number | undefined
   /** About: what truncations dropped is not subtracted. */
   bytes: number
@@ -36,7 +36,7 @@ export interface GroupLog {
   /** Where repairs wrote entries anew, by slot; undefined while there were none. */
   repaired: Map<number, Run> | undefined
   /**
-   * During a recovery: the index shows this group as of a later record than the one replayed, so `through` is not to be
+   * During a recovery: the index shows this group as of a later record than the one replayed, so `lastSlot` is not to be
    * relied on, and every record has to cut.
    */
   isAhead: boolean
@@ -50,7 +50,7 @@ export function newGroupLog(group: GroupId, born: number): GroupLog {
     state: undefined,
     stateLsn: 0,
     stateRunFirst: 0,
-    through: 0,
+    lastSlot: 0,
     cutLsn: 0,
     chain: undefined,
     bytes: 0,
@@ -68,7 +68,7 @@ export function groupLogOf(group: GroupId, head: Head): GroupLog {
     state: head.state,
     stateLsn: head.stateLsn,
     stateRunFirst: head.stateRunFirst,
-    through: head.through,
+    lastSlot: head.lastSlot,
     cutLsn: 0,
     chain: head.chain,
     bytes: head.bytes,
@@ -137,7 +137,7 @@ export function indexedPersist(
 
 /**
  * The one rule by which a journal record changes a group, at run time and at replay (J5): an entry drops all at its slot
- * and above; a state record cuts the log to `through`. Afterwards the log ends with the persist's last entry, or, when it
+ * and above; a state record cuts the log to `lastSlot`. Afterwards the log ends with the persist's last entry, or, when it
  * has none, where its state record says. A repair changes only where the entry of its slot is.
  */
 export function changeGroup(log: GroupLog, changes: GroupChanges, persist: IndexedPersist): void {
@@ -147,13 +147,13 @@ export function changeGroup(log: GroupLog, changes: GroupChanges, persist: Index
   if (part !== undefined) return changes.addPart(part)
   if (persist.isRepair) return repairSlot(log, changes, persist)
   invariant(state !== undefined || run !== undefined, 'A persist holds a state record or entries.')
-  const cutFrom = Math.min(state === undefined ? Infinity : state.through + 1, run?.first ?? Infinity)
-  if (log.isAhead || cutFrom <= log.through) {
+  const cutFrom = Math.min(state === undefined ? Infinity : state.lastSlot + 1, run?.first ?? Infinity)
+  if (log.isAhead || cutFrom <= log.lastSlot) {
     changes.cut(cutFrom, lsn)
     log.cutLsn = lsn
   }
   const firstSlot = state?.logStart.slot ?? firstSlotOf(log)
-  if (log.isAhead || cutFrom <= log.through || firstSlot !== firstSlotOf(log))
+  if (log.isAhead || cutFrom <= log.lastSlot || firstSlot !== firstSlotOf(log))
     dropRepairs(log, changes, { cutFrom, firstSlot, lsn })
   if (state !== undefined) {
     if (log.stateLsn !== 0 && log.stateLsn < lsn) changes.supersedeState(log.stateLsn, log.stateRunFirst)
@@ -163,14 +163,14 @@ export function changeGroup(log: GroupLog, changes: GroupChanges, persist: Index
   }
   if (run !== undefined) {
     changes.addRun(run)
-    log.through = run.last
+    log.lastSlot = run.last
     log.chain = persist.lastChain
-  } else if (state !== undefined && (log.isAhead || state.through !== log.through)) {
-    log.through = state.through
+  } else if (state !== undefined && (log.isAhead || state.lastSlot !== log.lastSlot)) {
+    log.lastSlot = state.lastSlot
     log.chain = undefined
   }
   // A log that begins anew at its own end had another entry there, maybe.
-  if (run === undefined && state !== undefined && log.through === emptyThrough(state))
+  if (run === undefined && state !== undefined && log.lastSlot === emptyThrough(state))
     log.chain = state.logStart.chain
   log.bytes += persist.bytes
 }
@@ -214,9 +214,9 @@ export function emptyThrough(state: StateRecord): number {
 /** Whether a record fits right behind the log: no slot between is missing. */
 export function followsLog(log: GroupLog, record: PersistRecord): boolean {
   const first = record.entries[0]
-  const base = record.state === undefined ? log.through : Math.max(log.through, emptyThrough(record.state))
+  const base = record.state === undefined ? log.lastSlot : Math.max(log.lastSlot, emptyThrough(record.state))
   if (first !== undefined) return first.slot <= base + 1
-  return record.state !== undefined && record.state.through <= base
+  return record.state !== undefined && record.state.lastSlot <= base
 }
 
 /** Slot of the newest checkpoint that a state record names. */

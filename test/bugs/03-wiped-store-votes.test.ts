@@ -42,7 +42,7 @@ test('bug 3: a replica in another store than the one that was given a vote neith
     voters: voters.map((voter) => (voter.broker === 2 ? { ...voter, store: lost } : voter)),
   }
   const replica = new LoneReplica({ self: 2, state: { configuration } })
-  const log = { accepted: NO_BALLOT, through: slot(0), commit: slot(0) }
+  const log = { accepted: NO_BALLOT, lastSlot: slot(0), commit: slot(0) }
   assert.deepEqual(replica.receive(3, { kind: 'prepare', ballot: ballot(1, 3), ...log }), [])
   assert.deepEqual(replica.receive(3, { kind: 'preVote', configNumber: 1, ...log, attempt: 1 }), [])
   assert.deepEqual(replica.written, [])

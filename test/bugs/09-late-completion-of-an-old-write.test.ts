@@ -13,11 +13,11 @@ import { SlowDiskReplica } from './slow-disk-replica.ts'
 test('bug 9: the late completion of an old write does not count for what replaced it at the same slots', () => {
   const slow = new SlowDiskReplica()
   slow.lead()
-  slow.hear(3, { kind: 'accepted', ballot: slow.paxos.ballot, through: slot(0), commit: slot(0) })
+  slow.hear(3, { kind: 'accepted', ballot: slow.paxos.ballot, lastSlot: slot(0), commit: slot(0) })
   const oldWrite = slow.propose('a')
   // Replica 2 leads and puts its own value into slot 1. The disk of replica 1 has not moved.
   const other = ballot(2, 2)
-  slow.hear(2, { kind: 'prepare', ballot: other, accepted: NO_BALLOT, through: slot(0), commit: slot(0) })
+  slow.hear(2, { kind: 'prepare', ballot: other, accepted: NO_BALLOT, lastSlot: slot(0), commit: slot(0) })
   const entries = logOf(['b', other])
   const sync = { base: slot(0), chainAtBase: 0, entries, commit: slot(0) }
   const [accepted] = slow.hear(2, { kind: 'acceptSync', ballot: other, ...sync })
@@ -35,7 +35,7 @@ test('bug 9: the late completion of an old write does not count for what replace
   slow.lead(entries)
   const adoption = slow.lastPersist
   assert.ok(replacement < adoption)
-  slow.hear(3, { kind: 'accepted', ballot: slow.paxos.ballot, through: slot(1), commit: slot(0) })
+  slow.hear(3, { kind: 'accepted', ballot: slow.paxos.ballot, lastSlot: slot(1), commit: slot(0) })
   for (const late of [oldWrite, replacement, adoption - 1]) {
     slow.synced(late)
     assert.deepEqual(slow.applied, [], `Persist ${late} says nothing about this ballot.`)

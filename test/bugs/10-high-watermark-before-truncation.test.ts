@@ -48,7 +48,7 @@ test('bug 10: commit that comes with the new log is of the new log', () => {
     commit: slot(3),
   })
   // The leader knows more to be chosen than it sent here: only what was sent counts.
-  assert.deepEqual([replica.paxos.commit, replica.paxos.through, texts(replica)], [2, 2, ['b']])
+  assert.deepEqual([replica.paxos.commit, replica.paxos.lastSlot, texts(replica)], [2, 2, ['b']])
 })
 
 test('bug 10: after each of many elections under load all replicas hold the same log', () => {

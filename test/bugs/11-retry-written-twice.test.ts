@@ -17,12 +17,12 @@ test('bug 11: a retry with the same sequence is stored once, wherever the leader
     values.push(value)
     const leader = cluster.leaderOf(topic)
     const [client] = cluster.others(leader)
-    const before = paxosOf(scene, leader).through
+    const before = paxosOf(scene, leader).lastSlot
     const first = cluster.append(client!, topic, value, { idempotency }).then(
       () => undefined,
       () => undefined,
     )
-    await cluster.until(() => assert.ok(paxosOf(scene, leader).through > before))
+    await cluster.until(() => assert.ok(paxosOf(scene, leader).lastSlot > before))
     await cluster.pass(delayMs)
     await cluster.kill(leader)
     const retry = await cluster.finish(cluster.append(client!, topic, value, { idempotency }))

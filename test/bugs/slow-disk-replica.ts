@@ -60,10 +60,10 @@ export class SlowDiskReplica {
     }
     assert.equal(this.paxos.role, 'candidate')
     this.synced()
-    const through = slot(theirs.length)
+    const lastSlot = slot(theirs.length)
     const accepted = theirs.at(-1)?.origin ?? NO_BALLOT
     const { promised: ballot } = this.paxos
-    const log = { accepted, through, commit: slot(0), base: through, suffix: [] }
+    const log = { accepted, lastSlot, commit: slot(0), base: lastSlot, suffix: [] }
     this.hear(3, { kind: 'promise', ballot, ...log, nonVoting: false, tooFar: false })
     assert.equal(this.paxos.role, 'leader')
   }

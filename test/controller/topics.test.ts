@@ -203,9 +203,9 @@ test('a create whose controller dies on the way is done once', async (t) => {
   const first = controller()
   const asker = cluster.others(first)[0]!
   const { paxos } = cluster.broker(first).control.group.replica
-  const before = paxos.through
+  const before = paxos.lastSlot
   const creating = directory(asker).create('orders', PLAIN)
-  await cluster.until(() => assert.ok(paxos.through > before))
+  await cluster.until(() => assert.ok(paxos.lastSlot > before))
   await cluster.kill(first)
   const { topic } = await cluster.finish(creating)
   assert.deepEqual(directory(asker).list({ prefix: '', after: '', limit: 10 }), [topic])
@@ -217,9 +217,9 @@ test('a delete whose controller dies on the way may be done', async (t) => {
   const first = controller()
   const asker = cluster.others(first)[0]!
   const { paxos } = cluster.broker(first).control.group.replica
-  const before = paxos.through
+  const before = paxos.lastSlot
   const deleting = directory(asker).delete('orders', undefined)
-  await cluster.until(() => assert.ok(paxos.through > before))
+  await cluster.until(() => assert.ok(paxos.lastSlot > before))
   await cluster.kill(first)
   await cluster.refused(deleting, 'outcome-unknown')
 })

@@ -46,7 +46,7 @@ export class StepOracle {
     this.#checkPromise(before, now)
     this.#checkAccepted(event, before, now)
     this.#checkCommit(event, before, now)
-    assert.equal(this.log.length, this.#paxos.through, 'The disk ends where the memory ends.')
+    assert.equal(this.log.length, this.#paxos.lastSlot, 'The disk ends where the memory ends.')
     assert.equal(this.#applied.length, now.commit, 'All that is chosen is handed to the state machine.')
   }
 
@@ -67,12 +67,12 @@ export class StepOracle {
   #write(write: Write): void {
     if (write.kind === 'state') {
       const { state } = write
-      assert.ok(state.through <= this.log.length, 'A state record promises no more than the disk holds.')
-      assert.ok(state.through >= this.#applied.length, 'Nothing chosen is cut off the disk.')
+      assert.ok(state.lastSlot <= this.log.length, 'A state record promises no more than the disk holds.')
+      assert.ok(state.lastSlot >= this.#applied.length, 'Nothing chosen is cut off the disk.')
       assert.ok(compareBallots(state.promised, this.state.promised) >= 0, 'I1: on the disk.')
       assert.ok(compareBallots(state.acceptedBallot, this.state.acceptedBallot) >= 0)
       this.state = state
-      this.log.length = state.through
+      this.log.length = state.lastSlot
       return
     }
     if (write.kind === 'rows') return

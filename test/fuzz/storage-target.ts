@@ -65,7 +65,7 @@ async function writeDisk(): Promise<WrittenDisk> {
   await flush()
   await persist(store, GROUP, log.write(7, ['g'], 2))
   const chainsOf = (of: SampleLog): number[] =>
-    Array.from({ length: of.through + 1 }, (_, at) => of.chainAt(at))
+    Array.from({ length: of.lastSlot + 1 }, (_, at) => of.chainAt(at))
   return {
     disk,
     groups: new Map([

@@ -97,19 +97,19 @@ export class Stranger {
     const { random } = this
     const ballot = this.about(from, paxos)
     const attempt = random.integer(4)
-    const [commit, through, accepted] = [slot(this.slot()), slot(this.slot()), this.ballot()]
+    const [commit, lastSlot, accepted] = [slot(this.slot()), slot(this.slot()), this.ballot()]
     const { base, chainAtBase, entries } = this.entries()
     const number = random.chance(0.9) ? 1 : 2
     const messages: readonly Message[] = [
-      { kind: 'preVote', configNumber: number, commit, accepted, through, attempt },
+      { kind: 'preVote', configNumber: number, commit, accepted, lastSlot, attempt },
       { kind: 'preVoteGranted', configNumber: number, attempt, commit },
       { kind: 'preVoteRejected', configNumber: number, attempt, commit, promised: accepted },
-      { kind: 'prepare', ballot, accepted, through, commit },
+      { kind: 'prepare', ballot, accepted, lastSlot, commit },
       {
         kind: 'promise',
         ballot,
         accepted,
-        through: slot(base + entries.length),
+        lastSlot: slot(base + entries.length),
         commit,
         base: slot(base),
         suffix: entries,
@@ -119,7 +119,7 @@ export class Stranger {
       { kind: 'prepareRequest', ballot },
       { kind: 'acceptSync', ballot, base: slot(base), chainAtBase, entries, commit },
       { kind: 'accept', ballot, previous: slot(base), entries, commit },
-      { kind: 'accepted', ballot, through, commit },
+      { kind: 'accepted', ballot, lastSlot, commit },
       { kind: 'nack', promised: ballot },
       { kind: 'learn', ballot, commit },
       { kind: 'syncRequired', ballot, commit },

@@ -44,12 +44,12 @@ class Victim {
     this.stranger = new Stranger(random, size)
     const log = random.pick(this.stranger.logs)
     const acceptedBallot = log.at(-1)?.origin ?? NO_BALLOT
-    const through = slot(log.length)
+    const lastSlot = slot(log.length)
     const state = {
       ...initialState(configurationOf(size)),
       promised: acceptedBallot,
       acceptedBallot,
-      through,
+      lastSlot,
     }
     const commit = random.integer(log.length + 1)
     this.replica = new LoneReplica({ self: SELF, size, state, log, commit, tuning: { maxLagSlots: 3 } })
@@ -73,7 +73,7 @@ class Victim {
       this.#hear(peer, { kind: 'preVoteGranted', configNumber: 1, attempt: 1, commit })
     }
     this.step({ kind: 'persisted', id: this.#lastPersist })
-    const none = { accepted: NO_BALLOT, through: slot(0), base: slot(0), suffix: [] }
+    const none = { accepted: NO_BALLOT, lastSlot: slot(0), base: slot(0), suffix: [] }
     for (const peer of others) {
       const { ballot } = replica.paxos
       this.#hear(peer, { kind: 'promise', ballot, commit: slot(0), ...none, nonVoting: false, tooFar: false })
@@ -81,8 +81,8 @@ class Victim {
     this.step({ kind: 'persisted', id: this.#lastPersist })
     if (stranger.random.chance(0.5)) return
     for (const peer of others) {
-      const { ballot, commit, through } = replica.paxos
-      this.#hear(peer, { kind: 'accepted', ballot, through, commit })
+      const { ballot, commit, lastSlot } = replica.paxos
+      this.#hear(peer, { kind: 'accepted', ballot, lastSlot, commit })
     }
   }
 

@@ -123,7 +123,7 @@ export class OnePartition {
       kind: 'promise',
       ballot,
       accepted: NO_BALLOT,
-      through: slot(0),
+      lastSlot: slot(0),
       commit: slot(0),
       base: slot(0),
       suffix: [],
@@ -137,8 +137,8 @@ export class OnePartition {
   }
 }
 
-export function accepted(ballot: Ballot, through: number): Message {
-  return { kind: 'accepted', ballot, through: slot(through), commit: slot(0) }
+export function accepted(ballot: Ballot, lastSlot: number): Message {
+  return { kind: 'accepted', ballot, lastSlot: slot(lastSlot), commit: slot(0) }
 }
 
 /** A log of one-record batches, all proposed at `origin`. */

@@ -17,7 +17,7 @@ export function highWatermark(cluster: TestCluster, id: number, topic: Topic): n
 
 /** Slots in the log of a broker's replica, decided or not. */
 export function slotCount(cluster: TestCluster, id: number, topic: Topic): number {
-  return cluster.broker(id).partition(topic.partitions[0]!.group)!.replica.paxos.through
+  return cluster.broker(id).partition(topic.partitions[0]!.group)!.replica.paxos.lastSlot
 }
 
 export function isLeader(cluster: TestCluster, id: number, topic: Topic): boolean {

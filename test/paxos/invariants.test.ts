@@ -28,7 +28,7 @@ class ForgetsTail extends Rules {
 
 /** The state of a replica that accepted all of `LOG` at ballot A. */
 function coreOf(log = LOG): Core {
-  const state = { ...initialState(configurationOf(3)), promised: B, acceptedBallot: A, through: slot(3) }
+  const state = { ...initialState(configurationOf(3)), promised: B, acceptedBallot: A, lastSlot: slot(3) }
   const core = new Core(
     { self: replicaOf(2), tuning: DEFAULT_TUNING, checksum: crc32, bootNumber: 1 },
     { state, commit: slot(0), chainAtCommit: FIRST_CHAIN, tail: log },
@@ -42,7 +42,7 @@ test('I5: a replica that would forget what it accepted above a chunk stops', () 
   const state = { promised: A, acceptedBallot: A }
   const honest = new LoneReplica({ state, log: LOG })
   honest.receive(3, chunkOf(LOG.slice(0, 1)))
-  assert.deepEqual([honest.paxos.commit, honest.paxos.through], [1, 3])
+  assert.deepEqual([honest.paxos.commit, honest.paxos.lastSlot], [1, 3])
   const broken = new LoneReplica({ state, log: LOG, rules: new ForgetsTail() })
   assert.throws(() => broken.receive(3, chunkOf(LOG.slice(0, 1))), /I5: what stands above/)
 })
@@ -51,7 +51,7 @@ test('I5: what stood on an entry that another one was chosen over is dropped wit
   const other = logOf(['x', B])
   const replica = new LoneReplica({ state: { promised: B, acceptedBallot: A }, log: LOG })
   replica.receive(3, chunkOf(other))
-  assert.deepEqual([replica.paxos.commit, replica.paxos.through], [1, 1])
+  assert.deepEqual([replica.paxos.commit, replica.paxos.lastSlot], [1, 1])
   assert.deepEqual(replica.paxos.acceptedBallot, A)
 })
 

@@ -70,7 +70,7 @@ export class LoneReplica {
   }) {
     const { self = 2, size = 3, log = [], commit = 0, known = commit } = options
     const { damaged = [], rules = new Rules() } = options
-    const through = slot(log.length)
+    const lastSlot = slot(log.length)
     class PaxosWithRules extends Paxos {
       protected override rules(): Rules {
         return rules
@@ -84,7 +84,7 @@ export class LoneReplica {
         bootNumber: 1,
       },
       {
-        state: { ...initialState(configurationOf(size)), through, ...options.state },
+        state: { ...initialState(configurationOf(size)), lastSlot, ...options.state },
         commit: slot(commit),
         known: slot(known),
         chainAtCommit: log[commit - 1]?.chain ?? FIRST_CHAIN,

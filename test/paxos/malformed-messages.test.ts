@@ -21,7 +21,7 @@ for (const [what, entries] of TORN) {
     replica.receive(3, { kind: 'accept', ballot: B, previous: slot(0), entries, commit })
     replica.receive(3, { kind: 'acceptSync', ballot: B, base: slot(0), chainAtBase: 0, entries, commit })
     replica.receive(3, { kind: 'syncChunk', fromSlot: slot(1), entries, commit })
-    assert.deepEqual([replica.paxos.through, replica.paxos.commit], [0, 0])
+    assert.deepEqual([replica.paxos.lastSlot, replica.paxos.commit], [0, 0])
   })
 }
 

@@ -123,7 +123,7 @@ test('1.12: an order that cannot be carried out is refused with the reason, and 
   cluster.run(50)
   cluster.step(1, { kind: 'transfer', token: 1, to: brokerId(2) })
   assert.equal(order(1, 2, 4), 'under-way')
-  assert.equal(cluster.paxos(1).through, 1)
+  assert.equal(cluster.paxos(1).lastSlot, 1)
 })
 
 test('1.12: a learner that stays behind does not become a voter', () => {
@@ -180,7 +180,7 @@ test('1.12: the record of the new configuration is written before the stop-sign 
     if (effect.kind === 'persist')
       for (const write of effect.writes)
         if (write.kind === 'state')
-          order.push(`state ${write.state.configuration.number} ${write.state.through}`)
+          order.push(`state ${write.state.configuration.number} ${write.state.lastSlot}`)
     if (effect.kind === 'apply') order.push(`apply ${effect.entries.at(-1)?.slot}`)
   }
   cluster.reconfigure(1, 1, 2)
@@ -231,7 +231,7 @@ test('1.12: a quorum is one of the configuration that governs the slot', () => {
   assert.ok(cluster.leader !== undefined)
 })
 
-const PREPARE = { kind: 'prepare', accepted: A, through: slot(1), commit: slot(1) } as const
+const PREPARE = { kind: 'prepare', accepted: A, lastSlot: slot(1), commit: slot(1) } as const
 
 test('config gate: a newer configuration is asked for, an older one told that it has ended', () => {
   const log = logOf(['a', A])

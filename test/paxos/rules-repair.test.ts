@@ -61,7 +61,7 @@ const prepare: Message = {
   kind: 'prepare',
   ballot: B,
   accepted: NO_BALLOT,
-  through: slot(0),
+  lastSlot: slot(0),
   commit: slot(0),
 }
 
@@ -80,7 +80,7 @@ test('A1: who cannot read a slot above commit promises, for good, but not so tha
   assert.equal(replica.paxos.status, 'abstaining')
   const promise = only(replica.receive(3, prepare), 'promise')
   assert.ok(promise.nonVoting && !promise.tooFar)
-  assert.deepEqual([promise.commit, promise.through, promise.suffix], [1, 4, []])
+  assert.deepEqual([promise.commit, promise.lastSlot, promise.suffix], [1, 4, []])
   assert.deepEqual(replica.paxos.promised, B)
   assert.equal(replica.written[0]?.kind, 'state')
   assert.equal(replica.gate, replica.persistId)
@@ -119,7 +119,7 @@ test('AcceptSync of the accepted ballot mends what it covers, and is acknowledge
   }
   const accepted = only(replica.receive(1, message), 'accepted')
   assert.deepEqual(replica.written, [{ kind: 'repair', entry: LOG[2] }])
-  assert.equal(accepted.through, 4)
+  assert.equal(accepted.lastSlot, 4)
   assert.equal(replica.gate, replica.persistId)
   assert.equal(replica.paxos.commit, 4)
   assert.equal(replica.paxos.status, 'ok')
@@ -138,7 +138,7 @@ test('AcceptSync of a higher ballot replaces what is damaged', () => {
     entries,
     commit: slot(1),
   }
-  assert.equal(only(replica.receive(3, message), 'accepted').through, 3)
+  assert.equal(only(replica.receive(3, message), 'accepted').lastSlot, 3)
   assert.equal(replica.paxos.damagedCount, 0)
 })
 
@@ -180,14 +180,14 @@ test('a chunk of chosen entries mends what it covers, without any entry being wr
   replica.receive(3, { kind: 'syncChunk', fromSlot: slot(2), entries: LOG.slice(1, 3), commit: slot(4) })
   assert.deepEqual(replica.written, [{ kind: 'repair', entry: LOG[2] }])
   assert.equal(replica.paxos.commit, 3)
-  assert.equal(replica.paxos.through, 4)
+  assert.equal(replica.paxos.lastSlot, 4)
 })
 
 test('a chunk that differs from what is damaged replaces it', () => {
   const replica = abstainer()
   const entries = logOf(['a', A], ['b', A], ['x', B]).slice(1)
   replica.receive(3, { kind: 'syncChunk', fromSlot: slot(2), entries, commit: slot(3) })
-  assert.deepEqual([replica.paxos.commit, replica.paxos.through, replica.paxos.damagedCount], [3, 3, 0])
+  assert.deepEqual([replica.paxos.commit, replica.paxos.lastSlot, replica.paxos.damagedCount], [3, 3, 0])
   assert.equal(
     replica.written.some((write) => write.kind === 'repair'),
     false,
@@ -269,7 +269,7 @@ test('a chosen entry that the store cannot read is asked for at once; promises s
   damaged(replica, damagedIn(LOG, 2))
   assert.deepEqual(replica.effects, [], 'It is known by now.')
   const promise = only(
-    replica.receive(3, { ...prepare, accepted: A, through: slot(4), commit: slot(4) }),
+    replica.receive(3, { ...prepare, accepted: A, lastSlot: slot(4), commit: slot(4) }),
     'promise',
   )
   assert.ok(!promise.nonVoting)
@@ -304,7 +304,7 @@ test('a state record that the journal has lost is written again', () => {
   const replica = repairer()
   replica.step({ kind: 'damaged', entries: [], isStateLost: true })
   const [write] = replica.written
-  assert.ok(write?.kind === 'state' && write.state.through === 4)
+  assert.ok(write?.kind === 'state' && write.state.lastSlot === 4)
   assert.deepEqual(write.state.promised, A)
 })
 
@@ -327,7 +327,7 @@ function leader(): LoneReplica {
     kind: 'promise',
     ballot: promised,
     accepted: A,
-    through: slot(4),
+    lastSlot: slot(4),
     commit: slot(4),
     base: slot(4),
     suffix: [],
@@ -382,7 +382,7 @@ test('a candidate asks a promiser that did not count again', () => {
     kind: 'promise',
     ballot: promised,
     accepted: A,
-    through: slot(4),
+    lastSlot: slot(4),
     commit: slot(4),
   } as const
   replica.receive(2, { ...answer, base: slot(4), suffix: [], nonVoting: true, tooFar: false })
@@ -428,7 +428,7 @@ test('a log that begins anew above a damaged slot is whole, and commit goes on t
 test('a tail that stays above a checkpoint keeps its damaged slot, which is not written again', () => {
   const replica = new LoneReplica({ state: AT_A, log: LOG, commit: 1, damaged: [4] })
   replica.receive(3, resetAfter(LOG, 2))
-  assert.deepEqual([replica.paxos.commit, replica.paxos.through, replica.paxos.damagedCount], [2, 4, 1])
+  assert.deepEqual([replica.paxos.commit, replica.paxos.lastSlot, replica.paxos.damagedCount], [2, 4, 1])
   assert.equal(replica.paxos.status, 'abstaining')
   assert.ok(replica.written.every((write) => write.kind === 'state'))
   replica.receive(1, { kind: 'repairResponse', entry: LOG[3] as Entry })

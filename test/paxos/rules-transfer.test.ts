@@ -138,7 +138,7 @@ test('transfer: after a second the leader leads on, and a TransferNow that comes
   const late = catchTransferNow(cluster)
   cluster.run(1_100)
   assert.equal(cluster.paxos(1).transferTarget, undefined)
-  assert.equal(cluster.paxos(3).through, 2)
+  assert.equal(cluster.paxos(3).lastSlot, 2)
   assert.equal(cluster.replica(3).entries.get(2)?.kind, ENTRY_KIND.NOOP)
   cluster.step(3, { kind: 'message', from: brokerId(1), message: late.message })
   cluster.run(100)
@@ -157,7 +157,7 @@ test('transfer: a leader that resumes before it sent TransferNow leaves its log 
   cluster.wire = cluster.wire.filter((letter) => letter.to !== 3)
   cluster.step(1, { kind: 'links', links: linksOf(1, 3, { draining: true }) })
   assert.equal(cluster.paxos(1).transferTarget, undefined)
-  assert.equal(cluster.paxos(1).through, 2)
+  assert.equal(cluster.paxos(1).lastSlot, 2)
 })
 
 test('transfer: a target that begins to drain, runs out of room, or is lost, ends it at once', () => {

@@ -9,9 +9,9 @@ const A = ballot(1, 1)
 const B = ballot(2, 3)
 const C = ballot(3, 1)
 
-function prepare(at = B, log: { accepted?: typeof A; through?: number; commit?: number } = {}): Message {
-  const { accepted = NO_BALLOT, through = 0, commit = 0 } = log
-  return { kind: 'prepare', ballot: at, accepted, through: slot(through), commit: slot(commit) }
+function prepare(at = B, log: { accepted?: typeof A; lastSlot?: number; commit?: number } = {}): Message {
+  const { accepted = NO_BALLOT, lastSlot = 0, commit = 0 } = log
+  return { kind: 'prepare', ballot: at, accepted, lastSlot: slot(lastSlot), commit: slot(commit) }
 }
 
 function only<Kind extends Message['kind']>(
@@ -71,7 +71,7 @@ test('promise: a ballot of a newer configuration is not promised; its sender is 
 test('P2c: a promise brings what was accepted at a higher ballot than the candidate knows, from its commit on', () => {
   const log = logOf(['a', A], ['b', A])
   const replica = new LoneReplica({ state: { promised: A, acceptedBallot: A }, log })
-  const promise = only(replica.receive(3, prepare(B, { through: 2, commit: 1 })), 'promise')
+  const promise = only(replica.receive(3, prepare(B, { lastSlot: 2, commit: 1 })), 'promise')
   assert.equal(promise.base, 1)
   assert.deepEqual(promise.suffix, log.slice(1))
 })
@@ -79,7 +79,7 @@ test('P2c: a promise brings what was accepted at a higher ballot than the candid
 test('P2c: between logs of one ballot only what the candidate lacks is sent', () => {
   const log = logOf(['a', A], ['b', A], ['c', A])
   const replica = new LoneReplica({ state: { promised: A, acceptedBallot: A }, log })
-  const promise = only(replica.receive(3, prepare(B, { accepted: A, through: 2 })), 'promise')
+  const promise = only(replica.receive(3, prepare(B, { accepted: A, lastSlot: 2 })), 'promise')
   assert.equal(promise.base, 2)
   assert.deepEqual(promise.suffix, log.slice(2))
 })
@@ -87,7 +87,7 @@ test('P2c: between logs of one ballot only what the candidate lacks is sent', ()
 test('P2c: a longer log of a lower ballot is not sent', () => {
   const log = logOf(['a', A], ['b', A], ['c', A])
   const replica = new LoneReplica({ state: { promised: A, acceptedBallot: A }, log })
-  const promise = only(replica.receive(1, prepare(C, { accepted: B, through: 1 })), 'promise')
+  const promise = only(replica.receive(1, prepare(C, { accepted: B, lastSlot: 1 })), 'promise')
   assert.deepEqual(promise.suffix, [])
 })
 
@@ -109,7 +109,7 @@ test('P2c: the log of the highest accepted ballot is adopted, not the longest', 
     kind: 'promise',
     ballot: replica.paxos.promised,
     accepted: B,
-    through: slot(2),
+    lastSlot: slot(2),
     commit: slot(1),
     base: slot(1),
     suffix: other.slice(1),
@@ -119,10 +119,10 @@ test('P2c: the log of the highest accepted ballot is adopted, not the longest', 
   replica.step({ kind: 'persisted', id: 1 })
   replica.receive(3, promise)
   assert.equal(replica.paxos.role, 'leader')
-  assert.equal(replica.paxos.through, 2)
+  assert.equal(replica.paxos.lastSlot, 2)
   // D2: the accepted ballot and the whole adopted log become durable as one.
   const [state, entry, ...rest] = replica.written
-  assert.ok(state?.kind === 'state' && state.state.through === 1)
+  assert.ok(state?.kind === 'state' && state.state.lastSlot === 1)
   assert.deepEqual(state.state.acceptedBallot, replica.paxos.ballot)
   assert.deepEqual(entry, { kind: 'entry', entry: other[1] })
   assert.deepEqual(rest, [])
@@ -136,7 +136,7 @@ test('promise: a candidate leads only when its own promise is durable too', () =
     kind: 'promise',
     ballot: promised,
     accepted: NO_BALLOT,
-    through: slot(0),
+    lastSlot: slot(0),
     commit: slot(0),
     base: slot(0),
     suffix: [],
@@ -157,7 +157,7 @@ test('promise: a candidate that is too far behind pulls when the others have not
     kind: 'promise',
     ballot: replica.paxos.promised,
     accepted: A,
-    through: slot(2),
+    lastSlot: slot(2),
     commit: slot(2),
     base: slot(0),
     suffix: [],
@@ -211,7 +211,7 @@ test('P1a: an Accept below the promise is refused', () => {
     commit: slot(0),
   })
   assert.deepEqual(only(answers, 'nack').promised, B)
-  assert.equal(replica.paxos.through, 0)
+  assert.equal(replica.paxos.lastSlot, 0)
 })
 
 test('accept: entries are stored, and Accepted waits for them', () => {
@@ -224,7 +224,7 @@ test('accept: entries are stored, and Accepted waits for them', () => {
     entries,
     commit: slot(0),
   })
-  assert.equal(only(answers, 'accepted').through, 2)
+  assert.equal(only(answers, 'accepted').lastSlot, 2)
   assert.equal(replica.gate, replica.persistId)
   assert.deepEqual(
     replica.written,
@@ -242,7 +242,7 @@ test('accept: a gap is answered with the end of the own log', () => {
     entries,
     commit: slot(0),
   })
-  assert.equal(only(answers, 'accepted').through, 1)
+  assert.equal(only(answers, 'accepted').lastSlot, 1)
   assert.deepEqual(replica.written, [])
 })
 
@@ -256,7 +256,7 @@ test('accept: Accepted never goes beyond the end of the message that it answers'
     entries: log.slice(0, 1),
     commit: slot(0),
   })
-  assert.equal(only(answers, 'accepted').through, 1)
+  assert.equal(only(answers, 'accepted').lastSlot, 1)
 })
 
 test('accept: a ballot that is promised but not adopted asks for a Prepare', () => {
@@ -289,7 +289,7 @@ test('accept: an entry that does not link to what was learned is dropped', () =>
     commit: slot(0),
   })
   assert.deepEqual(answers, [])
-  assert.equal(replica.paxos.through, 2)
+  assert.equal(replica.paxos.lastSlot, 2)
 })
 
 // Synchronize phase (docs/protocol.md#accept and 1.10).
@@ -309,8 +309,8 @@ test('synchronize: an AcceptSync replaces what is not chosen, as one write with 
     entries: log.slice(1),
     commit: slot(1),
   })
-  assert.equal(only(answers, 'accepted').through, 2)
-  assert.equal(replica.paxos.through, 2)
+  assert.equal(only(answers, 'accepted').lastSlot, 2)
+  assert.equal(replica.paxos.lastSlot, 2)
   assert.deepEqual(replica.paxos.acceptedBallot, B)
   assert.deepEqual(
     replica.written.map((write) => write.kind),
@@ -373,8 +373,8 @@ test('synchronize: a shorter AcceptSync keeps what is chosen here', () => {
     entries: log.slice(0, 1),
     commit: slot(1),
   })
-  assert.equal(only(answers, 'accepted').through, 1)
-  assert.equal(replica.paxos.through, 2)
+  assert.equal(only(answers, 'accepted').lastSlot, 1)
+  assert.equal(replica.paxos.lastSlot, 2)
   assert.equal(replica.paxos.commit, 2)
 })
 
@@ -391,7 +391,7 @@ test('I5: a chunk keeps the tail above it while the chains agree', () => {
   const replica = new LoneReplica({ state: { promised: A, acceptedBallot: A }, log })
   replica.receive(3, { kind: 'syncChunk', fromSlot: slot(1), entries: log.slice(0, 2), commit: slot(2) })
   assert.equal(replica.paxos.commit, 2)
-  assert.equal(replica.paxos.through, 3)
+  assert.equal(replica.paxos.lastSlot, 3)
   assert.deepEqual(replica.written, [])
 })
 
@@ -400,7 +400,7 @@ test('I5c: a chunk that differs drops the tail above it', () => {
   const replica = new LoneReplica({ state: { promised: B, acceptedBallot: A }, log })
   const entries = logOf(['a', A], ['z', B])
   replica.receive(3, { kind: 'syncChunk', fromSlot: slot(1), entries, commit: slot(2) })
-  assert.equal(replica.paxos.through, 2)
+  assert.equal(replica.paxos.lastSlot, 2)
   assert.equal(replica.paxos.commit, 2)
 })
 
@@ -445,6 +445,6 @@ test('learn: commit is taken at the accepted ballot, and who lacks part of it sa
   const log = logOf(['a', A])
   const replica = new LoneReplica({ state: { promised: A, acceptedBallot: A }, log })
   const answers = replica.receive(1, { kind: 'learn', ballot: A, commit: slot(2) })
-  assert.equal(only(answers, 'accepted').through, 1)
+  assert.equal(only(answers, 'accepted').lastSlot, 1)
   assert.equal(replica.paxos.commit, 1)
 })

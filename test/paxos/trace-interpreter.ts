@@ -163,12 +163,12 @@ export class TraceInterpreter {
         this.#lines.push(`${id} down`)
         continue
       }
-      const { role, status, promised, acceptedBallot, commit, through, configuration } = paxos
+      const { role, status, promised, acceptedBallot, commit, lastSlot, configuration } = paxos
       const inForce = configuration.number === 1 ? '' : ` configuration=${configuration.number}`
       const ballots = `promised=${formatBallot(promised)} accepted=${formatBallot(acceptedBallot)}`
       const leader = paxos.leader === undefined ? 'none' : `${paxos.leader}`
       this.#lines.push(
-        `${id} ${role} ${status} leader=${leader} ${ballots} commit=${commit} through=${through}${inForce} chosen=[${applied.join(' ')}]`,
+        `${id} ${role} ${status} leader=${leader} ${ballots} commit=${commit} lastSlot=${lastSlot}${inForce} chosen=[${applied.join(' ')}]`,
       )
     }
   }

@@ -14,14 +14,14 @@ function entriesInWords(entries: readonly Entry[]): string {
 export function messageInWords(message: Message): string {
   switch (message.kind) {
     case 'preVote':
-      return `preVote attempt=${message.attempt} accepted=${formatBallot(message.accepted)} through=${message.through} commit=${message.commit}`
+      return `preVote attempt=${message.attempt} accepted=${formatBallot(message.accepted)} lastSlot=${message.lastSlot} commit=${message.commit}`
     case 'preVoteGranted':
     case 'preVoteRejected':
       return `${message.kind} attempt=${message.attempt} commit=${message.commit}`
     case 'prepare':
-      return `prepare ${formatBallot(message.ballot)} accepted=${formatBallot(message.accepted)} through=${message.through} commit=${message.commit}`
+      return `prepare ${formatBallot(message.ballot)} accepted=${formatBallot(message.accepted)} lastSlot=${message.lastSlot} commit=${message.commit}`
     case 'promise': {
-      const log = `accepted=${formatBallot(message.accepted)} through=${message.through} commit=${message.commit}`
+      const log = `accepted=${formatBallot(message.accepted)} lastSlot=${message.lastSlot} commit=${message.commit}`
       const suffix = message.suffix.length === 0 ? '' : ` suffix=[${entriesInWords(message.suffix)}]`
       const limits = `${message.nonVoting ? ' non-voting' : ''}${message.tooFar ? ' too-far' : ''}`
       return `promise ${formatBallot(message.ballot)} ${log}${suffix}${limits}`
@@ -31,7 +31,7 @@ export function messageInWords(message: Message): string {
     case 'accept':
       return `accept ${formatBallot(message.ballot)} previous=${message.previous} [${entriesInWords(message.entries)}] commit=${message.commit}`
     case 'accepted':
-      return `accepted ${formatBallot(message.ballot)} through=${message.through}`
+      return `accepted ${formatBallot(message.ballot)} lastSlot=${message.lastSlot}`
     case 'nack':
       return `nack promised=${formatBallot(message.promised)}`
     case 'learn':
@@ -59,7 +59,7 @@ export function effectInWords(effect: Effect): string | undefined {
         .map((write) => {
           if (write.kind === 'entry' || write.kind === 'repair') return entriesInWords([write.entry])
           if (write.kind === 'rows') return `part ${write.part} of the checkpoint at ${write.slot}`
-          return `{promised=${formatBallot(write.state.promised)} accepted=${formatBallot(write.state.acceptedBallot)} through=${write.state.through}}`
+          return `{promised=${formatBallot(write.state.promised)} accepted=${formatBallot(write.state.acceptedBallot)} lastSlot=${write.state.lastSlot}}`
         })
         .join(' ')}`
     case 'apply':

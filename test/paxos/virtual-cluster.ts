@@ -144,7 +144,7 @@ export class VirtualCluster {
   start(id: number): void {
     const replica = this.replica(id)
     const tail: Entry[] = []
-    for (let place = 1; place <= replica.state.through; place++) {
+    for (let place = 1; place <= replica.state.lastSlot; place++) {
       const entry = replica.entries.get(place)
       if (entry === undefined) throw new Error(`The disk of replica ${id} has no slot ${place}.`)
       tail.push(entry)
@@ -214,7 +214,7 @@ export class VirtualCluster {
         if (write.kind === 'state') replica.state = write.state
         else if (write.kind === 'entry') {
           replica.entries.set(write.entry.slot, write.entry)
-          replica.state = { ...replica.state, through: write.entry.slot }
+          replica.state = { ...replica.state, lastSlot: write.entry.slot }
         }
       }
       replica.durable = persistId

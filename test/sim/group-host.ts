@@ -219,15 +219,15 @@ export class GroupHost {
 
   private persist({ id, writes, known }: Extract<Effect, { kind: 'persist' }>): void {
     const { broker, group } = this
-    const throughBefore = broker.oracles.of(group).truth.writtenOf(broker.id).through
+    const lastSlotBefore = broker.oracles.of(group).truth.writtenOf(broker.id).lastSlot
     broker.oracles.wrote(broker.id, group, writes)
     this.pending.push(writes)
     broker.stir()
-    const stored = broker.mutant.altersWrites?.(writes, throughBefore) ?? writes
+    const stored = broker.mutant.altersWrites?.(writes, lastSlotBefore) ?? writes
     broker.store.append({
       group,
       writes: stored,
-      known: broker.mutant.isKnownOverstated === true ? this.paxos.through : known,
+      known: broker.mutant.isKnownOverstated === true ? this.paxos.lastSlot : known,
       onDurable: () => broker.resume(() => this.durable(id)),
     })
     if (broker.mutant.isConfirmedEarly === true) this.early.push(id)

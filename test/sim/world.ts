@@ -266,7 +266,7 @@ class World implements Scene {
         const paxos = broker.host(group)?.paxos
         if (paxos?.role === 'leader') leaderCount++
         if ((paxos?.damagedCount ?? 0) > 0) return false
-        const isLevel = paxos?.commit === chosenThrough && paxos.through === chosenThrough
+        const isLevel = paxos?.commit === chosenThrough && paxos.lastSlot === chosenThrough
         if (!isLevel || broker.host(group)?.appliedSlot !== chosenThrough) return false
       }
       return leaderCount === 1
@@ -301,13 +301,13 @@ class World implements Scene {
       for (const broker of this.brokers.values()) {
         const host = broker.host(group)
         if (host === undefined) continue
-        const { role, status, leader, commit, through, deadlineMs, memoryBytes, configuration } = host.paxos
+        const { role, status, leader, commit, lastSlot, deadlineMs, memoryBytes, configuration } = host.paxos
         const rest =
           deadlineMs === undefined
             ? `idle, ${memoryBytes} bytes`
             : `next tick in ${(deadlineMs - broker.nowMs()).toFixed(0)} ms`
         lines.push(
-          `g${group} broker ${broker.id}: ${role} ${status} in ${configuration.number}, leader ${leader}, commit ${commit}, through ${through}, ${rest}`,
+          `g${group} broker ${broker.id}: ${role} ${status} in ${configuration.number}, leader ${leader}, commit ${commit}, through ${lastSlot}, ${rest}`,
         )
       }
       const { chosenThrough, newest } = this.oracles.of(group).truth

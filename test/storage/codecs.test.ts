@@ -84,7 +84,7 @@ const state: fc.Arbitrary<StateRecord> = record({
   logStart: checkpoint,
   checkpoints: fc.array(checkpoint, { maxLength: 3 }),
   minConfiguration: u32,
-  through: slot,
+  lastSlot: slot,
 }).map((drawn) => {
   // Configurations of one number are one.
   const known = new Map([[drawn.configuration.number, drawn.configuration]])
@@ -284,7 +284,7 @@ describe('rows', () => {
       lastLsn: safe,
       stateLsn: safe,
       stateRunFirst: safe,
-      through: safe,
+      lastSlot: safe,
       bytes: safe,
       chain: u32,
     }

@@ -145,7 +145,7 @@ class Run {
         return await this.store.retireGroup(id, number)
       }
       case 'lost': {
-        const state = { ...model.log.state, through: slot(model.entries.length), minConfiguration: 9 }
+        const state = { ...model.log.state, lastSlot: slot(model.entries.length), minConfiguration: 9 }
         this.store.append({ group: id, writes: [{ kind: 'state', state }], onDurable: () => {} })
         return await this.crash('nothing', 0)
       }
@@ -162,31 +162,31 @@ class Run {
     return model
   }
 
-  async promise(id: GroupId, model: ModelGroup, through: number): Promise<void> {
-    const writes = [model.log.promise(++model.round, through)]
-    model.entries.length = through
+  async promise(id: GroupId, model: ModelGroup, lastSlot: number): Promise<void> {
+    const writes = [model.log.promise(++model.round, lastSlot)]
+    model.entries.length = lastSlot
     model.state = model.log.state
     await this.persist(id, model, writes)
   }
 
-  /** With `through` a state record that says so comes first, as it must when entries are replaced. */
+  /** With `lastSlot` a state record that says so comes first, as it must when entries are replaced. */
   async write(
     id: GroupId,
     model: ModelGroup,
     from: number,
     count: number,
-    through: number | undefined,
+    lastSlot: number | undefined,
   ): Promise<void> {
     const bodies = Array.from({ length: count }, (_, index) => `${id}:${from + index}:${++model.round}`)
     const entries = model.log.entries(from, bodies, model.round)
     const writes: Write[] = entries.map((entry) => ({ kind: 'entry', entry }))
-    if (through !== undefined) {
+    if (lastSlot !== undefined) {
       const origin = entries[0]?.origin ?? model.log.state.promised
       model.log.state = {
         ...model.log.state,
         promised: origin,
         acceptedBallot: origin,
-        through: slot(through),
+        lastSlot: slot(lastSlot),
       }
       model.state = model.log.state
       writes.unshift({ kind: 'state', state: model.state })

@@ -200,7 +200,7 @@ test('a log that begins above a repaired entry drops the repair', async () => {
   await persist(store, GROUP, repair(entries[2]))
   await flush()
   const logStart = { ...log.state.logStart, slot: 4 as Slot, chain: entries[2]?.chain ?? 0 }
-  await persist(store, GROUP, [{ kind: 'state', state: { ...log.state, logStart, through: 4 as Slot } }])
+  await persist(store, GROUP, [{ kind: 'state', state: { ...log.state, logStart, lastSlot: 4 as Slot } }])
   await flush(3)
   assert.deepEqual(await bodiesOf(store, 4, 4), ['four'])
   const repaired = await disk.index.scan({

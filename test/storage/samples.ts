@@ -31,7 +31,7 @@ export class SampleLog {
     })
   }
 
-  get through(): number {
+  get lastSlot(): number {
     return this.#chains.length - 1
   }
 
@@ -57,10 +57,10 @@ export class SampleLog {
     })
   }
 
-  /** A state record with this promise, cutting the log to `through`. */
-  promise(round: number, through = this.through): Write {
-    this.#chains.length = through + 1
-    this.state = { ...this.state, promised: ballot(round), through: slot(through) }
+  /** A state record with this promise, cutting the log to `lastSlot`. */
+  promise(round: number, lastSlot = this.lastSlot): Write {
+    this.#chains.length = lastSlot + 1
+    this.state = { ...this.state, promised: ballot(round), lastSlot: slot(lastSlot) }
     return { kind: 'state', state: this.state }
   }
 

@@ -39,9 +39,9 @@ class TrimmedLog extends SampleLog {
             ...this.state,
             logStart: checkpoint,
             checkpoints: [],
-            through: slot(Math.max(last, this.through)),
+            lastSlot: slot(Math.max(last, this.lastSlot)),
           }
-        : { ...this.state, checkpoints: [...this.state.checkpoints, checkpoint], through: slot(this.through) }
+        : { ...this.state, checkpoints: [...this.state.checkpoints, checkpoint], lastSlot: slot(this.lastSlot) }
     return [
       ...parts.map((bytes, part): Write[] => [{ kind: 'rows', slot: checkpoint.slot, part, bytes }]),
       [{ kind: 'state', state: this.state }],
@@ -52,7 +52,7 @@ class TrimmedLog extends SampleLog {
   begin(last: number): Write {
     const checkpoints = this.state.checkpoints.filter((one) => one.slot > last + 1)
     const logStart = this.state.checkpoints.find((one) => one.slot === last + 1) ?? this.state.logStart
-    this.state = { ...this.state, logStart, checkpoints, through: slot(this.through) }
+    this.state = { ...this.state, logStart, checkpoints, lastSlot: slot(this.lastSlot) }
     return { kind: 'state', state: this.state }
   }
 }

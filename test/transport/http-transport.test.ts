@@ -43,7 +43,7 @@ async function linked(from: TestBroker, to: TestBroker): Promise<void> {
     from.transport.sendMessage(to.id, GROUP, {
       kind: 'accepted',
       ballot: SAMPLE_BALLOT,
-      through: marker,
+      lastSlot: marker,
       commit: marker,
     })
     await eventually(

@@ -48,7 +48,7 @@ function roundZero(_key: string, value: unknown): unknown {
 test('a prepare typed by a person reaches the core, and the promise comes back', async (t) => {
   const one = await startBroker(t, 1)
   one.handlers.typedReplies = [{ kind: 'nack', promised: SAMPLE_BALLOT }]
-  const message = { ballot: '1.4.2', accepted: '0', through: 0, commit: 0 }
+  const message = { ballot: '1.4.2', accepted: '0', lastSlot: 0, commit: 0 }
   const [status, answer] = await post(one.transport.port, 'prepare', { group: 3, from: 2, message })
   assert.deepEqual([status, answer], [200, { messages: [{ kind: 'nack', promised: '1.4.2' }] }])
   assert.deepEqual(one.handlers.typed, [
@@ -59,7 +59,7 @@ test('a prepare typed by a person reaches the core, and the promise comes back',
         kind: 'prepare',
         ballot: SAMPLE_BALLOT,
         accepted: { config: 0, round: 0, broker: 0 },
-        through: 0,
+        lastSlot: 0,
         commit: 0,
       },
     },
@@ -109,7 +109,7 @@ test('learn and sync take their own messages', async (t) => {
 test('what cannot be understood is refused with a sentence that names the field', async (t) => {
   const one = await startBroker(t, 1)
   const { port } = one.transport
-  const good = { ballot: '1.4.2', accepted: '0', through: 0, commit: 0 }
+  const good = { ballot: '1.4.2', accepted: '0', lastSlot: 0, commit: 0 }
   const cases: readonly [body: unknown, pattern: RegExp][] = [
     ['{', /not JSON/],
     [[], /'group', 'from' and 'message'/],
@@ -153,7 +153,7 @@ test('other paths, other methods and broken requests get an answer and do no har
 
 test('a page in a browser is refused, also where brokers go without a secret', async (t) => {
   const one = await startBroker(t, 1, { secret: undefined })
-  const message = { ballot: '1.4.2', accepted: '0', through: 0, commit: 0 }
+  const message = { ballot: '1.4.2', accepted: '0', lastSlot: 0, commit: 0 }
   const body = { group: 3, from: 2, message }
   const [status] = await post(one.transport.port, 'prepare', body, { origin: 'https://evil.example' })
   assert.deepEqual([status, one.handlers.typed], [403, []])

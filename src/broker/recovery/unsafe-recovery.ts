@@ -25,7 +25,7 @@ export interface LostGroup {
   readonly voters: readonly BrokerId[]
   /** Slots known here to be chosen, and the last one held: what the others had above it is lost. */
   readonly chosen: number
-  readonly through: number
+  readonly lastSlot: number
   readonly nextOffset: number
 }
 
@@ -192,7 +192,7 @@ function describe(found: RecoveredGroup, names: ReadonlyMap<GroupId, string>): L
     configuration: number,
     voters: voters.map(({ broker }) => broker),
     chosen: Math.max(applied.slot, fromSlot),
-    through: lastHeld(found),
+    lastSlot: lastHeld(found),
     nextOffset: applied.nextOffset,
   }
 }

@@ -45,7 +45,7 @@ export async function writeRecovery(
 /** The last slot that the store holds of a group: its newest state record was perhaps written long before. */
 export function lastHeld({ tail, applied, state }: RecoveredGroup): Slot {
   const last = tail.at(-1)?.slot ?? applied.slot
-  invariant(last >= state.through, 'What is held reaches at least as far as the state record says.')
+  invariant(last >= state.lastSlot, 'What is held reaches at least as far as the state record says.')
   return last
 }
 
@@ -83,8 +83,8 @@ function alone(found: RecoveredGroup, self: ReplicaId, bodies: readonly Uint8Arr
   const number = numberAfter(found)
   const origin: Ballot = { config: number - 1, round: 1, broker: self.broker }
   const entries: Entry[] = []
-  const through = lastHeld(found)
-  let last = { slot: through, chain: found.tail.at(-1)?.chain ?? found.chainAtApplied }
+  const lastSlot = lastHeld(found)
+  let last = { slot: lastSlot, chain: found.tail.at(-1)?.chain ?? found.chainAtApplied }
   const append = (kind: EntryKind, body: Uint8Array) => {
     const facts = { slot: slot(last.slot + 1), origin, kind, recordCount: 0, crc: crc32(body) }
     last = chainEntry(last.chain, facts, body, (data, seed) => crc32(data, seed))
@@ -95,6 +95,6 @@ function alone(found: RecoveredGroup, self: ReplicaId, bodies: readonly Uint8Arr
   const below = firstBallotBelow(number)
   const configuration = { number, voters: [self], learners: [], fromSlot: last.slot }
   // The record comes first and cuts the log where it ends; what follows in the same persist is there with it, or neither is.
-  const after = { ...state, promised: below, acceptedBallot: below, configuration, through }
+  const after = { ...state, promised: below, acceptedBallot: below, configuration, lastSlot }
   return [{ kind: 'state', state: after }, ...entries.map((entry) => ({ kind: 'entry', entry }) as const)]
 }

@@ -58,7 +58,7 @@ function recoveryText({ broker, store, groups, elsewhere, isDone }: UnsafeRecove
     each.voters.join(' '),
     String(each.configuration),
     String(each.chosen),
-    String(each.through),
+    String(each.lastSlot),
     String(each.nextOffset),
   ])
   const lines = [`broker ${broker}, store ${store}`, table(header, rows)]

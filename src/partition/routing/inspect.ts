@@ -74,7 +74,7 @@ export class Inspector {
       role: paxos.role,
       promised: formatBallot(paxos.promised),
       accepted: formatBallot(paxos.acceptedBallot),
-      acceptedSlot: paxos.through,
+      acceptedSlot: paxos.lastSlot,
       chosen: paxos.commit,
       logStart: partition?.logStart ?? 0,
       highWatermark: partition?.highWatermark ?? 0,

@@ -41,7 +41,7 @@ export function campaign(core: Core): void {
     ballot,
     persistId,
     accepted,
-    through: log.through,
+    lastSlot: log.lastSlot,
     commit: log.commit,
     isOwnPromiseDurable: false,
     promises: new Map(),
@@ -62,8 +62,8 @@ function sendPrepares(core: Core, candidacy: Candidacy): void {
  */
 export function prepare(core: Core, candidacy: Candidacy, voter: BrokerId): void {
   if (candidacy.promises.has(voter) || candidacy.spare.get(voter)?.tooFar === true) return
-  const { ballot, accepted, through, commit } = candidacy
-  const message: Prepare = { kind: 'prepare', ballot, accepted, through, commit }
+  const { ballot, accepted, lastSlot, commit } = candidacy
+  const message: Prepare = { kind: 'prepare', ballot, accepted, lastSlot, commit }
   core.send(voter, message, core.rules.sendAfter('prepare', candidacy.persistId))
 }
 
@@ -94,17 +94,17 @@ export function onPromise(core: Core, from: BrokerId, promise: Promised): void {
 /** With a quorum of durable promises, the own one among them, the fullest log of them all becomes this ballot's. */
 function leadWithQuorum(core: Core, candidacy: Candidacy): void {
   if (!candidacy.isOwnPromiseDurable || candidacy.promises.size + 1 < core.majority) return
-  let best: LogExtent = { accepted: candidacy.accepted, through: candidacy.through }
+  let best: LogExtent = { accepted: candidacy.accepted, lastSlot: candidacy.lastSlot }
   let chosen: Promised | undefined
   for (const promise of candidacy.promises.values()) {
     if (!core.rules.holdsMore(promise, best)) continue
     best = promise
     chosen = promise
   }
-  let keep = core.log.through
+  let keep = core.log.lastSlot
   let adopted: readonly Entry[] = []
   if (chosen !== undefined) {
-    keep = sameBallot(chosen.accepted, core.acceptedBallot) ? core.log.through : core.log.commit
+    keep = sameBallot(chosen.accepted, core.acceptedBallot) ? core.log.lastSlot : core.log.commit
     // Commit never falls while a candidacy lasts, so a suffix from the commit of the Prepare reaches down to it.
     if (keep < chosen.base) return giveUp(core, candidacy)
     adopted = chosen.suffix.slice(keep - chosen.base)
@@ -141,15 +141,15 @@ function lead(core: Core, candidacy: Candidacy, { keep, adopted, best }: Adoptio
   core.role = 'leader'
   core.leader = core.self
   core.candidacy = undefined
-  const isOpen = log.through > log.commit
+  const isOpen = log.lastSlot > log.commit
   core.leadership = {
     ballot: candidacy.ballot,
-    adopted: log.through,
+    adopted: log.lastSlot,
     bestAccepted: best.accepted,
-    bestThrough: best.through,
+    bestLastSlot: best.lastSlot,
     peers: core.voters.filter((voter) => voter !== core.self).map((voter) => newPeer(voter, nowMs)),
     ownAccepted: 0 as Slot,
-    ownWrites: [{ persistId, through: log.through }],
+    ownWrites: [{ persistId, lastSlot: log.lastSlot }],
     marks: [],
     lastBatch: undefined,
     reads: { waiting: [], probed: [], readId: 0, acknowledged: new Set(), retryAtMs: NEVER },

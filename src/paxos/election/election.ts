@@ -41,7 +41,7 @@ export function onLinks(core: Core, links: LinkView): void {
 
 /** Nobody has led the group yet, as far as this replica knows. */
 function isFresh(core: Core): boolean {
-  return sameBallot(core.promised, NO_BALLOT) && core.log.through === 0
+  return sameBallot(core.promised, NO_BALLOT) && core.log.lastSlot === 0
 }
 
 /** The group is new, and this is the replica that was chosen to begin it. */
@@ -93,7 +93,7 @@ function preVote(core: Core): void {
       configNumber: configuration.number,
       commit: log.commit,
       accepted: acceptedBallot,
-      through: log.through,
+      lastSlot: log.lastSlot,
       attempt,
     },
     0,

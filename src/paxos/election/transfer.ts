@@ -30,7 +30,7 @@ export function onTransfer(core: Core, token: number, to: BrokerId): void {
     id: (core.bootNumber % 2 ** 32) * 2 ** 20 + core.transferCount,
     deadlineMs: core.nowMs + core.tuning.transferMs,
     patienceEndMs: core.nowMs + core.tuning.transferMs * PATIENCE,
-    sentThrough: undefined,
+    sentLastSlot: undefined,
   }
   core.effects.push({ kind: 'transferStarted', token })
   advanceTransfer(core)
@@ -53,22 +53,22 @@ function isReady(core: Core, leadership: Leadership, to: BrokerId): boolean {
 export function advanceTransfer(core: Core): void {
   const { leadership, log } = core
   const transfer = leadership?.transfer
-  if (leadership === undefined || transfer === undefined || transfer.sentThrough !== undefined) return
-  if (findPeer(leadership, transfer.to)?.accepted !== log.through) return
+  if (leadership === undefined || transfer === undefined || transfer.sentLastSlot !== undefined) return
+  if (findPeer(leadership, transfer.to)?.accepted !== log.lastSlot) return
   if (transfer.patienceEndMs !== NEVER && !isOnAll(core, leadership)) return
   transfer.patienceEndMs = NEVER
-  transfer.sentThrough = log.through
+  transfer.sentLastSlot = log.lastSlot
   const { ballot } = leadership
-  core.send(transfer.to, { kind: 'transferNow', ballot, lastSlot: log.through, transferId: transfer.id }, 0)
+  core.send(transfer.to, { kind: 'transferNow', ballot, lastSlot: log.lastSlot, transferId: transfer.id }, 0)
 }
 
 /** Every replica in sync has everything on disk, the own one included: nobody waits for an answer only this leader can give. */
 function isOnAll(core: Core, leadership: Leadership): boolean {
-  const { through } = core.log
+  const { lastSlot } = core.log
   countInSync(core, leadership)
   return (
-    leadership.ownAccepted === through &&
-    leadership.peers.every((peer) => !peer.isInSync || peer.accepted === through)
+    leadership.ownAccepted === lastSlot &&
+    leadership.peers.every((peer) => !peer.isInSync || peer.accepted === lastSlot)
   )
 }
 
@@ -85,9 +85,9 @@ export function watchTransfer(core: Core): void {
 
 /** A TransferNow may still be on its way. With one more entry in the log it matches nothing any more (raft-rs #234). */
 function resume(core: Core, leadership: Leadership): void {
-  const sentThrough = leadership.transfer?.sentThrough
+  const sentLastSlot = leadership.transfer?.sentLastSlot
   leadership.transfer = undefined
-  if (core.rules.mustOutdateTransfer(sentThrough, core.log.through)) proposeNoop(core, leadership)
+  if (core.rules.mustOutdateTransfer(sentLastSlot, core.log.lastSlot)) proposeNoop(core, leadership)
 }
 
 /**
@@ -97,7 +97,7 @@ function resume(core: Core, leadership: Leadership): void {
 export function onTransferNow(core: Core, from: BrokerId, { ballot, lastSlot }: TransferNow): void {
   if (core.role !== 'follower' || core.status !== 'ok' || from !== ballot.broker) return
   if (!sameBallot(core.promised, ballot) || !sameBallot(core.acceptedBallot, ballot)) return
-  if (!core.rules.matchesTransfer(lastSlot, core.log.through) || core.durablePersist < core.lastPersist)
+  if (!core.rules.matchesTransfer(lastSlot, core.log.lastSlot) || core.durablePersist < core.lastPersist)
     return
   if (isEligible(core) && !isLastChoice(core)) campaign(core)
 }

@@ -46,11 +46,11 @@ function nack(core: Core, to: BrokerId): void {
 
 function sendPromise(core: Core, to: BrokerId, candidate: Prepare): void {
   const { log } = core
-  const through = core.rules.promisable(log)
-  if (through === undefined) return sendNonVotingPromise(core, to, candidate.ballot)
-  let base = through
-  if (core.rules.holdsMore({ accepted: core.acceptedBallot, through }, candidate)) {
-    base = sameBallot(core.acceptedBallot, candidate.accepted) ? candidate.through : candidate.commit
+  const lastSlot = core.rules.promisable(log)
+  if (lastSlot === undefined) return sendNonVotingPromise(core, to, candidate.ballot)
+  let base = lastSlot
+  if (core.rules.holdsMore({ accepted: core.acceptedBallot, lastSlot }, candidate)) {
+    base = sameBallot(core.acceptedBallot, candidate.accepted) ? candidate.lastSlot : candidate.commit
   }
   // What lies above the own commit is always in memory, so only a candidate that lacks chosen entries is too far.
   const tooFar = base < log.start
@@ -60,10 +60,10 @@ function sendPromise(core: Core, to: BrokerId, candidate: Prepare): void {
       kind: 'promise',
       ballot: candidate.ballot,
       accepted: core.acceptedBallot,
-      through,
+      lastSlot,
       commit: log.commit,
       base,
-      suffix: tooFar ? [] : log.slice(base, through),
+      suffix: tooFar ? [] : log.slice(base, lastSlot),
       nonVoting: tooFar,
       tooFar,
     },
@@ -73,16 +73,16 @@ function sendPromise(core: Core, to: BrokerId, candidate: Prepare): void {
 
 /** Does not count, but tells the leader to start at the own commit. */
 function sendNonVotingPromise(core: Core, to: BrokerId, ballot: Ballot): void {
-  const { commit, through } = core.log
+  const { commit, lastSlot } = core.log
   core.send(
     to,
     {
       kind: 'promise',
       ballot,
       accepted: core.acceptedBallot,
-      through,
+      lastSlot,
       commit,
-      base: through,
+      base: lastSlot,
       suffix: [],
       nonVoting: true,
       tooFar: false,
@@ -116,8 +116,8 @@ export function onAcceptSync(core: Core, from: BrokerId, message: AcceptSync): v
   const end = (base + entries.length) as Slot
   // Chosen slots are compared, never replaced; a difference means that the ballot is dead, and its sender will be told.
   if (core.rules.contradictsChosen(log, { base, chainAtBase, entries })) return
-  const differsAbove = base > log.commit && base <= log.through && log.chainAt(base) !== chainAtBase
-  if (base > log.through || end < log.start || differsAbove)
+  const differsAbove = base > log.commit && base <= log.lastSlot && log.chainAt(base) !== chainAtBase
+  if (base > log.lastSlot || end < log.start || differsAbove)
     return sendNonVotingPromise(core, from, message.ballot)
   const start = core.rules.adoptionStart(log, base)
   const added = entries.slice(Math.max(0, start - base))
@@ -161,16 +161,16 @@ type Part = Pick<Accept, 'ballot' | 'previous' | 'entries' | 'commit'>
  */
 function acceptPart(core: Core, from: BrokerId, { ballot, previous, entries, commit }: Part): void {
   const { log } = core
-  if (previous > log.through) return sendAccepted(core, from, ballot, log.through)
+  if (previous > log.lastSlot) return sendAccepted(core, from, ballot, log.lastSlot)
   const end = (previous + entries.length) as Slot
   if (core.rules.contradictsChosen(log, { base: previous, chainAtBase: undefined, entries })) return
   // One ballot has one value a slot, so these are copies of what stands here.
   if (repairFrom(core, entries)) learnChosen(core, log.known, 'held')
   // What went on may have been the stop-sign.
   if (!sameBallot(core.acceptedBallot, ballot)) return
-  if (end > log.through) {
-    const added = previous === log.through ? entries : entries.slice(log.through - previous)
-    if (!linkUp(core, log.through, added)) return
+  if (end > log.lastSlot) {
+    const added = previous === log.lastSlot ? entries : entries.slice(log.lastSlot - previous)
+    if (!linkUp(core, log.lastSlot, added)) return
     const writes: Write[] = []
     for (const entry of added) {
       log.append(entry)
@@ -198,12 +198,12 @@ function linkUp(core: Core, before: Slot, added: readonly Entry[]): boolean {
  * the configuration has ended has nothing to say to its leader any more. With a damaged slot above commit the leader is asked to
  * begin at the own commit instead, which mends it (docs/protocol.md#lost-writes).
  */
-function sendAccepted(core: Core, to: BrokerId, ballot: Ballot, through: Slot): void {
+function sendAccepted(core: Core, to: BrokerId, ballot: Ballot, lastSlot: Slot): void {
   if (!sameBallot(core.acceptedBallot, ballot)) return
   if (!core.rules.mayAcknowledge(core.log)) return sendNonVotingPromise(core, to, ballot)
   const { commit } = core.log
   const after = core.rules.sendAfter('accepted', core.lastPersist)
-  core.send(to, { kind: 'accepted', ballot, through, commit }, after)
+  core.send(to, { kind: 'accepted', ballot, lastSlot, commit }, after)
 }
 
 /** Commit only. It holds for what was accepted at this ballot; who lacks part of it says where it stands, and a learner pulls. */
@@ -218,6 +218,6 @@ export function onLearn(core: Core, from: BrokerId, message: Learn): void {
     return core.send(from, { kind: 'prepareRequest', ballot: message.ballot }, 0)
   }
   const { log } = core
-  learnChosen(core, Math.min(message.commit, log.through), message.ballot)
-  if (log.through < message.commit) sendAccepted(core, from, message.ballot, log.through)
+  learnChosen(core, Math.min(message.commit, log.lastSlot), message.ballot)
+  if (log.lastSlot < message.commit) sendAccepted(core, from, message.ballot, log.lastSlot)
 }

@@ -105,15 +105,15 @@ function learnPart(core: Core, chunk: SyncChunk, end: number): boolean {
     'I4: what is chosen elsewhere continues what is chosen here.',
   )
   let agreeing = 0
-  while (agreeing < fresh.length && log.commit + agreeing < log.through) {
+  while (agreeing < fresh.length && log.commit + agreeing < log.lastSlot) {
     if (log.chainAt(log.commit + agreeing + 1) !== fresh[agreeing]?.chain) break
     agreeing++
   }
   repairFrom(core, fresh.slice(0, agreeing))
-  const before = { acceptedBallot: core.acceptedBallot, through: log.through }
-  const differs = agreeing < fresh.length && log.commit + agreeing < log.through
+  const before = { acceptedBallot: core.acceptedBallot, lastSlot: log.lastSlot }
+  const differs = agreeing < fresh.length && log.commit + agreeing < log.lastSlot
   replaceAfter(core, log.commit + agreeing, fresh.slice(agreeing), end)
-  assertLearned(before, { acceptedBallot: core.acceptedBallot, through: log.through }, differs)
+  assertLearned(before, { acceptedBallot: core.acceptedBallot, lastSlot: log.lastSlot }, differs)
   learnChosen(core, end, 'chunk')
   return true
 }
@@ -124,14 +124,14 @@ function learnPart(core: Core, chunk: SyncChunk, end: number): boolean {
  */
 function replaceAfter(core: Core, keep: number, learned: readonly Entry[], end: number): void {
   const { log } = core
-  const differs = learned.length > 0 && log.through > keep
-  const above = log.wholeSlice(Math.min(end, log.through), log.through)
+  const differs = learned.length > 0 && log.lastSlot > keep
+  const above = log.wholeSlice(Math.min(end, log.lastSlot), log.lastSlot)
   const kept = core.rules.keptAboveLearned(above, differs)
   if (learned.length === 0 && kept.length === above.length) return
   const wasLeading = core.role !== 'follower'
   if (wasLeading) stepDown(core)
   const writes: Write[] = []
-  if (log.through > keep) {
+  if (log.lastSlot > keep) {
     log.truncate(keep)
     writes.push({ kind: 'state', state: core.stateRecord(keep as Slot) })
   }

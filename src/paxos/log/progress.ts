@@ -119,7 +119,7 @@ export function describeProgress(core: Core): readonly VoterProgress[] {
   const known = core.leader === undefined ? log.commit : Math.max(core.knownCommit(core.leader), log.commit)
   const own: VoterProgress = {
     broker: core.self,
-    acceptedSlot: leadership === undefined ? log.through : leadership.ownAccepted,
+    acceptedSlot: leadership === undefined ? log.lastSlot : leadership.ownAccepted,
     lagSlots: known - log.commit,
     lagMs: 0,
     inSync: core.status === 'ok' && core.leader !== undefined,

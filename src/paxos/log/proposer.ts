@@ -36,7 +36,7 @@ export function onPropose(core: Core, proposals: readonly Proposal[]): void {
     for (let taken = 0; taken < place; taken++) {
       const token = proposals[taken]?.token
       invariant(token !== undefined, 'Each appended entry has its proposal.')
-      core.effects.push({ kind: 'appended', token, slot: (log.through - place + 1 + taken) as Slot })
+      core.effects.push({ kind: 'appended', token, slot: (log.lastSlot - place + 1 + taken) as Slot })
     }
     sendOwn(core, leadership)
   }
@@ -60,7 +60,7 @@ export function appendControl(core: Core, leadership: Leadership, kind: EntryKin
 
 function persistOwn(core: Core, leadership: Leadership, writes: readonly Write[]): void {
   const persistId = core.persist(writes)
-  leadership.ownWrites.push({ persistId, through: core.log.through })
+  leadership.ownWrites.push({ persistId, lastSlot: core.log.lastSlot })
 }
 
 function sendOwn(core: Core, leadership: Leadership): void {
@@ -77,7 +77,7 @@ function refuse(core: Core, proposals: readonly Proposal[], reason: RefusalReaso
 /** The caps bound what an AcceptSync has to carry. A lone entry always fits, whatever its size. */
 function hasRoom(core: Core, proposal: Proposal): boolean {
   const { log, tuning } = core
-  const count = log.through - log.commit
+  const count = log.lastSlot - log.commit
   if (count === 0) return true
   return (
     count < tuning.uncommittedSlotsMax &&
@@ -88,21 +88,21 @@ function hasRoom(core: Core, proposal: Proposal): boolean {
 function nextEntry(core: Core, origin: Ballot, proposal: Omit<Proposal, 'token'>): Entry {
   const { log } = core
   const { kind, recordCount, crc, body } = proposal
-  const slot = (log.through + 1) as Slot
-  return chainEntry(log.chainAt(log.through), { slot, origin, kind, recordCount, crc }, body, core.checksum)
+  const slot = (log.lastSlot + 1) as Slot
+  return chainEntry(log.chainAt(log.lastSlot), { slot, origin, kind, recordCount, crc }, body, core.checksum)
 }
 
-/** A follower holds everything up to `through` durably at this ballot. */
+/** A follower holds everything up to `lastSlot` durably at this ballot. */
 export function onAccepted(core: Core, from: BrokerId, message: Accepted): void {
   const { leadership, log } = core
   core.noteCommit(from, message.commit)
   if (leadership === undefined || !sameBallot(message.ballot, leadership.ballot)) return
   const peer = findPeer(leadership, from)
   if (peer === undefined) return
-  invariant(message.through <= log.through, 'Nobody accepts at a ballot what its leader did not send.')
-  const moved = message.through > peer.accepted
+  invariant(message.lastSlot <= log.lastSlot, 'Nobody accepts at a ballot what its leader did not send.')
+  const moved = message.lastSlot > peer.accepted
   if (moved) {
-    peer.accepted = message.through
+    peer.accepted = message.lastSlot
     peer.activeAtMs = core.nowMs
     peer.isRewound = false
   }
@@ -118,7 +118,7 @@ export function onAccepted(core: Core, from: BrokerId, message: Accepted): void 
     peer.inflightBytes = 0
   } else if (moved) {
     settleInflight(peer)
-  } else if (message.through === peer.accepted && peer.inflight.length > 0 && !peer.isRewound) {
+  } else if (message.lastSlot === peer.accepted && peer.inflight.length > 0 && !peer.isRewound) {
     // The same answer twice: it met a gap, something before was lost.
     rewind(peer)
   }
@@ -148,7 +148,7 @@ export function onOwnDurable(core: Core, persistId: number): void {
   const { ownWrites } = leadership
   let moved = false
   for (let first = ownWrites[0]; first !== undefined && first.persistId <= persistId; first = ownWrites[0]) {
-    leadership.ownAccepted = first.through
+    leadership.ownAccepted = first.lastSlot
     ownWrites.shift()
     moved = true
   }

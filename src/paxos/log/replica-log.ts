@@ -67,9 +67,9 @@ export class ReplicaLog {
     if (entry === undefined) return
     this.damage.add(entry)
     if (entry.slot <= this.#start) return
-    const { through } = this
+    const { lastSlot } = this
     invariant(
-      entry.slot === through + 1 && entry.chainBefore === this.chainAt(through),
+      entry.slot === lastSlot + 1 && entry.chainBefore === this.chainAt(lastSlot),
       'A damaged entry keeps its place in the log.',
     )
     this.#entries.push(entry)
@@ -85,13 +85,13 @@ export class ReplicaLog {
     return this.#commit
   }
 
-  get through(): Slot {
+  get lastSlot(): Slot {
     return (this.#start + this.#entries.length - this.#head) as Slot
   }
 
   /** Whether the last entry is a stop-sign that is not chosen yet: nothing may follow it (docs/protocol.md#reconfiguration step 2). */
   get endsWithStopSign(): boolean {
-    const last = this.through > this.#commit ? this.#held(this.through) : undefined
+    const last = this.lastSlot > this.#commit ? this.#held(this.lastSlot) : undefined
     return last !== undefined && isWhole(last) && last.kind === ENTRY_KIND.STOPSIGN
   }
 
@@ -157,9 +157,9 @@ export class ReplicaLog {
 
   /** Appends the next entry, which must link. The entry isn't chosen yet. */
   append(entry: Entry): void {
-    const through = this.through
-    invariant(this.linksAt(through, entry), 'An appended entry links to the one before it.')
-    if (through > this.#start) assertOriginOrder(this.#held(through), entry)
+    const lastSlot = this.lastSlot
+    invariant(this.linksAt(lastSlot, entry), 'An appended entry links to the one before it.')
+    if (lastSlot > this.#start) assertOriginOrder(this.#held(lastSlot), entry)
     this.#entries.push(entry)
     this.#uncommittedBytes += entryBytes(entry)
   }
@@ -167,7 +167,7 @@ export class ReplicaLog {
   /** Drops everything above `to`, which is never below commit. */
   truncate(to: number): void {
     invariant(to >= this.#commit, 'A truncation keeps every chosen entry.')
-    for (let through = this.through; through > to; through--) {
+    for (let lastSlot = this.lastSlot; lastSlot > to; lastSlot--) {
       const dropped = this.#entries.pop()
       invariant(dropped !== undefined, 'What is truncated is in the memory tail.')
       this.#uncommittedBytes -= entryBytes(dropped)
@@ -179,7 +179,7 @@ export class ReplicaLog {
 
   /** Everything up to `to`, a slot of this log, is chosen, whether commit can follow or not. */
   noteKnown(to: number): void {
-    invariant(to <= this.through, 'What is known to be chosen is in the log.')
+    invariant(to <= this.lastSlot, 'What is known to be chosen is in the log.')
     if (to > this.#known) this.#known = to as Slot
   }
 
@@ -199,7 +199,7 @@ export class ReplicaLog {
 
   /** Marks everything up to `to` as chosen and returns what is newly so, in order. */
   commitTo(to: Slot): readonly Entry[] {
-    invariant(to >= this.#commit && to <= this.through, 'Commit moves forward, inside the log.')
+    invariant(to >= this.#commit && to <= this.lastSlot, 'Commit moves forward, inside the log.')
     const chosen = this.slice(this.#commit, to)
     for (const entry of chosen) {
       this.#uncommittedBytes -= entryBytes(entry)
@@ -211,7 +211,7 @@ export class ReplicaLog {
 
   /** The log goes on from a checkpoint: everything up to `last` is chosen and not held. */
   beginAfter(last: Slot, chain: number, keepsTail: boolean): void {
-    const kept = keepsTail ? this.#slots(last, this.through) : []
+    const kept = keepsTail ? this.#slots(last, this.lastSlot) : []
     this.damage.dropBelow(last + 1)
     if (!keepsTail) this.damage.dropAbove(last)
     // What is known to be chosen of a tail that stays is known still.

@@ -29,10 +29,10 @@ export function countAccepted(core: Core, leadership: Leadership): void {
   learnChosen(core, quorumSlot, leadership.ballot)
   if (core.leadership !== leadership) return
   const { nowMs, tuning } = core
-  leadership.undecidedAtMs = log.through > log.commit ? nowMs + tuning.undecidedMs : NEVER
+  leadership.undecidedAtMs = log.lastSlot > log.commit ? nowMs + tuning.undecidedMs : NEVER
   if (leadership.learnAtMs === NEVER && leadership.peers.length + core.learners.length > 0)
     leadership.learnAtMs = nowMs + tuning.learnDelayMs
-  if (log.through === log.commit) leadership.idleAtMs = nowMs + tuning.idleLearnMs
+  if (log.lastSlot === log.commit) leadership.idleAtMs = nowMs + tuning.idleLearnMs
   dropWhatNobodyNeeds(core, leadership)
   for (const peer of leadership.peers) {
     if (peer.state === 'synced' && log.commit - peer.accepted > tuning.maxLagSlots)
@@ -64,7 +64,7 @@ export function pump(core: Core, leadership: Leadership, peer: Peer): void {
   const { log, tuning } = core
   while (
     peer.state === 'synced' &&
-    peer.next < log.through &&
+    peer.next < log.lastSlot &&
     peer.inflight.length < tuning.windowMessagesMax &&
     peer.inflightBytes < tuning.windowBytesMax
   ) {
@@ -89,10 +89,10 @@ export function pump(core: Core, leadership: Leadership, peer: Peer): void {
 function nextBatch(core: Core, leadership: Leadership, after: number): NonNullable<Leadership['lastBatch']> {
   const { log } = core
   const last = leadership.lastBatch
-  if (last !== undefined && last.after === after && after + last.entries.length === log.through) return last
+  if (last !== undefined && last.after === after && after + last.entries.length === log.lastSlot) return last
   let bytes = 0
   let end = after
-  while (end < log.through) {
+  while (end < log.lastSlot) {
     const size = entryBytes(log.at(end + 1))
     if (end > after && bytes + size > ACCEPT_BYTES_MAX) break
     bytes += size
@@ -134,9 +134,9 @@ export function onPromiseToLeader(
  */
 function syncBase(leadership: Leadership, promise: Promised): Slot {
   if (promise.nonVoting) return promise.commit
-  if (sameBallot(promise.accepted, leadership.ballot)) return promise.through
+  if (sameBallot(promise.accepted, leadership.ballot)) return promise.lastSlot
   if (!sameBallot(promise.accepted, leadership.bestAccepted)) return promise.commit
-  return Math.max(promise.commit, Math.min(promise.through, leadership.bestThrough)) as Slot
+  return Math.max(promise.commit, Math.min(promise.lastSlot, leadership.bestLastSlot)) as Slot
 }
 
 /** AcceptSync from the peer's base, or the order to pull when that is too far back. */
@@ -147,16 +147,16 @@ function sendSync(core: Core, leadership: Leadership, peer: Peer): void {
   peer.inflightBytes = 0
   peer.activeAtMs = core.nowMs
   armRetransmit(core, leadership)
-  if (base > log.through) {
+  if (base > log.lastSlot) {
     // It knows more to be chosen than this log holds: this ballot is dead and will be told so.
     peer.state = 'preparing'
   } else if (base < log.start || log.commit - base > core.tuning.maxLagSlots) {
     requirePull(core, leadership, peer)
   } else {
     peer.state = 'syncing'
-    peer.next = log.through
+    peer.next = log.lastSlot
     peer.toldCommit = log.commit
-    const entries = core.rules.adoptionEntries(log.slice(base, log.through))
+    const entries = core.rules.adoptionEntries(log.slice(base, log.lastSlot))
     const chainAtBase = log.chainAt(base)
     core.send(
       peer.broker,
@@ -189,7 +189,7 @@ function prepareAgain(core: Core, leadership: Leadership, peer: Peer): void {
       kind: 'prepare',
       ballot: leadership.ballot,
       accepted: core.acceptedBallot,
-      through: log.through,
+      lastSlot: log.lastSlot,
       commit: log.commit,
     },
     0,
@@ -213,7 +213,7 @@ export function greet(core: Core, leadership: Leadership, broker: BrokerId): voi
   const peer = findPeer(leadership, broker)
   if (peer === undefined) return
   if (peer.state === 'synced') tellCommit(core, leadership, peer)
-  if (peer.state !== 'synced' || peer.accepted < core.log.through) sendAgain(core, leadership, peer)
+  if (peer.state !== 'synced' || peer.accepted < core.log.lastSlot) sendAgain(core, leadership, peer)
 }
 
 export function tellCommit(core: Core, leadership: Leadership, peer: Peer): void {
@@ -245,7 +245,7 @@ function armRetransmit(core: Core, leadership: Leadership): void {
 /** The last voter may catch up after the group went idle: it is told commit once more then. */
 export function noteCaughtUp(core: Core, leadership: Leadership, peer: Peer): void {
   const { log } = core
-  if (log.through === log.commit && peer.accepted === log.through && leadership.idleAtMs === NEVER) {
+  if (log.lastSlot === log.commit && peer.accepted === log.lastSlot && leadership.idleAtMs === NEVER) {
     leadership.idleAtMs = core.nowMs + core.tuning.idleLearnMs
   }
 }
@@ -255,7 +255,7 @@ export function leaderTick(core: Core, leadership: Leadership): void {
   const { nowMs, log, tuning } = core
   if (nowMs >= leadership.quorumLossAtMs) return resign(core)
   if (nowMs >= leadership.undecidedAtMs) {
-    if (log.through > log.commit) return resign(core)
+    if (log.lastSlot > log.commit) return resign(core)
     leadership.undecidedAtMs = NEVER
   }
   if (nowMs >= leadership.learnAtMs) {
@@ -269,11 +269,11 @@ export function leaderTick(core: Core, leadership: Leadership): void {
   if (nowMs >= leadership.retransmitAtMs) {
     leadership.retransmitAtMs = NEVER
     for (const peer of leadership.peers) {
-      if (!core.isAlive(peer.broker) || (peer.state === 'synced' && peer.accepted === log.through)) continue
+      if (!core.isAlive(peer.broker) || (peer.state === 'synced' && peer.accepted === log.lastSlot)) continue
       if (nowMs - peer.activeAtMs >= tuning.retransmitMs) sendAgain(core, leadership, peer)
       armRetransmit(core, leadership)
     }
-    const isIdle = log.through === log.commit && leadership.idleAtMs === NEVER
+    const isIdle = log.lastSlot === log.commit && leadership.idleAtMs === NEVER
     if (isIdle && leadership.retransmitAtMs === NEVER) rest(core, leadership)
   }
 }
@@ -297,7 +297,7 @@ function goIdle(core: Core, leadership: Leadership): void {
   for (const peer of leadership.peers) {
     if (!core.isAlive(peer.broker)) continue
     if (peer.state === 'synced') tellCommit(core, leadership, peer)
-    if (peer.state !== 'synced' || peer.accepted < core.log.through) areCaughtUp = false
+    if (peer.state !== 'synced' || peer.accepted < core.log.lastSlot) areCaughtUp = false
   }
   if (!areCaughtUp) return
   rest(core, leadership)

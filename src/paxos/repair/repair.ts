@@ -32,7 +32,7 @@ export function onDamaged(core: Core, entries: readonly DamagedEntry[], isStateL
 
 function markDamaged(core: Core, entry: DamagedEntry): void {
   const { log } = core
-  const isHeld = entry.slot >= core.logStart.slot && entry.slot <= log.through
+  const isHeld = entry.slot >= core.logStart.slot && entry.slot <= log.lastSlot
   if (!isHeld || log.damage.at(entry.slot) !== undefined || isBeingRepaired(core, entry.slot)) return
   if (entry.slot <= log.start) {
     // The store met what stood there before: nobody else has that any more.
@@ -100,7 +100,7 @@ export function onRepairRequest(core: Core, from: BrokerId, request: RepairReque
   const { slot, origin, chain } = request
   if (slot < core.logStart.slot)
     return core.send(from, { kind: 'repairTrimmed', logStart: core.logStart.slot }, 0)
-  if (slot > log.through || log.damage.at(slot) !== undefined) return
+  if (slot > log.lastSlot || log.damage.at(slot) !== undefined) return
   if (slot <= log.start) {
     core.effects.push({ kind: 'serveRepair', to: from, slot, origin, chain })
     return

@@ -81,10 +81,10 @@ export class Scrub {
       const log = index.groups.get(number)
       if (log === undefined || this.#isGone(number) || this.#isStopped) return
       from = Math.max(from, firstSlotOf(log))
-      if (from > log.through) break
+      if (from > log.lastSlot) break
       const slots = await this.#unlessGone(
         number,
-        reader.readSlots(group, { from, to: log.through, bytesMax: PAGE_BYTES }),
+        reader.readSlots(group, { from, to: log.lastSlot, bytesMax: PAGE_BYTES }),
       )
       if (slots === undefined) continue
       let bytes = slots.length * ENTRY_BYTES

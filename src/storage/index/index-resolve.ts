@@ -191,10 +191,10 @@ async function headPut(base: KeyValue, changes: GroupChanges, log: FrozenLog): P
 
 /** 0 when the index does not reach the end yet, as while a journal is replayed whose dead keys are gone. */
 async function chainAtEnd(base: KeyValue, changes: GroupChanges, log: FrozenLog): Promise<number> {
-  const { state, through, group } = log
-  if (state !== undefined && through === emptyThrough(state)) return state.logStart.chain
-  const run = changes.runs.at(-1) ?? (await runAtOrBelow(base, group, through))
-  return run !== undefined && run.last >= through && run.first <= through ? runEntry(run, through).chain : 0
+  const { state, lastSlot, group } = log
+  if (state !== undefined && lastSlot === emptyThrough(state)) return state.logStart.chain
+  const run = changes.runs.at(-1) ?? (await runAtOrBelow(base, group, lastSlot))
+  return run !== undefined && run.last >= lastSlot && run.first <= lastSlot ? runEntry(run, lastSlot).chain : 0
 }
 
 /** The run with the highest first slot that is not above `slot`. */

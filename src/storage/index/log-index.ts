@@ -100,7 +100,7 @@ export class LogIndex {
       'A group applies forward, never back to an earlier slot.',
       update.slot,
     )
-    invariant(update.slot <= log.through, 'What a group applies is in its journal.', update.slot)
+    invariant(update.slot <= log.lastSlot, 'What a group applies is in its journal.', update.slot)
     const { slot, nextOffset, lastAppendedAtMs, logBytes } = update
     const changes = this.pending.of(log)
     if (update.isReset === true) changes.resetMachine()

@@ -37,7 +37,7 @@ export interface Head {
   readonly stateLsn: number
   /** First slot of the run that shares the journal value with the state record; 0 for none. */
   readonly stateRunFirst: number
-  readonly through: number
+  readonly lastSlot: number
   readonly chain: number
   readonly bytes: number
   readonly state: StateRecord
@@ -149,7 +149,7 @@ const HEAD_BYTES = SEAL_BYTES + 6 * 8 + 4
 
 export function encodeHead(key: Uint8Array, head: Head): Buffer {
   const value = Buffer.allocUnsafe(HEAD_BYTES + stateBytes(head.state))
-  const numbers = [head.born, head.lastLsn, head.stateLsn, head.stateRunFirst, head.through, head.bytes]
+  const numbers = [head.born, head.lastLsn, head.stateLsn, head.stateRunFirst, head.lastSlot, head.bytes]
   numbers.forEach((number, index) => writeU64(value, number, SEAL_BYTES + 8 * index))
   value.writeUInt32BE(head.chain, HEAD_BYTES - 4)
   writeState(value, head.state, HEAD_BYTES)
@@ -164,7 +164,7 @@ export function readHead(key: Uint8Array, bytes: Uint8Array): Head | undefined {
     lastLsn: readU64(value, 12),
     stateLsn: readU64(value, 20),
     stateRunFirst: readU64(value, 28),
-    through: readU64(value, 36),
+    lastSlot: readU64(value, 36),
     bytes: readU64(value, 44),
     chain: value.readUInt32BE(HEAD_BYTES - 4),
     state: readState(value, HEAD_BYTES),

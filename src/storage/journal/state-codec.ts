@@ -39,7 +39,7 @@ export function writeState(buffer: Buffer, state: StateRecord, start: number): n
   writeBallot(buffer, state.promised, start)
   writeBallot(buffer, state.acceptedBallot, start + 10)
   buffer.writeUInt32BE(state.minConfiguration, start + 20)
-  writeU64(buffer, state.through, start + 24)
+  writeU64(buffer, state.lastSlot, start + 24)
   let at = writeConfiguration(buffer, configuration, start + FIXED_BYTES)
   at = writeCheckpoint(buffer, state.logStart, { at, current: configuration })
   at = buffer.writeUInt8(checkpoints.length, at)
@@ -63,7 +63,7 @@ export function readState(buffer: Buffer, start: number): StateRecord {
     promised: readBallot(buffer, start),
     acceptedBallot: readBallot(buffer, start + 10),
     minConfiguration: buffer.readUInt32BE(start + 20),
-    through: readU64(buffer, start + 24) as Slot,
+    lastSlot: readU64(buffer, start + 24) as Slot,
     configuration,
     logStart,
     checkpoints,

@@ -30,7 +30,7 @@ export interface SlotRange {
  */
 export async function locate(index: LogIndex, log: GroupLog, range: SlotRange): Promise<readonly RunSlice[]> {
   const from = Math.max(range.from, firstSlotOf(log))
-  const to = Math.min(range.to, log.through)
+  const to = Math.min(range.to, log.lastSlot)
   if (from > to) return []
   const inMemory = memoryRuns(index, log)
   const memoryFrom = inMemory[0]?.first ?? Infinity
@@ -119,7 +119,7 @@ function memoryRuns(index: LogIndex, log: GroupLog): readonly Run[] {
 
 async function nextRuns(index: LogIndex, log: GroupLog, from: number, below: number): Promise<Run[]> {
   if (from >= below) return []
-  const top = Math.min(below, log.through + 1)
+  const top = Math.min(below, log.lastSlot + 1)
   const pairs = await index.base.scan({
     from: runKey(log.group, from),
     below: runKey(log.group, top),

@@ -35,16 +35,16 @@ export async function recoverGroup(
   found: { readonly isRebuilt: boolean; readonly suspects: readonly Slot[]; readonly room: Room },
 ): Promise<RecoveredGroup> {
   const { index, log } = source
-  const { group, state, applied, through } = log
+  const { group, state, applied, lastSlot } = log
   if (state === undefined) throw new DamagedStoreError(`Group ${group} has entries but no state record.`)
-  if (through < state.through || through < emptyThrough(state)) {
+  if (lastSlot < state.lastSlot || lastSlot < emptyThrough(state)) {
     throw new DamagedStoreError(
-      `Group ${group} ends at slot ${through}, before slot ${state.through} that it promised to hold.`,
+      `Group ${group} ends at slot ${lastSlot}, before slot ${state.lastSlot} that it promised to hold.`,
     )
   }
-  if (applied.slot > through) {
+  if (applied.slot > lastSlot) {
     throw new DamagedStoreError(
-      `Group ${group} has applied slot ${applied.slot}, but its log ends at ${through}.`,
+      `Group ${group} has applied slot ${applied.slot}, but its log ends at ${lastSlot}.`,
     )
   }
   try {
@@ -52,7 +52,7 @@ export async function recoverGroup(
       await checkTiling(source)
       await checkParts(index, log)
     }
-    const isWhole = applied.slot === through && log.chain !== undefined
+    const isWhole = applied.slot === lastSlot && log.chain !== undefined
     const chainAtApplied = isWhole ? (log.chain ?? 0) : await chainAt(index, log, applied.slot)
     const older = await readSuspects(source, found.suspects)
     const known = await readKnown(source)
@@ -83,9 +83,9 @@ export async function recoverGroup(
  * others have replaced since. Where that record is lost nothing is known, and others are asked.
  */
 async function readKnown({ journal, index, log }: LogSource): Promise<Slot> {
-  const { applied, through, stateLsn, group } = log
-  if (applied.slot === through) return through as Slot
-  const [end] = await locate(index, log, { from: through, to: through, bytesMax: 1 })
+  const { applied, lastSlot, stateLsn, group } = log
+  if (applied.slot === lastSlot) return lastSlot as Slot
+  const [end] = await locate(index, log, { from: lastSlot, to: lastSlot, bytesMax: 1 })
   const key = recordKey(Math.max(stateLsn, end?.run.lsn ?? 0))
   const value = await readValue(journal, key)
   const record = value === undefined ? undefined : decodeRecord(key, value)
@@ -95,8 +95,8 @@ async function readKnown({ journal, index, log }: LogSource): Promise<Slot> {
 
 /** Looks every live slot up: a rebuilt index has to cover all of them. */
 async function checkTiling({ index, log }: LogSource): Promise<void> {
-  for (let slot = firstSlotOf(log); slot <= log.through;) {
-    const to = Math.min(slot + PAGE_SLOTS - 1, log.through)
+  for (let slot = firstSlotOf(log); slot <= log.lastSlot;) {
+    const to = Math.min(slot + PAGE_SLOTS - 1, log.lastSlot)
     await locate(index, log, { from: slot, to, bytesMax: Infinity })
     slot = to + 1
   }
@@ -121,13 +121,13 @@ async function readTail(
 ): Promise<ReadTail> {
   const { log } = source
   // What the metadata says has effects beyond its own machine, and it is small.
-  const deferrable = log.group === CONTROLLER_GROUP ? 0 : Math.min(known, log.through - 1)
+  const deferrable = log.group === CONTROLLER_GROUP ? 0 : Math.min(known, log.lastSlot - 1)
   let replayedThrough = log.applied.slot
   let tail: Entry[] = []
   const damaged: DamagedEntry[] = []
   let chain = chainAtApplied
-  for (let slot = log.applied.slot + 1; slot <= log.through;) {
-    const to = Math.min(slot + PAGE_SLOTS - 1, log.through)
+  for (let slot = log.applied.slot + 1; slot <= log.lastSlot;) {
+    const to = Math.min(slot + PAGE_SLOTS - 1, log.lastSlot)
     const part = await readSlots(source, { from: slot, to, bytesMax: PAGE_BYTES })
     const [first] = part
     const follows =

@@ -248,11 +248,11 @@ class Replay {
     if (this.#found.isRebuilt || log === undefined || log.isAhead) return
     if (!followsLog(log, record)) {
       throw new DamagedStoreError(
-        `Journal number ${lsn} leaves a hole behind slot ${log.through} of group ${log.group}.`,
+        `Journal number ${lsn} leaves a hole behind slot ${log.lastSlot} of group ${log.group}.`,
       )
     }
     const first = record.entries[0]
-    const isNext = first !== undefined && first.slot === log.through + 1 && record.state === undefined
+    const isNext = first !== undefined && first.slot === log.lastSlot + 1 && record.state === undefined
     if (isNext && log.chain !== undefined && !linksTo(log.chain, first)) {
       throw new DamagedStoreError(
         `Slot ${first.slot} of group ${log.group} does not follow the slot before it.`,

@@ -34,14 +34,14 @@ type FieldsOf<M extends Message> = {
  * names each field of `paxos/messages.ts` with a fitting form.
  */
 const FIELDS = {
-  preVote: { configNumber: 'u32', commit: 'slot', accepted: 'ballot', through: 'slot', attempt: 'u32' },
+  preVote: { configNumber: 'u32', commit: 'slot', accepted: 'ballot', lastSlot: 'slot', attempt: 'u32' },
   preVoteGranted: { configNumber: 'u32', attempt: 'u32', commit: 'slot' },
   preVoteRejected: { configNumber: 'u32', attempt: 'u32', commit: 'slot', promised: 'ballot' },
-  prepare: { ballot: 'ballot', accepted: 'ballot', through: 'slot', commit: 'slot' },
+  prepare: { ballot: 'ballot', accepted: 'ballot', lastSlot: 'slot', commit: 'slot' },
   promise: {
     ballot: 'ballot',
     accepted: 'ballot',
-    through: 'slot',
+    lastSlot: 'slot',
     commit: 'slot',
     base: 'slot',
     suffix: 'entries',
@@ -51,7 +51,7 @@ const FIELDS = {
   prepareRequest: { ballot: 'ballot' },
   acceptSync: { ballot: 'ballot', base: 'slot', chainAtBase: 'u32', entries: 'entries', commit: 'slot' },
   accept: { ballot: 'ballot', previous: 'slot', entries: 'entries', commit: 'slot' },
-  accepted: { ballot: 'ballot', through: 'slot', commit: 'slot' },
+  accepted: { ballot: 'ballot', lastSlot: 'slot', commit: 'slot' },
   nack: { promised: 'ballot' },
   learn: { ballot: 'ballot', commit: 'slot' },
   syncRequired: { ballot: 'ballot', commit: 'slot' },

@@ -56,9 +56,9 @@ test('records go when they are old, and a log without records costs nothing', as
     for (const { id } of cluster.brokers) assert.equal(partitionOn(cluster, id, topic).logStart, 3)
   })
   await cluster.pass(2_000)
-  const { through } = partitionOn(cluster, 1, topic).replica.paxos
+  const { lastSlot } = partitionOn(cluster, 1, topic).replica.paxos
   await cluster.pass(20_000)
-  assert.equal(partitionOn(cluster, 1, topic).replica.paxos.through, through, 'Nothing is marked any more.')
+  assert.equal(partitionOn(cluster, 1, topic).replica.paxos.lastSlot, lastSlot, 'Nothing is marked any more.')
 })
 
 test('records go when they are old though more of them come all the time', async (t) => {
@@ -196,9 +196,9 @@ test('one mark is made at a time, however long its checkpoint takes', async (t) 
   const usage = host.store.usage.bind(host.store)
   const busy = t.mock.method(host.store, 'usage', () => ({ ...usage(), pendingBytes: 2 ** 30 }))
   const { paxos } = partitionOn(cluster, cluster.leaderOf(topic), topic).replica
-  const before = paxos.through
+  const before = paxos.lastSlot
   await cluster.pass(4_000)
-  assert.equal(paxos.through, before + 1)
+  assert.equal(paxos.lastSlot, before + 1)
   busy.mock.restore()
   await cluster.until(() => assert.equal(paxos.checkpoints.length, 1))
 })

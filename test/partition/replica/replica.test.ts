@@ -22,7 +22,7 @@ const PREPARE: Message = {
   kind: 'prepare',
   ballot: BALLOT,
   accepted: { ...NONE, broker: 0 as typeof TWO },
-  through: slot(0),
+  lastSlot: slot(0),
   commit: slot(0),
 }
 const PRE_VOTE: Message = {
@@ -30,7 +30,7 @@ const PRE_VOTE: Message = {
   configNumber: 1,
   commit: slot(0),
   accepted: PREPARE.accepted,
-  through: slot(0),
+  lastSlot: slot(0),
   attempt: 1,
 }
 
@@ -174,12 +174,12 @@ test('more than the core may leave undecided is refused as overload, and told fo
 test('what a start finds chosen is not told to others as held before it is applied', async () => {
   const { host } = await openReplica()
   const log = logOf(['a', ballot(1, 1)], ['b', ballot(1, 1)])
-  const through = slot(log.length)
-  const state = { ...initialState(configurationOf(3)), through }
+  const lastSlot = slot(log.length)
+  const state = { ...initialState(configurationOf(3)), lastSlot }
   const replica = new Replica({
     group: groupId(2),
     self: replicaOf(1),
-    recovered: { state, commit: NO_SLOT, chainAtCommit: FIRST_CHAIN, known: through, tail: log },
+    recovered: { state, commit: NO_SLOT, chainAtCommit: FIRST_CHAIN, known: lastSlot, tail: log },
     logBytes: 0,
     machine: new RecordMachine({ dedupWindowMs: 1, dedupWindowCount: 1 }),
     tuning: DEFAULT_TUNING,

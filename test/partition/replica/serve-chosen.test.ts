@@ -10,7 +10,7 @@ const FIRST: Ballot = { config: 1, round: 1, broker: brokerId(2) }
 const SECOND: Ballot = { config: 1, round: 2, broker: brokerId(3) }
 
 function prepare(ballot: Ballot): Message {
-  return { kind: 'prepare', ballot, accepted: NO_BALLOT, through: slot(0), commit: slot(0) }
+  return { kind: 'prepare', ballot, accepted: NO_BALLOT, lastSlot: slot(0), commit: slot(0) }
 }
 
 function acceptSync(ballot: Ballot, values: readonly string[], commit: number): Message {

@@ -63,7 +63,7 @@ function preVote(attempt = 1, commit = 0): Message {
     configNumber: 1,
     commit: slot(commit),
     accepted: A,
-    through: slot(commit),
+    lastSlot: slot(commit),
     attempt,
   }
 }

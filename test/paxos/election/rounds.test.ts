@@ -11,7 +11,7 @@ function follower(): LoneReplica {
 }
 
 function prepareOf(round: number) {
-  const nothing = { accepted: KNOWN, through: slot(0), commit: slot(0) }
+  const nothing = { accepted: KNOWN, lastSlot: slot(0), commit: slot(0) }
   return { kind: 'prepare', ballot: ballot(round, 1), ...nothing } as const
 }
 

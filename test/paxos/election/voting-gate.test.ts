@@ -8,7 +8,7 @@ import { brokerId, slot, storeId, type StoreId } from '../../../src/types/ids.ts
 import { ballot, logOf, LoneReplica } from '../lone-replica.ts'
 import { configurationOf } from '../virtual-cluster.ts'
 
-const LOG = { accepted: NO_BALLOT, through: slot(0), commit: slot(0) }
+const LOG = { accepted: NO_BALLOT, lastSlot: slot(0), commit: slot(0) }
 
 function storesOf(size: number, ids: readonly number[]): ReadonlySet<StoreId> {
   const { voters } = configurationOf(size)

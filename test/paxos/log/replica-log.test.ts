@@ -21,7 +21,7 @@ test('a log takes only an entry that links to its end', () => {
   const log = new ReplicaLog(EMPTY)
   assert.throws(() => log.append(second), /links/)
   log.append(first)
-  assert.equal(log.through, 1)
+  assert.equal(log.lastSlot, 1)
   assert.ok(log.linksAt(1, second))
   assert.ok(!log.linksAt(1, first))
 })
@@ -38,7 +38,7 @@ test('a chosen entry is never truncated', () => {
   log.commitTo(slot(2))
   assert.throws(() => log.truncate(1), /chosen/)
   log.truncate(2)
-  assert.equal(log.through, 2)
+  assert.equal(log.lastSlot, 2)
 })
 
 test('commit moves forward inside the log only', () => {
@@ -58,7 +58,7 @@ test('dropping never touches what is not chosen, and keeps the chain value below
   log.dropChosen(4, 0)
   assert.equal(log.start, 2)
   assert.equal(log.chainAt(2), chain)
-  assert.equal(log.through, 4)
+  assert.equal(log.lastSlot, 4)
   assert.throws(() => log.at(2), /in memory|memory tail/)
 })
 
@@ -85,16 +85,16 @@ test('any order of appends, commits, truncations and drops keeps slots, chains a
           assert.ok(entry)
           log.append(entry)
         } else if (name === 'commit') {
-          log.commitTo(slot(Math.min(log.through, log.commit + number)))
+          log.commitTo(slot(Math.min(log.lastSlot, log.commit + number)))
         } else if (name === 'truncate') {
-          log.truncate(Math.max(log.commit, log.through - number))
-          values.length = log.through
+          log.truncate(Math.max(log.commit, log.lastSlot - number))
+          values.length = log.lastSlot
         } else {
           log.dropChosen(log.commit - number, number * 100)
         }
         const model = logOf(...values)
-        assert.equal(log.through, model.length)
-        assert.deepEqual(log.slice(log.start, log.through), model.slice(log.start))
+        assert.equal(log.lastSlot, model.length)
+        assert.deepEqual(log.slice(log.start, log.lastSlot), model.slice(log.start))
         assert.equal(log.chainAt(log.start), model[log.start - 1]?.chain ?? 0)
         const bytes = model.slice(log.start).reduce((sum, entry) => sum + entryBytes(entry), 0)
         assert.equal(log.bytes, bytes)

@@ -133,7 +133,7 @@ test('a store that has forgotten something makes no checkpoint: it stays as it w
 test('a mark that is applied once more after a start changes nothing', () => {
   const log = logWithMarks(0, 0, 1)
   const known = [checkpointOf(log, 2), checkpointOf(log, 3)]
-  const state = { ...HOLDS_A, logStart: checkpointOf(log, 1), checkpoints: known, through: slot(3) }
+  const state = { ...HOLDS_A, logStart: checkpointOf(log, 1), checkpoints: known, lastSlot: slot(3) }
   const replica = new LoneReplica({ state, log, commit: 1 })
   replica.receive(1, { kind: 'learn', ballot: A, commit: slot(3) })
   tell(replica, 2)
@@ -144,7 +144,7 @@ test('a mark that is applied once more after a start changes nothing', () => {
 
 test('a mark that was chosen before a crash and is applied after it trims the log', () => {
   const log = logWithMarks('a', 0, 'b', 2)
-  const state = { ...HOLDS_A, checkpoints: [checkpointOf(log, 2)], through: slot(4) }
+  const state = { ...HOLDS_A, checkpoints: [checkpointOf(log, 2)], lastSlot: slot(4) }
   const replica = new LoneReplica({ state, log, commit: 3, known: 4 })
   tell(replica, 4)
   assert.deepEqual(replica.paxos.logStart, checkpointOf(log, 2))
@@ -170,7 +170,7 @@ test('of more marks than may be open the oldest are forgotten', () => {
 test('a pull below the start of the log is answered with the next part of its checkpoint', () => {
   const log = logWithMarks('a', 0, 'b')
   const logStart = checkpointOf(log, 2, 3)
-  const state = { ...HOLDS_A, logStart, through: slot(3) }
+  const state = { ...HOLDS_A, logStart, lastSlot: slot(3) }
   const replica = new LoneReplica({ state, log, commit: 3 })
   const served = (resetSlot: number, part: number): number | undefined => {
     replica.receive(3, { kind: 'syncRequest', fromSlot: slot(2), resetSlot: slot(resetSlot), part })
@@ -200,7 +200,7 @@ test('a checkpoint is gathered part by part, and put in force with the last one'
   )
   const effect = replica.effects.find(({ kind }) => kind === 'reset')
   assert.deepEqual(effect, { kind: 'reset', checkpoint, parts: [ROWS, ROWS] })
-  assert.deepEqual([replica.paxos.commit, replica.paxos.through], [3, 3])
+  assert.deepEqual([replica.paxos.commit, replica.paxos.lastSlot], [3, 3])
   assert.deepEqual([replica.paxos.promised, replica.paxos.acceptedBallot], [A, A], 'They stay.')
 })
 
@@ -237,7 +237,7 @@ test('what voters of a later configuration say does not end what is being gather
     configNumber: 2,
     commit: slot(9),
     accepted: A,
-    through: slot(9),
+    lastSlot: slot(9),
     attempt: 1,
   }
   replica.receive(1, reset(checkpoint, 0))
@@ -285,7 +285,7 @@ test('a checkpoint of a later configuration brings that with it, in one state re
   const replica = pulling({ log, commit: 0 })
   const configuration = { ...configurationOf(4), number: 3, fromSlot: slot(1) }
   replica.receive(1, reset({ ...checkpointOf(log, 2), configuration }))
-  assert.deepEqual([replica.paxos.commit, replica.paxos.through], [2, 2])
+  assert.deepEqual([replica.paxos.commit, replica.paxos.lastSlot], [2, 2])
   assert.deepEqual(replica.paxos.configuration, configuration)
   const states = replica.written.filter((write) => write.kind === 'state')
   assert.equal(states.length, 1)
@@ -311,7 +311,7 @@ test('a checkpoint of an earlier configuration mends what is damaged below the s
   )
   replica.receive(1, reset(checkpointOf(log, 2)))
   assert.deepEqual([replica.paxos.commit, replica.paxos.damagedCount], [4, 0])
-  assert.equal(replica.paxos.through, 5)
+  assert.equal(replica.paxos.lastSlot, 5)
   assert.deepEqual(replica.paxos.configuration, configuration)
   assert.deepEqual([replica.paxos.promised, replica.paxos.acceptedBallot], [promised, promised])
   assert.equal(replica.paxos.logStart.slot, 3)
@@ -339,7 +339,7 @@ test('who is asked for an entry that is trimmed says where its log begins', () =
 test('a damaged entry that others have trimmed is trimmed here too, to a checkpoint of its own that is no later', () => {
   const log = logWithMarks('a', 0, 'b', 'c', 0, 'd')
   const known = [checkpointOf(log, 2), checkpointOf(log, 5)]
-  const state = { ...HOLDS_A, checkpoints: known, through: slot(6) }
+  const state = { ...HOLDS_A, checkpoints: known, lastSlot: slot(6) }
   const replica = new LoneReplica({ state, log, commit: 6 })
   replica.step({ kind: 'damaged', entries: [damagedIn(log, 2)], isStateLost: false })
   assert.equal(replica.paxos.damagedCount, 1)
@@ -364,7 +364,7 @@ test('a checkpoint is gone on with when the leader that ordered it is gone befor
 
 test('without a checkpoint of its own that of the other one is asked for, part by part, and what is applied stays', () => {
   const log = logWithMarks('a', 0, 'b', 'c', 0, 'd')
-  const replica = new LoneReplica({ state: { ...HOLDS_A, through: slot(6) }, log, commit: 6 })
+  const replica = new LoneReplica({ state: { ...HOLDS_A, lastSlot: slot(6) }, log, commit: 6 })
   replica.step({ kind: 'damaged', entries: [damagedIn(log, 1)], isStateLost: false })
   const trimmed = { kind: 'repairTrimmed', logStart: slot(3) } as const
   assert.deepEqual(requestIn(replica.receive(3, trimmed)), [1, 0, 0])
@@ -388,7 +388,7 @@ test('without a checkpoint of its own that of the other one is asked for, part b
 
 test('a checkpoint below commit is not taken where it contradicts the log, or nothing below it is damaged', () => {
   const log = logWithMarks('a', 0, 'b', 'c')
-  const state = { ...HOLDS_A, through: slot(4) }
+  const state = { ...HOLDS_A, lastSlot: slot(4) }
   const whole = new LoneReplica({ state, log, commit: 4 })
   whole.receive(3, reset(checkpointOf(log, 2)))
   assert.equal(whole.paxos.logStart.slot, 1)
@@ -422,16 +422,16 @@ test('T1: a SyncReset that comes late, at or below commit, is ignored with all t
     commit: slot(3),
   })
   replica.receive(1, reset(checkpointOf(log, 2)))
-  assert.deepEqual([replica.paxos.through, replica.paxos.logStart.slot], [4, 1])
+  assert.deepEqual([replica.paxos.lastSlot, replica.paxos.logStart.slot], [4, 1])
 })
 
 test('a tail that links to the checkpoint stays, and is not written again', () => {
   const log = logWithMarks('a', 0, 'b')
   const replica = pulling({ log, commit: 0 })
   replica.receive(1, reset(checkpointOf(log, 2)))
-  assert.deepEqual([replica.paxos.commit, replica.paxos.through], [2, 3])
+  assert.deepEqual([replica.paxos.commit, replica.paxos.lastSlot], [2, 3])
   assert.deepEqual(
-    replica.written.map((write) => (write.kind === 'state' ? write.state.through : write.kind)),
+    replica.written.map((write) => (write.kind === 'state' ? write.state.lastSlot : write.kind)),
     ['rows', 3],
   )
 })
@@ -439,7 +439,7 @@ test('a tail that links to the checkpoint stays, and is not written again', () =
 test('a tail that does not link to the checkpoint was never chosen and goes', () => {
   const replica = pulling({ log: logWithMarks('x', 'y', 'z'), commit: 0 })
   replica.receive(1, reset(checkpointOf(logWithMarks('a', 0), 2)))
-  assert.deepEqual([replica.paxos.commit, replica.paxos.through], [2, 2])
+  assert.deepEqual([replica.paxos.commit, replica.paxos.lastSlot], [2, 2])
 })
 
 test('a replica that goes on from a checkpoint applies what follows it', () => {

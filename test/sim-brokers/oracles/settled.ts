@@ -77,7 +77,7 @@ export function whyNotPlaced(scene: BrokersScene): string | undefined {
 
 /** Undefined when every replica of every group holds and has applied the same log; else what is missing. */
 export function whyNotConverged(scene: BrokersScene): string | undefined {
-  const throughs = new Map<GroupId, number>()
+  const lastSlots = new Map<GroupId, number>()
   const leaderCounts = new Map<GroupId, number>()
   const topics = new Set<string>()
   for (const broker of scene.brokers.values()) {
@@ -87,12 +87,12 @@ export function whyNotConverged(scene: BrokersScene): string | undefined {
     for (const replica of replicasOf(process)) {
       const { group, paxos, isLeader } = replica
       leaderCounts.set(group, (leaderCounts.get(group) ?? 0) + (isLeader ? 1 : 0))
-      const through = throughs.get(group) ?? paxos.through
-      throughs.set(group, through)
+      const lastSlot = lastSlots.get(group) ?? paxos.lastSlot
+      lastSlots.set(group, lastSlot)
       if (paxos.damagedCount > 0)
         return `g${group} broker ${broker.id}: ${paxos.damagedCount} entries are damaged`
-      if (paxos.through !== through || paxos.commit !== through)
-        return `g${group} broker ${broker.id}: ${paxos.role} ${paxos.status}, commit ${paxos.commit}, through ${paxos.through} of ${through}`
+      if (paxos.lastSlot !== lastSlot || paxos.commit !== lastSlot)
+        return `g${group} broker ${broker.id}: ${paxos.role} ${paxos.status}, commit ${paxos.commit}, through ${paxos.lastSlot} of ${lastSlot}`
     }
   }
   if (topics.size !== 1) return `brokers know ${topics.size} different lists of topics`

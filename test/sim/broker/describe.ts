@@ -21,7 +21,7 @@ export function digestMessage(message: Message): number {
   let digest = message.kind.length * 31 + message.kind.charCodeAt(2)
   if ('ballot' in message) digest = digest * 31 + message.ballot.round * 8 + message.ballot.broker
   if ('commit' in message) digest = digest * 31 + message.commit
-  if ('through' in message) digest = digest * 31 + message.through
+  if ('lastSlot' in message) digest = digest * 31 + message.lastSlot
   if ('entries' in message) digest = digest * 31 + message.entries.length
   return digest >>> 0
 }

@@ -55,8 +55,8 @@ export interface Mutant {
   readonly isTableLate?: boolean
   /** The disk says that it has synced, and has not. */
   readonly isDiskLying?: boolean
-  /** What reaches the store of a persist; `throughBefore` is where the log ended. */
-  readonly altersWrites?: (writes: readonly Write[], throughBefore: number) => readonly Write[]
+  /** What reaches the store of a persist; `lastSlotBefore` is where the log ended. */
+  readonly altersWrites?: (writes: readonly Write[], lastSlotBefore: number) => readonly Write[]
   readonly altersJournal?: (operations: readonly Operation[]) => readonly Operation[]
   /** Changes what a start finds of the index. */
   readonly tampersIndex?: (index: MemoryKeyValue) => Promise<void>
@@ -90,7 +90,7 @@ class ChunkedAdoption extends Rules {
 
 class LongestLog extends Rules {
   override holdsMore(a: LogExtent, b: LogExtent): boolean {
-    return a.through > b.through
+    return a.lastSlot > b.lastSlot
   }
 }
 
@@ -131,7 +131,7 @@ class KeepsUnlinkedTail extends Rules {
 class DamagedWasNeverAccepted extends Rules {
   override promisable(log: ReplicaLog): Slot {
     const damaged = log.damage.firstAbove(log.commit)
-    return damaged === undefined ? log.through : ((damaged.slot - 1) as Slot)
+    return damaged === undefined ? log.lastSlot : ((damaged.slot - 1) as Slot)
   }
 }
 
@@ -169,10 +169,10 @@ class TrustsReset extends Rules {
   }
 }
 
-function liftCut(writes: readonly Write[], throughBefore: number): readonly Write[] {
+function liftCut(writes: readonly Write[], lastSlotBefore: number): readonly Write[] {
   return writes.map((write) => {
-    if (write.kind !== 'state' || write.state.through >= throughBefore) return write
-    return { kind: 'state', state: { ...write.state, through: throughBefore as Slot } }
+    if (write.kind !== 'state' || write.state.lastSlot >= lastSlotBefore) return write
+    return { kind: 'state', state: { ...write.state, lastSlot: lastSlotBefore as Slot } }
   })
 }
 
@@ -358,7 +358,7 @@ export const MUTANTS: readonly Mutant[] = [
     name: 'overstated-accepted',
     about: 'Accepted covers the whole log, not only what the message that it answers covered.',
     altersMessage: (message, sender) =>
-      message.kind === 'accepted' ? { ...message, through: sender.through } : message,
+      message.kind === 'accepted' ? { ...message, lastSlot: sender.lastSlot } : message,
   },
   {
     name: 'overstated-known',

@@ -102,11 +102,11 @@ export class Oracles {
     truth.madeDurable(broker, writes)
     const slots = damaged.get(broker)
     if (slots === undefined) return
-    const { through } = truth.durableOf(broker)
+    const { lastSlot } = truth.durableOf(broker)
     for (const write of writes) {
       if (write.kind === 'rows') continue
       if (write.kind === 'state') {
-        const end = Math.min(through, write.state.through)
+        const end = Math.min(lastSlot, write.state.lastSlot)
         for (const slot of slots) if (slot > end || slot < write.state.logStart.slot) slots.delete(slot)
       } else {
         slots.delete(write.entry.slot)
@@ -170,7 +170,7 @@ export class Oracles {
     if (slots === undefined || slots.size === 0) return
     const isCounted =
       (message.kind === 'promise' && !message.nonVoting) ||
-      (message.kind === 'accepted' && [...slots].some((slot) => slot <= message.through))
+      (message.kind === 'accepted' && [...slots].some((slot) => slot <= message.lastSlot))
     this.judge.demand(
       !isCounted,
       'durable',
@@ -228,12 +228,12 @@ export class Oracles {
     if (message.kind !== 'accepted') return
     const order = compareBallots(durable.accepted, message.ballot)
     // A learned entry that differs cuts the log without a higher ballot (I5c): then the writes in memory are as short.
-    const isCut = truth.writtenOf(broker).through < message.through
-    const isHeld = order > 0 || (order === 0 && (durable.through >= message.through || isCut))
+    const isCut = truth.writtenOf(broker).lastSlot < message.lastSlot
+    const isHeld = order > 0 || (order === 0 && (durable.lastSlot >= message.lastSlot || isCut))
     this.judge.demand(
       isHeld,
       'durable',
-      () => `accepted of broker ${broker} leaves before slot ${message.through} is on disk`,
+      () => `accepted of broker ${broker} leaves before slot ${message.lastSlot} is on disk`,
     )
   }
 
@@ -272,7 +272,7 @@ export class Oracles {
     if (truth.foundAnew(broker, new Shadow())) return
     const durable = truth.durableOf(broker)
     this.judge.demand(
-      durable.promised.round === 0 && durable.through === 0,
+      durable.promised.round === 0 && durable.lastSlot === 0,
       'recovery',
       () => `broker ${broker} has lost group ${group}`,
     )
@@ -436,13 +436,13 @@ function isFound(found: RecoveredGroup, expected: Shadow): boolean {
     return false
   if (expected.configuration !== undefined && state.configuration.number !== expected.configuration)
     return false
-  if (throughOf(found) !== expected.through) return false
+  if (lastSlotOf(found) !== expected.lastSlot) return false
   if (checkpointSlots(found).join() !== expected.checkpoints.join()) return false
   if (found.chainAtApplied !== expected.chainAt(found.applied.slot)) return false
   return [...found.tail, ...found.damaged].every(({ slot, chain }) => expected.chainAt(slot) === chain)
 }
 
-function throughOf({ applied, tail, damaged }: RecoveredGroup): number {
+function lastSlotOf({ applied, tail, damaged }: RecoveredGroup): number {
   return applied.slot + tail.length + damaged.filter(({ slot }) => slot > applied.slot).length
 }
 
@@ -464,12 +464,12 @@ function describeRecovery(
   durable: Shadow,
   pendingCount: number,
 ): string {
-  const shape = (promised: Ballot, accepted: Ballot, through: number): string =>
-    `promised ${formatBallot(promised)}, accepted ${formatBallot(accepted)}, through ${through}`
+  const shape = (promised: Ballot, accepted: Ballot, lastSlot: number): string =>
+    `promised ${formatBallot(promised)}, accepted ${formatBallot(accepted)}, through ${lastSlot}`
   const { state } = found
   return (
-    `broker ${broker} finds ${shape(state.promised, state.acceptedBallot, throughOf(found))}; ` +
-    `durable was ${shape(durable.promised, durable.accepted, durable.through)}, ${pendingCount} persists were under way`
+    `broker ${broker} finds ${shape(state.promised, state.acceptedBallot, lastSlotOf(found))}; ` +
+    `durable was ${shape(durable.promised, durable.accepted, durable.lastSlot)}, ${pendingCount} persists were under way`
   )
 }
 

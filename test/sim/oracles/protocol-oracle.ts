@@ -17,7 +17,7 @@ export class Shadow {
   /** Slots of the checkpoint at which the log begins and of those behind it. */
   checkpoints: readonly number[] = [1]
 
-  get through(): number {
+  get lastSlot(): number {
     return this.entries.length - 1
   }
 
@@ -33,7 +33,7 @@ export class Shadow {
         this.accepted = write.state.acceptedBallot
         this.configuration = write.state.configuration.number
         this.begin(write.state, judge, chosen)
-        if (write.state.through < this.through) this.entries.length = write.state.through + 1
+        if (write.state.lastSlot < this.lastSlot) this.entries.length = write.state.lastSlot + 1
       } else if (write.kind === 'repair') {
         const { slot, chain } = write.entry
         judge.demand(
@@ -43,7 +43,7 @@ export class Shadow {
         )
       } else if (write.kind === 'entry') {
         const { slot } = write.entry
-        judge.demand(slot <= this.through + 1, 'holes', () => `slot ${slot} is written above ${this.through}`)
+        judge.demand(slot <= this.lastSlot + 1, 'holes', () => `slot ${slot} is written above ${this.lastSlot}`)
         this.entries.length = slot
         this.entries.push(write.entry)
       }
@@ -239,8 +239,8 @@ export class Truth {
     if (isRaised && accepted.broker === broker) this.adopt(accepted, shadow)
     const ledger = this.ledgers.get(formatBallot(accepted))
     if (isRaised && ledger !== undefined) {
-      judge.demand(shadow.through >= ledger.adopted, 'I3', () => {
-        return `broker ${broker} accepts ${formatBallot(accepted)} up to ${shadow.through}, its leader adopted ${ledger.adopted}`
+      judge.demand(shadow.lastSlot >= ledger.adopted, 'I3', () => {
+        return `broker ${broker} accepts ${formatBallot(accepted)} up to ${shadow.lastSlot}, its leader adopted ${ledger.adopted}`
       })
     }
     for (const write of writes) if (write.kind === 'entry') this.checkEntry(ledger, broker, write.entry)
@@ -248,14 +248,14 @@ export class Truth {
 
   /** A configuration is taken up when its stop-sign is chosen and held, and never left for an older one. */
   private checkConfiguration(broker: BrokerId, writes: readonly Write[]): void {
-    const { through } = this.writtenOf(broker)
+    const { lastSlot } = this.writtenOf(broker)
     for (const write of writes) {
       if (write.kind !== 'state' || write.state.configuration.number <= 1) continue
       const { number, voters, fromSlot } = write.state.configuration
       const known = this.configurations.get(number)
       const isSame = known?.fromSlot === fromSlot && describe(known.voters) === describe(voters)
       this.judge.demand(
-        isSame && through >= fromSlot,
+        isSame && lastSlot >= fromSlot,
         'configuration',
         () => `broker ${broker} takes up configuration ${number} of ${describe(voters)} at slot ${fromSlot}`,
       )
@@ -292,7 +292,7 @@ export class Truth {
     )
     this.ledgers.set(formatBallot(ballot), {
       ballot,
-      adopted: shadow.through,
+      adopted: shadow.lastSlot,
       chains,
       held: new Map(),
       entries: new Map(),
@@ -301,7 +301,7 @@ export class Truth {
     while (slot > 0 && compareBallots((this.chosen[slot] as Chosen).ballot, ballot) >= 0) slot--
     const chain = this.chosen[slot]?.entry.chain ?? FIRST_CHAIN
     judge.demand(shadow.chainAt(slot) === chain, 'I4', () => {
-      return `ballot ${formatBallot(ballot)} adopts a log up to ${shadow.through} without the chosen slot ${slot}`
+      return `ballot ${formatBallot(ballot)} adopts a log up to ${shadow.lastSlot} without the chosen slot ${slot}`
     })
   }
 
@@ -350,11 +350,11 @@ export class Truth {
     // A disk that forgot since had it when it said so: that vote was counted, and its store casts no other.
     const shadow =
       outside?.store === voter.store ? outside.durable : (this.durable.get(voter.broker) as Shadow)
-    const { accepted, through } = shadow
-    if (!sameBallot(accepted, ballot) || through <= (held.get(voteOf(voter)) ?? 0)) return
-    if (shadow.chainAt(through) !== this.chainOf(ledger, through)) return
-    held.set(voteOf(voter), through)
-    for (let slot = this.chosenThrough + 1; slot <= through; slot++)
+    const { accepted, lastSlot } = shadow
+    if (!sameBallot(accepted, ballot) || lastSlot <= (held.get(voteOf(voter)) ?? 0)) return
+    if (shadow.chainAt(lastSlot) !== this.chainOf(ledger, lastSlot)) return
+    held.set(voteOf(voter), lastSlot)
+    for (let slot = this.chosenThrough + 1; slot <= lastSlot; slot++)
       entries.set(slot, shadow.entries[slot] as Entry)
   }
 

@@ -56,7 +56,7 @@ async function fill({ store }: Awaited<ReturnType<typeof startOn>>, count: numbe
   for (let slot = 1; slot <= count; slot++) {
     await persist(store, GROUP, log.write(slot, ['x'.repeat(1_000)]))
     for (let each = 0; each < otherEach; each++)
-      await persist(store, OTHER, other.write(other.through + 1, ['y'.repeat(1_000)]))
+      await persist(store, OTHER, other.write(other.lastSlot + 1, ['y'.repeat(1_000)]))
   }
   return { log, other }
 }
@@ -148,9 +148,9 @@ test('finds garbage that lies close together, though much more lies thinly among
   await persist(run.store, groupId(9), [close.promise(1)])
   for (let place = 0; place < 7; place++) {
     for (let each = 0; each < 10; each++)
-      await persist(run.store, groupId(9), close.write(close.through + 1, ['z'.repeat(1_000)]))
+      await persist(run.store, groupId(9), close.write(close.lastSlot + 1, ['z'.repeat(1_000)]))
     for (let each = 0; each < 50; each++)
-      await persist(run.store, OTHER, other.write(other.through + 1, ['y'.repeat(1_000)]))
+      await persist(run.store, OTHER, other.write(other.lastSlot + 1, ['y'.repeat(1_000)]))
   }
   await run.store.deleteGroup(groupId(9))
   await run.flush(30)

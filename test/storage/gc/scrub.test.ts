@@ -121,7 +121,7 @@ test('the scrub counts parts of checkpoints that cannot be read, and reads a tri
   const bytes = Buffer.from('rows')
   await persist(store, GROUP, [{ kind: 'rows', slot: slot(5), part: 0, bytes }])
   const logStart = { ...log.state.logStart, slot: slot(5), partCount: 1 }
-  const state = { ...log.state, promised: ballot(2), logStart, through: slot(12) }
+  const state = { ...log.state, promised: ballot(2), logStart, lastSlot: slot(12) }
   await persist(store, GROUP, [{ kind: 'state', state }])
   const whole = await store.scrub(Infinity)
   assert.deepEqual([whole.entryCount, whole.damagedCount, whole.damagedPartCount], [20, 0, 0])

@@ -20,7 +20,7 @@ async function start() {
   const write = async (group: GroupId, count: number): Promise<void> => {
     const log = logs.get(group) ?? new SampleLog()
     for (let each = 0; each < count; each++) {
-      const at = log.through + 1
+      const at = log.lastSlot + 1
       await persist(store, group, log.write(at, ['x']))
       store.indexApplied(applied(at, at, group))
     }
@@ -41,11 +41,11 @@ async function start() {
 
 /** The state record by which the log begins at its newest records. */
 function startOf(log: SampleLog, keptCount: number): Write {
-  const last = log.through - keptCount
+  const last = log.lastSlot - keptCount
   const { configuration } = log.state
   const machine = { offset: last, lastAppendedAtMs: 1, logBytes: 0, partCount: 0 }
   const logStart = { slot: slot(last + 1), chain: log.chainAt(last), configuration, ...machine }
-  log.state = { ...log.state, logStart, through: slot(log.through) }
+  log.state = { ...log.state, logStart, lastSlot: slot(log.lastSlot) }
   return { kind: 'state', state: log.state }
 }
 

@@ -106,7 +106,7 @@ test('Keeps the cluster secret readable by its owner only, and answers a Prepare
     clusterSecret: string
     brokers: { internalPort: number }[]
   }
-  const message = { ballot: '1.1.2', accepted: '0', through: 0, commit: 0 }
+  const message = { ballot: '1.1.2', accepted: '0', lastSlot: 0, commit: 0 }
   const prepare = { group: 1, from: 2, message }
   const internal = `http://127.0.0.1:${file.brokers[0]!.internalPort}`
   const refused = await fetch(`${internal}/internal/v1/paxos/prepare`, {
