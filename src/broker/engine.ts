@@ -70,9 +70,9 @@ export function buildEngine(options: EngineOptions): Engine {
     wallMs: options.wallMs,
     uptimeMs: options.uptimeMs,
   })
-  const witness = new StorageLossDetector({ storeId: self.store, bootId: options.bootId })
+  const lossDetector = new StorageLossDetector({ storeId: self.store, bootId: options.bootId })
   const heartbeats: Heartbeats = buildHeartbeats(options, registry, {
-    witness,
+    lossDetector,
     time,
     onForgotten: () => vouching.forgotten(),
     linksChanged: () => router.linksChanged(),
@@ -80,7 +80,7 @@ export function buildEngine(options: EngineOptions): Engine {
   const vouching = new VoteEligibility({
     store,
     bootId: options.bootId,
-    witness,
+    lossDetector,
     heartbeats,
     clock,
     error: (sentence) => logger.error({}, sentence),
@@ -166,7 +166,7 @@ function buildHeartbeats(
   {
     linksChanged,
     ...parts
-  }: Pick<HeartbeatOptions, 'witness' | 'time' | 'onForgotten'> & { linksChanged: () => void },
+  }: Pick<HeartbeatOptions, 'lossDetector' | 'time' | 'onForgotten'> & { linksChanged: () => void },
 ): Heartbeats {
   const { heartbeatMs, suspectMs } = config
   const tuning = { ...DEFAULT_DETECTOR_TUNING, heartbeatMs, suspectMs }

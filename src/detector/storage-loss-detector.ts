@@ -10,7 +10,7 @@ export interface StorageLossDetectorOptions {
 }
 
 /** What is known of a peer by its last heartbeat. */
-export interface WitnessedPeer {
+export interface PeerStore {
   readonly storeId: StoreId
   readonly bootId: string
   readonly starts: readonly StoreStart[]
@@ -25,9 +25,9 @@ export interface WitnessedPeer {
 export class StorageLossDetector {
   readonly #options: StorageLossDetectorOptions
   readonly #seen = new SeenStores()
-  readonly #peers = new Map<BrokerId, WitnessedPeer>()
+  readonly #peers = new Map<BrokerId, PeerStore>()
   #starts: readonly StoreStart[] | undefined
-  #standing: StoreStatus = { isFenced: false, answers: new Set() }
+  #storeStatus: StoreStatus = { isFenced: false, answers: new Set() }
   #lost: number | undefined
 
   constructor(options: StorageLossDetectorOptions) {
@@ -47,8 +47,8 @@ export class StorageLossDetector {
   }
 
   /** Never changed, only replaced. */
-  get standing(): StoreStatus {
-    return this.#standing
+  get storeStatus(): StoreStatus {
+    return this.#storeStatus
   }
 
   /** The journal number that somebody saw and this store does not have; undefined while nobody objects. */
@@ -57,14 +57,14 @@ export class StorageLossDetector {
   }
 
   /** Of brokers that were heard in this start. */
-  peer(broker: BrokerId): WitnessedPeer | undefined {
+  peer(broker: BrokerId): PeerStore | undefined {
     return this.#peers.get(broker)
   }
 
   /** The own store is known to have forgotten. True when that is news. */
   exclude(): boolean {
-    if (this.#standing.isFenced) return false
-    this.#standing = { ...this.#standing, isFenced: true }
+    if (this.#storeStatus.isFenced) return false
+    this.#storeStatus = { ...this.#storeStatus, isFenced: true }
     return true
   }
 
@@ -77,7 +77,7 @@ export class StorageLossDetector {
         ? { bootId: '', lost: 0 }
         : { bootId: peer.bootId, lost: this.#seen.lost(peer.storeId, peer.starts) }
     const { storeId } = this.#options
-    const { isFenced } = this.#standing
+    const { isFenced } = this.#storeStatus
     return {
       storeId,
       starts: this.#starts,
@@ -116,9 +116,9 @@ export class StorageLossDetector {
       this.#lost = Math.max(this.#lost ?? 0, view.lost)
       return this.exclude()
     }
-    const { answers } = this.#standing
+    const { answers } = this.#storeStatus
     if (isFenced || answers.has(storeId)) return false
-    this.#standing = { ...this.#standing, answers: new Set([...answers, storeId]) }
+    this.#storeStatus = { ...this.#storeStatus, answers: new Set([...answers, storeId]) }
     return true
   }
 }

@@ -67,7 +67,7 @@ export class Core {
   role: Role = 'follower'
   status: ReplicaStatus = 'ok'
   /** Undefined until the host has told it: then nothing is voted on. */
-  standing: StoreStatus | undefined
+  storeStatus: StoreStatus | undefined
   /** Of the own candidacy or leadership, or of the leader that is followed. */
   ballot: Ballot = NO_BALLOT
   leader: BrokerId | undefined
@@ -220,7 +220,7 @@ export class Core {
   /** The gate of every promise, acceptance, granted pre-vote and campaign. */
   get isVoter(): boolean {
     return (
-      this.hasVote && this.standing !== undefined && mayVote(this.self, this.configuration, this.standing)
+      this.hasVote && this.storeStatus !== undefined && mayVote(this.self, this.configuration, this.storeStatus)
     )
   }
 

@@ -41,7 +41,7 @@ export type PaxosEvent =
   /** The failure detector's view changed for some broker of this group. */
   | { readonly kind: 'links'; readonly links: LinkView }
   /** More brokers have answered this start, or one objects. The first one opens the gate, so nothing is voted before it. */
-  | { readonly kind: 'standing'; readonly standing: StoreStatus }
+  | { readonly kind: 'storeStatus'; readonly storeStatus: StoreStatus }
   | { readonly kind: 'readIndex'; readonly token: number }
   /** Another broker says that everything up to `commit` is chosen: a replica that nobody else told of it fetches it. */
   | { readonly kind: 'commitHint'; readonly from: BrokerId; readonly commit: Slot }

@@ -18,10 +18,10 @@ export interface StoreStatus {
  * *other* voters have answered. So one dead broker does not block the others, and a lone voter asks nobody. Who answers has
  * to be the store that has the vote: one that came later remembers nothing of the own one.
  */
-export function mayVote(self: BrokerId, configuration: Configuration, standing: StoreStatus): boolean {
-  if (standing.isFenced) return false
+export function mayVote(self: BrokerId, configuration: Configuration, storeStatus: StoreStatus): boolean {
+  if (storeStatus.isFenced) return false
   const { voters } = configuration
   let answers = 0
-  for (const { broker, store } of voters) if (broker !== self && standing.answers.has(store)) answers++
+  for (const { broker, store } of voters) if (broker !== self && storeStatus.answers.has(store)) answers++
   return answers >= Math.floor(voters.length / 2)
 }

@@ -110,8 +110,8 @@ export class Paxos {
       case 'links':
         onLinks(core, event.links)
         return watchTransfer(core)
-      case 'standing':
-        return onStoreStatus(core, event.standing)
+      case 'storeStatus':
+        return onStoreStatus(core, event.storeStatus)
       case 'readIndex':
         return onReadIndex(core, event.token)
       case 'commitHint':

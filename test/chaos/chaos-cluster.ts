@@ -213,8 +213,8 @@ export class ChaosCluster {
     return this.#network.spoil(from, to, fault)
   }
 
-  mend(from: number, to: number, fault: LinkFault): Promise<void> {
-    return this.#network.mend(from, to, fault)
+  repair(from: number, to: number, fault: LinkFault): Promise<void> {
+    return this.#network.repair(from, to, fault)
   }
 
   /** What brokers have said in their logs of invariants that do not hold, such as replicas that differ: damage is no excuse. */

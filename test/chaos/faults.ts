@@ -118,7 +118,7 @@ async function spoil(
 ): Promise<() => Promise<void>> {
   await Promise.all(pairs.map(([from, to]) => cluster.spoil(from, to, fault)))
   return async () => {
-    await Promise.all(pairs.map(([from, to]) => cluster.mend(from, to, fault)))
+    await Promise.all(pairs.map(([from, to]) => cluster.repair(from, to, fault)))
   }
 }
 

@@ -11,7 +11,7 @@ export interface Gate {
 export type NetworkOrder =
   | { readonly kind: 'open' | 'refuse'; readonly id: number }
   | {
-      readonly kind: 'spoil' | 'mend'
+      readonly kind: 'spoil' | 'repair'
       readonly from: number
       readonly to: number
       /** Names the fault: the one that is mended is the one that was there. */

@@ -32,13 +32,13 @@ class Wires {
         return this.#proxy(order.id).refuse()
       case 'spoil':
         return this.#link(order.from, order.to).add(this.#fault(order))
-      case 'mend':
+      case 'repair':
         return this.#link(order.from, order.to).remove(this.#fault(order))
     }
   }
 
   /** One object for all links that it is on, though each order brings a copy. */
-  #fault({ name, fault }: Extract<NetworkOrder, { readonly kind: 'spoil' | 'mend' }>): LinkFault {
+  #fault({ name, fault }: Extract<NetworkOrder, { readonly kind: 'spoil' | 'repair' }>): LinkFault {
     const known = this.#faults.get(name)
     if (known === undefined) this.#faults.set(name, fault)
     return known ?? fault

@@ -63,7 +63,7 @@ test('a fault on several links is on each of them, and gone from each when it is
     wires.map((wire) => wire.received()),
     ['a', 'a'],
   )
-  await Promise.all([network.mend(1, 2, fault), network.mend(1, 3, fault)])
+  await Promise.all([network.repair(1, 2, fault), network.repair(1, 3, fault)])
   await eventually(() =>
     assert.deepEqual(
       wires.map((wire) => wire.received()),

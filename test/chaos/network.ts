@@ -41,10 +41,10 @@ export class Network {
     return this.#order({ kind: 'spoil', from, to, fault, name })
   }
 
-  mend(from: number, to: number, fault: LinkFault): Promise<void> {
+  repair(from: number, to: number, fault: LinkFault): Promise<void> {
     const name = this.#faultNames.get(fault)
     invariant(name !== undefined, 'Only what was spoiled is mended.')
-    return this.#order({ kind: 'mend', from, to, fault, name })
+    return this.#order({ kind: 'repair', from, to, fault, name })
   }
 
   async close(): Promise<void> {

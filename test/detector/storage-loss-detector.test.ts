@@ -12,7 +12,7 @@ class Process {
   readonly id: BrokerId
   readonly storeId: StoreId
   readonly bootId: string
-  readonly witness: StorageLossDetector
+  readonly lossDetector: StorageLossDetector
   readonly starts: readonly StoreStart[]
   durableLsn: number
 
@@ -30,22 +30,22 @@ class Process {
     this.id = brokerId(id)
     this.storeId = storeId((options.store ?? String(id)).repeat(32))
     this.bootId = `${id}${boot}`
-    this.witness = new StorageLossDetector({ storeId: this.storeId, bootId: this.bootId })
+    this.lossDetector = new StorageLossDetector({ storeId: this.storeId, bootId: this.bootId })
     const { after, recovered } = options
     const noted = { storeId: this.storeId, starts: after?.starts ?? [] }
     this.starts = withStart(noted, this.storeId, { bootId: this.bootId, recovered }).starts
-    this.witness.began(this.starts, options.remembered ?? [])
+    this.lossDetector.began(this.starts, options.remembered ?? [])
     this.durableLsn = options.recovered
   }
 
   heartbeat(to: Process): Heartbeat {
-    const report = this.witness.report(to.id, this.durableLsn)
+    const report = this.lossDetector.report(to.id, this.durableLsn)
     assert.ok(report)
     return { ...sampleHeartbeat(1), bootId: this.bootId, store: report }
   }
 
   tell(to: Process): boolean {
-    return to.witness.onHeartbeat(this.id, this.heartbeat(to))
+    return to.lossDetector.onHeartbeat(this.id, this.heartbeat(to))
   }
 
   /** Both hear each other, and each other's answer. */
@@ -56,11 +56,11 @@ class Process {
   }
 
   get answers(): readonly StoreId[] {
-    return [...this.witness.standing.answers]
+    return [...this.lossDetector.storeStatus.answers]
   }
 
   get isFenced(): boolean {
-    return this.witness.standing.isFenced
+    return this.lossDetector.storeStatus.isFenced
   }
 }
 
@@ -91,13 +91,13 @@ test('a store that found less than somebody saw is fenced, and everybody who hea
   const old = new Process(1, 'b', { recovered: 99 })
   old.tell(two)
   assert.equal(two.tell(old), true)
-  assert.deepEqual([old.isFenced, old.witness.lost, old.answers], [true, 100, []])
+  assert.deepEqual([old.isFenced, old.lossDetector.lost, old.answers], [true, 100, []])
   old.tell(two)
-  assert.equal(two.witness.peer(old.id)?.isFenced, true)
+  assert.equal(two.lossDetector.peer(old.id)?.isFenced, true)
   // It has grown beyond what was seen; a witness that was told fences it all the same.
   const grown = new Process(1, 'c', { recovered: 1_000 })
   grown.meet(two)
-  assert.deepEqual([grown.isFenced, grown.witness.lost], [true, FENCED])
+  assert.deepEqual([grown.isFenced, grown.lossDetector.lost], [true, FENCED])
 })
 
 test('what a broker saw that is gone now is known to those whom it told', () => {
@@ -108,7 +108,7 @@ test('what a broker saw that is gone now is known to those whom it told', () => 
   leader.tell(three)
   const old = new Process(2, 'b', { recovered: 55 })
   old.meet(three)
-  assert.equal(old.witness.lost, 60)
+  assert.equal(old.lossDetector.lost, 60)
 })
 
 test('a witness that comes later objects too', () => {
@@ -130,17 +130,17 @@ test('a witness that was started again knows what was noted', () => {
   const [one, two] = [new Process(1, 'a', { recovered: 0 }), new Process(2, 'a', { recovered: 0 })]
   one.durableLsn = 10
   one.meet(two)
-  const remembered = two.witness.takeNews()
+  const remembered = two.lossDetector.takeNews()
   assert.ok(remembered)
   const old = new Process(1, 'b', { recovered: 9 })
   old.meet(new Process(2, 'b', { recovered: 0, remembered }))
-  assert.equal(old.witness.lost, 10)
+  assert.equal(old.lossDetector.lost, 10)
 })
 
 test("a fenced broker's answer does not count, its objection does", () => {
   const [one, two] = [new Process(1, 'a', { recovered: 20 }), new Process(2, 'a', { recovered: 0 })]
-  assert.equal(two.witness.exclude(), true)
-  assert.equal(two.witness.exclude(), false)
+  assert.equal(two.lossDetector.exclude(), true)
+  assert.equal(two.lossDetector.exclude(), false)
   one.meet(two)
   assert.deepEqual([one.answers, one.isFenced], [[], false])
   const old = new Process(1, 'b', { recovered: 19 })
@@ -153,7 +153,7 @@ test('an answer to an earlier start is no answer to this one', () => {
   one.tell(two)
   const late = two.heartbeat(one)
   const next = new Process(1, 'b', { recovered: 5 })
-  assert.equal(next.witness.onHeartbeat(two.id, late), false)
+  assert.equal(next.lossDetector.onHeartbeat(two.id, late), false)
   assert.deepEqual(next.answers, [])
 })
 
@@ -162,7 +162,7 @@ test('a heartbeat of an earlier start that comes late accuses nobody', () => {
   const late = one.heartbeat(two)
   const next = new Process(1, 'b', { recovered: 50 })
   next.meet(two)
-  two.witness.onHeartbeat(one.id, late)
+  two.lossDetector.onHeartbeat(one.id, late)
   next.meet(two)
   const third = new Process(1, 'c', { recovered: 50 })
   third.meet(two)
@@ -177,7 +177,7 @@ test('what was written since a loss does not hide it, however often the store st
   const second = new Process(1, 'b', { recovered: 1, after: one })
   const third = new Process(1, 'c', { recovered: 9, after: second })
   third.meet(two)
-  assert.deepEqual([third.isFenced, third.witness.lost, third.answers], [true, 2, []])
+  assert.deepEqual([third.isFenced, third.lossDetector.lost, third.answers], [true, 2, []])
 })
 
 test('a start that was lost as a whole with what it wrote is missed all the same', () => {
@@ -189,7 +189,7 @@ test('a start that was lost as a whole with what it wrote is missed all the same
   const second = new Process(1, 'c', { recovered: 4, after: first })
   const third = new Process(1, 'd', { recovered: 20, after: second })
   third.meet(two)
-  assert.deepEqual([third.isFenced, third.witness.lost], [true, 8])
+  assert.deepEqual([third.isFenced, third.lossDetector.lost], [true, 8])
 })
 
 test('a start that is older than all that its store tells of accuses nobody', () => {
@@ -235,5 +235,5 @@ test('nothing is told and no answer counts before the store was read', () => {
   const heartbeat = two.heartbeat(new Process(1, 'a', { recovered: 0 }))
   const answer = { ...heartbeat, store: { ...heartbeat.store, view: { bootId: 'a', lost: 9 } } }
   assert.equal(unread.onHeartbeat(two.id, answer), false)
-  assert.equal(unread.standing.isFenced, false)
+  assert.equal(unread.storeStatus.isFenced, false)
 })

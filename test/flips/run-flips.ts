@@ -175,7 +175,7 @@ class FlippedCluster {
 
   /** The damaged broker serves everything and has nothing left to mend, or what it said when it did not. */
   async #checkDamaged(victim: Victim, run: Promise<void>, values: readonly string[]): Promise<Outcome> {
-    const checked = this.#check([victim.id], values).then(() => this.#mended(victim.id))
+    const checked = this.#check([victim.id], values).then(() => this.#repaired(victim.id))
     const repaired = await Promise.race([checked, run])
     const said = victim.said + (this.#running.get(victim.id)?.stderr() ?? '')
     return outcomeOf(said, { repaired: repaired ?? 0, starts: victim.starts })
@@ -198,7 +198,7 @@ class FlippedCluster {
   }
 
   /** Nothing that was read is damaged any more; how many entries were mended. */
-  async #mended(id: number): Promise<number> {
+  async #repaired(id: number): Promise<number> {
     return await eventually(
       async () => {
         const { body } = await call(this.#url(id), '/metrics')

@@ -102,7 +102,7 @@ export async function openReplica(options: LoneOptions = {}) {
     host,
     listener: { stamp: () => {}, applied: () => {}, turnEnded: () => {}, roleChanged: () => {} },
   })
-  replica.standing(ADMITTED.standing)
+  replica.onStoreStatus(ADMITTED.storeStatus)
   const propose = (text: string, timeoutMs = 1_000) =>
     replica.propose({ kind: ENTRY_KIND.DATA, recordCount: 0, body: Buffer.from(text), timeoutMs })
   /** With one voter it leads after this. */

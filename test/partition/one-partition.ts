@@ -98,7 +98,7 @@ export class OnePartition {
       time: { nowMs: () => 1_700_000_000_000, settlesInMs: 0 },
       onLeaderChange: () => {},
     })
-    this.partition.replica.standing(ADMITTED.standing)
+    this.partition.replica.onStoreStatus(ADMITTED.storeStatus)
     await turns(4)
   }
 

@@ -189,9 +189,9 @@ class World implements BrokersScene {
       const random = this.#random.fork('spoil')
       if (await spoil(this, victim, { harm, random, passage: this.#passage })) this.#struck.add(harm)
     }
-    if (harm !== 'none') this.#clients.mend(victim)
+    if (harm !== 'none') this.#clients.repair(victim)
     await this.#passage.until(PROGRESS_MAX_MS, () =>
-      ['operator', 'mender'].some((name) => this.#clients.busy.has(name))
+      ['operator', 'repairer'].some((name) => this.#clients.busy.has(name))
         ? 'operators wait'
         : whyNotPlaced(this),
     )

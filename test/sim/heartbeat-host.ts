@@ -26,7 +26,7 @@ export interface HeartbeatHostOptions {
 /** Drives the failure detector and the witness of one process, as `src/partition/hosting/heartbeats.ts` does. */
 export class HeartbeatHost {
   readonly detector: Detector
-  readonly witness: StorageLossDetector
+  readonly lossDetector: StorageLossDetector
   private readonly options: HeartbeatHostOptions
 
   constructor(options: HeartbeatHostOptions) {
@@ -37,21 +37,21 @@ export class HeartbeatHost {
       [...scene.brokers.keys()].filter((id) => id !== self),
       options.nowMs(),
     )
-    this.witness = new StorageLossDetector({ storeId: store.identity.storeId, bootId })
-    this.witness.began(options.starts, options.remembered)
-    if (store.hasLostWrites || hasShrunk(options.starts)) this.witness.exclude()
+    this.lossDetector = new StorageLossDetector({ storeId: store.identity.storeId, bootId })
+    this.lossDetector.began(options.starts, options.remembered)
+    if (store.hasLostWrites || hasShrunk(options.starts)) this.lossDetector.exclude()
   }
 
   publishStoreStatus(): void {
     const { self, scene, hosts } = this.options
-    const { standing } = this.witness
-    if (standing.isFenced) scene.oracles.excluded(self)
+    const { storeStatus } = this.lossDetector
+    if (storeStatus.isFenced) scene.oracles.excluded(self)
     for (const host of hosts.values()) this.sendStoreStatusTo(host)
   }
 
   sendStoreStatusTo(host: GroupHost): void {
-    const { standing } = this.witness
-    host.step(this.options.scene.mutant.isUnasked === true ? ADMITTED : { kind: 'standing', standing })
+    const { storeStatus } = this.lossDetector
+    host.step(this.options.scene.mutant.isUnasked === true ? ADMITTED : { kind: 'storeStatus', storeStatus })
   }
 
   sendAll(): void {
@@ -62,7 +62,7 @@ export class HeartbeatHost {
 
   send(to: BrokerId): void {
     const { scene, self } = this.options
-    const report = this.witness.report(to, this.toldLsn)
+    const report = this.lossDetector.report(to, this.toldLsn)
     if (report === undefined) return
     const heartbeat: Heartbeat = {
       ...this.detector.heartbeat(to, this.options.nowMs()),
@@ -74,10 +74,10 @@ export class HeartbeatHost {
 
   /** In the simulator what is seen is noted at once: so it is known what a majority remembers. */
   receive(from: BrokerId, heartbeat: Heartbeat): void {
-    const { witness, detector, options } = this
-    const isNewProcess = witness.peer(from)?.bootId !== heartbeat.bootId
-    const hasStoreStatusChanged = witness.onHeartbeat(from, heartbeat)
-    const seen = witness.takeNews()
+    const { lossDetector, detector, options } = this
+    const isNewProcess = lossDetector.peer(from)?.bootId !== heartbeat.bootId
+    const hasStoreStatusChanged = lossDetector.onHeartbeat(from, heartbeat)
+    const seen = lossDetector.takeNews()
     if (seen !== undefined) options.remember(seen)
     detector.onHeartbeat(from, heartbeat, options.nowMs())
     if (isNewProcess) this.send(from)

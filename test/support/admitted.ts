@@ -9,7 +9,7 @@ class Everybody extends Set<StoreId> {
 }
 
 /** The standing of a replica for tests that are about something else: all others have answered, and nobody objects. */
-export const ADMITTED: Extract<PaxosEvent, { kind: 'standing' }> = {
-  kind: 'standing',
-  standing: { isFenced: false, answers: new Everybody() },
+export const ADMITTED: Extract<PaxosEvent, { kind: 'storeStatus' }> = {
+  kind: 'storeStatus',
+  storeStatus: { isFenced: false, answers: new Everybody() },
 }

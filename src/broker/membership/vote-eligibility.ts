@@ -15,7 +15,7 @@ const LOOK_EVERY_MS = 1_000
 export interface VoteEligibilityOptions {
   readonly store: Pick<LogStore, 'begin' | 'recoveredLsn' | 'hasLostWrites' | 'notes' | 'identity'>
   readonly bootId: string
-  readonly witness: StorageLossDetector
+  readonly lossDetector: StorageLossDetector
   readonly heartbeats: Pick<Heartbeats, 'exclude'>
   readonly clock: Timers
   error(sentence: string): void
@@ -50,10 +50,10 @@ export class VoteEligibility {
 
   /** After the store was recovered and before heartbeats: makes the start durable, and takes up what earlier ones knew. */
   async begin(): Promise<void> {
-    const { store, witness, heartbeats } = this.#options
+    const { store, lossDetector, heartbeats } = this.#options
     await store.begin()
     const { starts } = await this.#noteStart()
-    witness.began(starts, seenStores(await store.notes.read('seen')))
+    lossDetector.began(starts, seenStores(await store.notes.read('seen')))
     const isLost = store.hasLostWrites || hasShrunk(starts)
     if (isLost || (await store.notes.read('fenced')) !== undefined) heartbeats.exclude()
     this.#look()
@@ -111,10 +111,10 @@ export class VoteEligibility {
   }
 
   #proof(storeId: StoreId): string {
-    const { store, witness } = this.#options
+    const { store, lossDetector } = this.#options
     const subject = `The disk of this broker (store ${storeId}) has lost writes that it had confirmed`
     const found = `this start found its journal up to number ${store.recoveredLsn}`
-    const { lost } = witness
+    const { lost } = lossDetector
     if (lost === undefined) return `${subject}: ${found}, an earlier one knew it longer.`
     return lost === FENCED
       ? `${subject}: other brokers found that out before.`
@@ -123,14 +123,14 @@ export class VoteEligibility {
 
   #look(): void {
     if (this.#isStopped) return
-    const { clock, witness, fatal } = this.#options
-    if (witness.hasUrgentNews || clock.nowMs() - this.#notedAtMs >= NOTE_EVERY_MS) this.#note().catch(fatal)
+    const { clock, lossDetector, fatal } = this.#options
+    if (lossDetector.hasUrgentNews || clock.nowMs() - this.#notedAtMs >= NOTE_EVERY_MS) this.#note().catch(fatal)
     this.#timer = clock.later(() => this.#look(), LOOK_EVERY_MS)
   }
 
   #note(): Promise<void> {
-    const { store, witness, clock } = this.#options
-    const seen = witness.takeNews()
+    const { store, lossDetector, clock } = this.#options
+    const seen = lossDetector.takeNews()
     if (seen === undefined) return this.#writing
     this.#notedAtMs = clock.nowMs()
     return this.#write(() => store.notes.write('seen', seen))

@@ -14,7 +14,7 @@ import type { Registry } from './registry.ts'
 export interface HeartbeatOptions {
   readonly self: BrokerId
   readonly detector: Detector
-  readonly witness: StorageLossDetector
+  readonly lossDetector: StorageLossDetector
   readonly time: ClusterTime
   readonly registry: Registry
   readonly clock: Clock
@@ -90,14 +90,14 @@ export class Heartbeats {
 
   /** After the witness began. From here on who vouches for the own store is told to the groups. */
   start(): void {
-    this.#options.registry.storeStatusChanged(this.#options.witness.standing)
+    this.#options.registry.storeStatusChanged(this.#options.lossDetector.storeStatus)
     this.#isStarted = true
     this.#ticker.runNow()
   }
 
   /** The own store is known to have forgotten: no group votes any more, and the others are told. */
   exclude(): void {
-    if (!this.#options.witness.exclude()) return
+    if (!this.#options.lossDetector.exclude()) return
     this.#publishStoreStatus()
     this.#sendAll()
   }
@@ -133,10 +133,10 @@ export class Heartbeats {
   }
 
   received(from: BrokerId, heartbeat: Heartbeat): void {
-    const { detector, witness, time, clock } = this.#options
+    const { detector, lossDetector, time, clock } = this.#options
     time.heard(from, heartbeat.wallMs)
-    const isNewProcess = witness.peer(from)?.bootId !== heartbeat.bootId
-    const hasStoreStatusChanged = witness.onHeartbeat(from, heartbeat)
+    const isNewProcess = lossDetector.peer(from)?.bootId !== heartbeat.bootId
+    const hasStoreStatusChanged = lossDetector.onHeartbeat(from, heartbeat)
     detector.onHeartbeat(from, heartbeat, clock.nowMs())
     // A start is answered at once: until then it may not vote.
     if (isNewProcess && this.#isStarted) this.#send(from)
@@ -145,9 +145,9 @@ export class Heartbeats {
   }
 
   #publishStoreStatus(): void {
-    const { registry, witness, onForgotten } = this.#options
-    if (this.#isStarted) registry.storeStatusChanged(witness.standing)
-    if (witness.standing.isFenced) onForgotten()
+    const { registry, lossDetector, onForgotten } = this.#options
+    if (this.#isStarted) registry.storeStatusChanged(lossDetector.storeStatus)
+    if (lossDetector.storeStatus.isFenced) onForgotten()
   }
 
   #beat(): void {
@@ -175,8 +175,8 @@ export class Heartbeats {
   }
 
   #send(peer: BrokerId): void {
-    const { detector, witness, time, store, clock, send } = this.#options
-    const report = witness.report(peer, store.durableLsn)
+    const { detector, lossDetector, time, store, clock, send } = this.#options
+    const report = lossDetector.report(peer, store.durableLsn)
     if (report !== undefined)
       send(peer, { ...detector.heartbeat(peer, clock.nowMs()), wallMs: time.ownMs, store: report })
   }

@@ -22,7 +22,7 @@ export type AnyReplica = Pick<
   | 'links'
   | 'damaged'
   | 'repairedCount'
-  | 'standing'
+  | 'onStoreStatus'
   | 'resign'
   | 'transfer'
   | 'reconfigure'
@@ -39,7 +39,7 @@ export class Registry {
   /** Of replicas that are gone: what was counted counts on. */
   #formerRepairedCount = 0
   #links: LinkView | undefined
-  #standing: StoreStatus | undefined
+  #storeStatus: StoreStatus | undefined
 
   get replicaCount(): number {
     return this.#partitions.size
@@ -73,7 +73,7 @@ export class Registry {
   addReplica(replica: AnyReplica): void {
     this.#replicas.set(replica.group, replica)
     if (this.#links !== undefined) replica.links(this.#links)
-    if (this.#standing !== undefined) replica.standing(this.#standing)
+    if (this.#storeStatus !== undefined) replica.onStoreStatus(this.#storeStatus)
   }
 
   remove(group: GroupId): Partition | undefined {
@@ -117,9 +117,9 @@ export class Registry {
   }
 
   /** Who vouches for the own store, or that it has forgotten: it concerns every group. */
-  storeStatusChanged(standing: StoreStatus): void {
-    this.#standing = standing
-    for (const replica of this.#replicas.values()) replica.standing(standing)
+  storeStatusChanged(storeStatus: StoreStatus): void {
+    this.#storeStatus = storeStatus
+    for (const replica of this.#replicas.values()) replica.onStoreStatus(storeStatus)
   }
 
   /** All groups that this broker leads, the controller's among them. */

@@ -128,8 +128,8 @@ export class Replica<Result> implements TurnTaker {
   }
 
   /** Until it is told one that lets it vote it promises and accepts nothing. */
-  standing(standing: StoreStatus): void {
-    this.#push({ kind: 'standing', standing })
+  onStoreStatus(storeStatus: StoreStatus): void {
+    this.#push({ kind: 'storeStatus', storeStatus })
   }
 
   /** Another broker knows everything up to `commit` to be chosen. */

@@ -11,9 +11,9 @@ export function isSilenced(core: Core): boolean {
 }
 
 /** The gate opens, or closes for good. */
-export function onStoreStatus(core: Core, standing: StoreStatus): void {
+export function onStoreStatus(core: Core, storeStatus: StoreStatus): void {
   const wasVoter = core.isVoter
-  core.standing = standing
+  core.storeStatus = storeStatus
   if (core.isVoter === wasVoter) return
   if (!core.isVoter) return leaveVoters(core)
   if (core.voters.length === 1) core.preVoteAtMs = core.nowMs

@@ -184,7 +184,7 @@ export class ReplicaLog {
   }
 
   /** Takes a copy of a damaged entry in its place. */
-  mend(entry: Entry): void {
+  repair(entry: Entry): void {
     const damaged = this.damage.at(entry.slot)
     invariant(
       damaged !== undefined && isCopyOf(damaged, entry, this.#checksum),

@@ -10,15 +10,15 @@ import type { Slot } from '../../types/ids.ts'
 export function repairFrom(core: Core, entries: readonly Entry[]): boolean {
   const { log } = core
   if (log.damage.count === 0) return false
-  let hasMended = false
+  let hasRepaired = false
   for (const entry of entries) {
     const damaged = log.damage.at(entry.slot)
     if (damaged === undefined || !isCopyOf(damaged, entry, core.checksum)) continue
-    log.mend(entry)
+    log.repair(entry)
     writeRepair(core, entry)
-    hasMended = true
+    hasRepaired = true
   }
-  return hasMended
+  return hasRepaired
 }
 
 /** Until it is durable the store goes on meeting the damage. */

@@ -41,7 +41,7 @@ export function onCheckpointed(core: Core, event: Extract<PaxosEvent, { kind: 'c
   const mark = takeOpenMark(core, event.slot)
   const { parts, machine } = event
   // Unknown: a SyncReset has overtaken it. And a store that has forgotten something stays as it was found.
-  if (mark === undefined || parts.length > CHECKPOINT_PARTS_MAX || core.standing?.isFenced === true) return
+  if (mark === undefined || parts.length > CHECKPOINT_PARTS_MAX || core.storeStatus?.isFenced === true) return
   const slot = (mark.slot + 1) as Slot
   const newest = core.checkpoints.at(-1) ?? core.logStart
   // A start may apply again what the state record has gone beyond: the record holds what followed from this mark.

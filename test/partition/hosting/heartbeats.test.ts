@@ -21,13 +21,13 @@ function open() {
   const sent: { readonly to: BrokerId; readonly heartbeat: Heartbeat }[] = []
   const views: LinkView[] = []
   const usage = { oldestPendingMs: 0 }
-  const witness = new StorageLossDetector({ storeId: OWN, bootId: 'boot' })
-  witness.began([{ bootId: 'boot', recovered: 40 }], [])
+  const lossDetector = new StorageLossDetector({ storeId: OWN, bootId: 'boot' })
+  lossDetector.began([{ bootId: 'boot', recovered: 40 }], [])
   const forgotten: string[] = []
   const registry = new Registry()
   const heartbeats = new Heartbeats({
     self: ONE,
-    witness,
+    lossDetector,
     detector: new Detector({ self: ONE, bootId: 'boot', tuning: DEFAULT_DETECTOR_TUNING }),
     time: new ClusterTime({ nowMs: () => clock.nowMs(), wallMs: () => WALL_START_MS + clock.nowMs() }),
     registry,
@@ -36,10 +36,10 @@ function open() {
     store: { usage: () => ({ ...usage }) as never, durableLsn: 42 },
     send: (to, heartbeat) => void sent.push({ to, heartbeat }),
     onChange: (view) => void views.push(view),
-    onForgotten: () => void forgotten.push(`after ${witness.lost}`),
+    onForgotten: () => void forgotten.push(`after ${lossDetector.lost}`),
   })
   heartbeats.setPeers([TWO, THREE])
-  return { clock, sent, views, usage, heartbeats, registry, witness, forgotten }
+  return { clock, sent, views, usage, heartbeats, registry, lossDetector, forgotten }
 }
 
 function from(peer: string, sequence: number, more: Partial<Heartbeat> = {}): Heartbeat {
@@ -191,19 +191,19 @@ test('only brokers that differ are told as changed, and this one concerns all gr
 })
 
 test('a start is answered at once, and who vouches for the own store is told to the groups', () => {
-  const { sent, heartbeats, registry, witness, forgotten } = open()
-  const standings: StoreStatus[] = []
+  const { sent, heartbeats, registry, lossDetector, forgotten } = open()
+  const storeStatuses: StoreStatus[] = []
   const replica = {
     group: groupId(1),
     paxos: { concerns: () => true },
     links: () => {},
-    standing: (standing: StoreStatus) => void standings.push(standing),
+    onStoreStatus: (storeStatus: StoreStatus) => void storeStatuses.push(storeStatus),
   }
   registry.addReplica(replica as unknown as AnyReplica)
   heartbeats.received(TWO, from('two', 1))
   assert.equal(sent.length, 0, 'Nothing is told before the own start is durable.')
   heartbeats.start()
-  assert.equal(standings.length, 1)
+  assert.equal(storeStatuses.length, 1)
   sent.length = 0
   heartbeats.received(THREE, from('three', 1))
   assert.deepEqual(
@@ -214,11 +214,11 @@ test('a start is answered at once, and who vouches for the own store is told to 
   assert.equal(sent.length, 1, 'Once a start.')
   const answer = (lost: number) => ({ store: sampleReport({ view: { bootId: 'boot', lost } }) })
   heartbeats.received(TWO, from('two', 2, answer(0)))
-  assert.deepEqual([...standings.at(-1)!.answers], [sampleReport().storeId])
+  assert.deepEqual([...storeStatuses.at(-1)!.answers], [sampleReport().storeId])
   heartbeats.received(THREE, from('three', 3, answer(41)))
   assert.deepEqual(forgotten, ['after 41'])
-  assert.equal(standings.at(-1)!.isFenced, true)
-  assert.equal(witness.report(TWO, 42)?.isFenced, true)
+  assert.equal(storeStatuses.at(-1)!.isFenced, true)
+  assert.equal(lossDetector.report(TWO, 42)?.isFenced, true)
   heartbeats.stop()
 })
 

@@ -15,12 +15,12 @@ function storesOf(size: number, ids: readonly number[]): ReadonlySet<StoreId> {
   return new Set(voters.filter(({ broker }) => ids.includes(broker)).map(({ store }) => store))
 }
 
-function standing(size: number, answered: readonly number[], isFenced = false) {
+function storeStatus(size: number, answered: readonly number[], isFenced = false) {
   return { isFenced, answers: storesOf(size, answered) }
 }
 
 function stand(replica: LoneReplica, answered: readonly number[], isFenced = false): void {
-  replica.step({ kind: 'standing', standing: standing(3, answered, isFenced) })
+  replica.step({ kind: 'storeStatus', storeStatus: storeStatus(3, answered, isFenced) })
 }
 
 /** What asks a replica for its vote, or tells it what to write. */
@@ -40,7 +40,7 @@ test('a group votes when half of its other voters have answered, so one that is 
   const least = (size: number): number => {
     for (let count = 0; count < size; count++) {
       const answered = Array.from({ length: count }, (_, place) => place + 2)
-      if (mayVote(self, configurationOf(size), standing(size, answered))) return count
+      if (mayVote(self, configurationOf(size), storeStatus(size, answered))) return count
     }
     return Infinity
   }
@@ -82,7 +82,7 @@ test('once it is admitted a replica asks whom it promised last, and answers', ()
 
 test('a lone voter asks nobody, and begins when it is told that its start is durable', () => {
   const replica = new LoneReplica({ self: 1, size: 1 })
-  replica.step({ kind: 'standing', standing: { isFenced: false, answers: new Set() } })
+  replica.step({ kind: 'storeStatus', storeStatus: { isFenced: false, answers: new Set() } })
   replica.step({ kind: 'tick' })
   assert.equal(replica.paxos.role, 'candidate')
 })
@@ -92,7 +92,7 @@ test('a leader that turns out to have forgotten leads no more and answers nothin
   replica.step({ kind: 'tick' })
   replica.step({ kind: 'persisted', id: 1 })
   assert.equal(replica.paxos.role, 'leader')
-  replica.step({ kind: 'standing', standing: { isFenced: true, answers: new Set() } })
+  replica.step({ kind: 'storeStatus', storeStatus: { isFenced: true, answers: new Set() } })
   assert.deepEqual([replica.paxos.role, replica.paxos.leader], ['follower', undefined])
   assert.equal(replica.paxos.deadlineMs === undefined || replica.paxos.deadlineMs > replica.nowMs, true)
   replica.step({ kind: 'tick' })

@@ -124,7 +124,7 @@ test('where a crash took the checkpoint that a trim names the log begins at the 
 
 test('a store that has forgotten something makes no checkpoint: it stays as it was found', () => {
   const replica = followerOf(logWithMarks('a', 0))
-  replica.step({ kind: 'standing', standing: { isFenced: true, answers: new Set() } })
+  replica.step({ kind: 'storeStatus', storeStatus: { isFenced: true, answers: new Set() } })
   const before = replica.written.length
   tell(replica, 2)
   assert.deepEqual([replica.written.length, replica.paxos.checkpoints], [before, []])

@@ -5,7 +5,7 @@ import { Administrator, PASSING_NAMES } from './administrator.ts'
 import type { SimulatedBroker } from '../broker/broker.ts'
 import { refusalOf } from '../broker/connection.ts'
 import { Consumer } from './consumer.ts'
-import { mend } from '../faults/data-loss.ts'
+import { repair } from '../faults/data-loss.ts'
 import { Histories } from '../oracles/histories.ts'
 import { Operator } from './operator.ts'
 import { Producer } from './producer.ts'
@@ -85,8 +85,8 @@ export class Clients {
   }
 
   /** Somebody sees to it that a broker whose store is lost becomes a member again. */
-  mend(victim: SimulatedBroker): void {
-    if (!this.busy.has('mender')) this.#go('mender', mend(this, victim, this.#random.fork('mender')))
+  repair(victim: SimulatedBroker): void {
+    if (!this.busy.has('repairer')) this.#go('repairer', repair(this, victim, this.#random.fork('repairer')))
   }
 
   async find(broker: SimulatedBroker, name: string): Promise<Topic | undefined> {

@@ -7,7 +7,7 @@ import { isDispensable, whyNotPlaced } from '../oracles/settled.ts'
 import { PROGRESS_MAX_MS, type Passage } from '../../support/simulation/runner.ts'
 import { sleep, type BrokersScene } from '../context.ts'
 
-const MEND_EVERY_MS = 300
+const REPAIR_EVERY_MS = 300
 /** Some heartbeats go to and fro. */
 const HEARD_MS = 1_000
 
@@ -31,7 +31,7 @@ export function wipeOnce(
 }
 
 /** An operator gives up a store that takes no part any more, until its broker is a member again with the one that it has. */
-export async function mend(clients: Clients, victim: SimulatedBroker, random: Random): Promise<void> {
+export async function repair(clients: Clients, victim: SimulatedBroker, random: Random): Promise<void> {
   const { scene } = clients
   while (!victim.isReady) {
     const at = clients.anyBroker(random)
@@ -49,7 +49,7 @@ export async function mend(clients: Clients, victim: SimulatedBroker, random: Ra
     } catch (error) {
       note(refusalOf(error).code)
     }
-    await sleep(scene, MEND_EVERY_MS)
+    await sleep(scene, REPAIR_EVERY_MS)
   }
 }
 

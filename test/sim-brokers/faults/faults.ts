@@ -126,7 +126,7 @@ function refuse({ scene, random }: Spoiler, broker: SimulatedBroker): void {
 /** One broker alone, two sides, some links, or a chain in which each reaches its neighbours only. */
 function partition({ scene, random, ids, note }: Spoiler): void {
   const { network } = scene
-  network.mend()
+  network.repair()
   const isOneWay = random.chance(0.4)
   const cut = (a: BrokerId, b: BrokerId): void => {
     network.cut(a, b)
@@ -147,7 +147,7 @@ function partition({ scene, random, ids, note }: Spoiler): void {
   }
   note(`partition ${kind}${isOneWay ? ', one-way' : ''}`)
   scene.queue.after(random.exponential(scene.swarm.partitionMeanMs), () => {
-    if (!scene.isHealed) network.mend()
+    if (!scene.isHealed) network.repair()
   })
 }
 

@@ -174,7 +174,7 @@ export class SimulatedBroker {
 
   /** It keeps its store, and votes in nothing. */
   get isFenced(): boolean {
-    return this.process?.heartbeats.witness.standing.isFenced === true
+    return this.process?.heartbeats.lossDetector.storeStatus.isFenced === true
   }
 
   receiveDigest(from: BrokerId, digest: Digest): void {

@@ -62,7 +62,7 @@ export class Faults {
   private partition(): void {
     const { scene, random, ids } = this
     const { network } = scene
-    network.mend()
+    network.repair()
     const isOneWay = random.chance(0.4)
     const cut = (a: BrokerId, b: BrokerId): void => {
       network.cut(a, b)
@@ -83,7 +83,7 @@ export class Faults {
       for (const a of ids) for (const b of ids) if (Math.abs(a - b) > 1) network.cut(a, b)
     }
     this.note(`partition ${kind}${isOneWay ? ', one-way' : ''}`)
-    scene.queue.after(random.exponential(scene.swarm.partitionMeanMs), () => network.mend())
+    scene.queue.after(random.exponential(scene.swarm.partitionMeanMs), () => network.repair())
   }
 
   private pause(): void {

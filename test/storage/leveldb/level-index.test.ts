@@ -66,7 +66,7 @@ async function serve(folder: string): Promise<readonly string[]> {
 }
 
 /** The spoilt copy comes up with everything and says so; afterwards it is as good as new. */
-async function assertMended(
+async function assertRepaired(
   t: TestContext,
   crashed: string,
   spoil: (index: string) => Promise<unknown>,
@@ -91,9 +91,9 @@ test('comes up without a warning after a crash that damaged nothing', async (t) 
 
 test('rebuilds an index whose files are gone', async (t) => {
   const crashed = await crashedStore(t)
-  await assertMended(t, crashed, (index) => rm(index, { recursive: true }))
+  await assertRepaired(t, crashed, (index) => rm(index, { recursive: true }))
   for (const pattern of [/^CURRENT$/, /^MANIFEST/, /\.ldb$/]) {
-    await assertMended(t, crashed, async (index) => await rm((await filesOf(index, pattern))[0] as string))
+    await assertRepaired(t, crashed, async (index) => await rm((await filesOf(index, pattern))[0] as string))
   }
 })
 
@@ -111,7 +111,7 @@ test('rebuilds an index whose MANIFEST was cut short', async (t) => {
   const [manifest] = await filesOf(join(crashed, 'index'), /^MANIFEST/)
   const { size } = await stat(manifest as string)
   for (const left of [0, 7, Math.floor(size / 2), size - 1]) {
-    await assertMended(t, crashed, async (index) => {
+    await assertRepaired(t, crashed, async (index) => {
       await truncate((await filesOf(index, /^MANIFEST/))[0] as string, left)
     })
   }
@@ -127,7 +127,7 @@ test('rebuilds an index with a flipped bit anywhere in its tables', async (t) =>
       flipped[at] = (flipped[at] as number) ^ (1 << (at % 8))
       // Some bytes at the end of a table mean nothing.
       const mayGoUnseen = at >= table.length - 48
-      await assertMended(t, crashed, (index) => writeFile(join(index, name), flipped), mayGoUnseen)
+      await assertRepaired(t, crashed, (index) => writeFile(join(index, name), flipped), mayGoUnseen)
     }
   }
 })

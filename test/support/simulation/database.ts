@@ -143,7 +143,7 @@ export class FaultyDatabase implements KeyValue {
   }
 
   /** Writes that are not through yet go through, unless one has failed: then the store has stopped for good. */
-  mend(): void {
+  repair(): void {
     if (!this.hasFailed) this.failure = undefined
   }
 

@@ -148,8 +148,8 @@ export class Disk {
   /** A disk that was to fail a write and has not yet does so no more: after healing nothing new breaks. */
   heal(): void {
     this.stalledUntilMs = 0
-    this.databases?.journal.mend()
-    this.databases?.index.mend()
+    this.databases?.journal.repair()
+    this.databases?.index.repair()
   }
 
   crash(): void {

@@ -66,7 +66,7 @@ export class Network {
   }
 
   /** Ends every partition; what they held back is on its way again. */
-  mend(): void {
+  repair(): void {
     this.cutLinks.clear()
     const held = this.held
     this.held = []
@@ -81,7 +81,7 @@ export class Network {
   heal(): void {
     this.isHealed = true
     this.clogUntilMs.clear()
-    this.mend()
+    this.repair()
   }
 
   private travel(link: number, deliver: () => void, random = this.random): void {

@@ -71,19 +71,19 @@ test('a cluster grows from three brokers to five and shrinks to three under load
   const { body } = await call(url, '/v1/cluster')
   const controller = String(body['controller'])
   const leaving = ['1', '2', '3'].find((id) => id !== controller)!
-  const witness = cluster.broker(['1', '2', '3'].find((id) => id !== controller && id !== leaving)!)
-  const drain = await started(witness.url, `/v1/brokers/${leaving}/drain`, { method: 'POST' })
+  const observer = cluster.broker(['1', '2', '3'].find((id) => id !== controller && id !== leaving)!)
+  const drain = await started(observer.url, `/v1/brokers/${leaving}/drain`, { method: 'POST' })
   cluster.kill(controller)
   assert.equal((await ended(cluster, drain))['state'], 'done')
   await eventually(async () => {
-    for (const replicas of await replicasOf(witness.url)) assert.ok(!replicas.includes(leaving))
+    for (const replicas of await replicasOf(observer.url)) assert.ok(!replicas.includes(leaving))
   })
 
   await eventually(() => assert.equal(cluster.brokers().length, 5, 'the broker that was killed is back'), {
     timeoutMs: 30_000,
   })
   for (const id of [leaving, '5']) {
-    const remove = await started(witness.url, `/v1/brokers/${id}`, { method: 'DELETE' })
+    const remove = await started(observer.url, `/v1/brokers/${id}`, { method: 'DELETE' })
     assert.equal((await ended(cluster, remove))['state'], 'done')
     await eventually(
       () =>
@@ -100,7 +100,7 @@ test('a cluster grows from three brokers to five and shrinks to three under load
   assert.equal(cluster.brokers().length, 3)
   const left = cluster.brokers().map(({ id }) => id)
   await eventually(async () => {
-    for (const replicas of await replicasOf(witness.url))
+    for (const replicas of await replicasOf(observer.url))
       assert.deepEqual([...replicas].sort(), [...left].sort())
   })
   await assertStored(cluster, 'orders', PARTITIONS, producers)

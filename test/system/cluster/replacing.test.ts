@@ -103,10 +103,10 @@ test('the replacement of a disk goes on when the controller is killed in the mid
   const controller = await controllerOf(cluster)
   const lost = ['1', '2', '3'].find((id) => id !== controller)!
   await loseDisk(cluster, lost)
-  const witness = cluster.broker(lost).url
+  const observer = cluster.broker(lost).url
   await eventually(
     async () => {
-      const { body } = await call(witness, '/v1/operations')
+      const { body } = await call(observer, '/v1/operations')
       assert.equal((body['items'] as Record<string, unknown>[])[0]?.['kind'], 'replace-store')
     },
     { timeoutMs: 30_000 },
