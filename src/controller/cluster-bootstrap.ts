@@ -1,4 +1,5 @@
 import type { BrokerId } from '../types/ids.ts'
+import { majority } from '../types/majority.ts'
 
 /** What a seed says of its store. */
 export interface SeedStatus {
@@ -138,7 +139,7 @@ export class ClusterBootstrap {
   async #meetMembers(members: readonly SeedStatus[]): Promise<string | undefined> {
     const { self, adoptAsLearner } = this.#options
     const member = members.find(
-      (one) => 2 * members.filter(({ clusterId }) => clusterId === one.clusterId).length > members.length,
+      (one) => members.filter(({ clusterId }) => clusterId === one.clusterId).length >= majority(members.length),
     )
     if (member === undefined)
       return `The seeds (brokers ${members.map(({ brokerId }) => brokerId).join(', ')}) belong to different clusters. List only members of the cluster that this broker should join.`

@@ -1,4 +1,5 @@
 import type { BrokerId } from '../types/ids.ts'
+import { majority } from '../types/majority.ts'
 import { CLOCK_SETTLE_MS, CLOCK_TOLERANCE_MS, SteadyClock, type Clocks } from './steady-clock.ts'
 
 /** Delayed heartbeats alone can move the time by a few seconds. */
@@ -81,8 +82,8 @@ export class ClusterTime {
   /** Of any majority of the clocks one is right: it is not before the earliest of them, nor after the latest. */
   #setBounds(): void {
     const heard = [...this.#peers.values()].filter((start) => start !== undefined).sort((a, b) => a - b)
-    const majority = Math.floor((this.#peers.size + 1) / 2) + 1
-    this.#earliest = heard.at(-majority) ?? -Infinity
-    this.#latest = heard[majority - 1] ?? Infinity
+    const quorum = majority(this.#peers.size + 1)
+    this.#earliest = heard.at(-quorum) ?? -Infinity
+    this.#latest = heard[quorum - 1] ?? Infinity
   }
 }

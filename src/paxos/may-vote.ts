@@ -1,4 +1,5 @@
 import type { BrokerId, StoreId } from '../types/ids.ts'
+import { majority } from '../types/majority.ts'
 import type { Configuration } from './state.ts'
 
 /**
@@ -23,5 +24,5 @@ export function mayVote(self: BrokerId, configuration: Configuration, storeStatu
   const { voters } = configuration
   let answers = 0
   for (const { broker, store } of voters) if (broker !== self && storeStatus.answers.has(store)) answers++
-  return answers >= Math.floor(voters.length / 2)
+  return answers + 1 >= majority(voters.length)
 }

@@ -1,6 +1,6 @@
 import { sameReplica, type Replica, type Slot } from '../types/ids.ts'
 import { compareBallots, type Ballot } from './ballot.ts'
-import { majority } from './quorum.ts'
+import { majority } from '../types/majority.ts'
 import type { ReplicaLog } from './log/replica-log.ts'
 import type { Checkpoint, Entry, RecoveredState } from './state.ts'
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { majority } from '../../src/paxos/quorum.ts'
+import { majority } from '../../src/types/majority.ts'
 
 /** Every subset of 1..voters with `size` members, as bit sets. */
 function subsets(voters: number, size: number): number[] {

@@ -1,6 +1,7 @@
 import type { BrokerId } from '../../types/ids.ts'
 import type { LinkView, PeerView } from '../../paxos/link-view.ts'
 import type { Configuration } from '../../paxos/state.ts'
+import { majority } from '../../types/majority.ts'
 
 export interface MetadataReplica {
   readonly self: BrokerId
@@ -18,7 +19,7 @@ export interface MetadataReplica {
  */
 export function missingQuorumReason({ self, configuration, leader, isVoter, view }: MetadataReplica): string {
   const { voters } = configuration
-  const majority = Math.floor(voters.length / 2) + 1
+  const needed = majority(voters.length)
   const others = voters.filter(({ broker }) => broker !== self)
   const voiceless: string[] = []
   let linked = voters.length - others.length
@@ -29,7 +30,7 @@ export function missingQuorumReason({ self, configuration, leader, isVoter, view
   }
   const known = `Of the brokers that choose one (${voters.map(({ broker }) => broker).join(', ')})`
   const missing = voiceless.length === 0 ? 'all are heard' : voiceless.join(', ')
-  const lacks = linked < majority ? `; a majority is ${majority}` : ''
+  const lacks = linked < needed ? `; a majority is ${needed}` : ''
   return `The broker has not reached a controller yet. ${known}: ${missing}${lacks}. ${present()}`
 
   function present(): string {

@@ -1,3 +1,4 @@
+import { majority } from '../../types/majority.ts'
 import { askItself } from '../doctor/look.ts'
 import { CommandError, EXIT } from '../exit-codes.ts'
 
@@ -14,7 +15,7 @@ export async function untilReady(brokers: readonly Started[], timeoutMs: number)
   const deadline = performance.now() + timeoutMs
   const reasons = await Promise.all(brokers.map((broker) => reasonAgainst(broker, deadline)))
   const missing = reasons.filter((reason) => reason !== undefined)
-  if (missing.length * 2 < brokers.length) return
+  if (brokers.length - missing.length >= majority(brokers.length)) return
   throw new CommandError(
     EXIT.unavailable,
     `The cluster is not ready after ${timeoutMs / 1_000} s: ${missing.join(' ')}`,

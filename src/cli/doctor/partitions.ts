@@ -1,3 +1,4 @@
+import { majority } from '../../types/majority.ts'
 import { BROKERS_WANTED } from './cluster.ts'
 import { ok, problem, warning, type Finding } from './finding.ts'
 
@@ -100,7 +101,7 @@ function inSyncCount({ inSync, replicas }: PartitionView): number {
 }
 
 function neededCount({ config, replicas }: PartitionView): number {
-  return Math.max(config?.minInSync ?? 0, Math.floor(replicas.length / 2) + 1)
+  return Math.max(config?.minInSync ?? 0, majority(replicas.length))
 }
 
 function examples(partitions: readonly PartitionView[]): string {

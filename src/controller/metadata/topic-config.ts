@@ -1,3 +1,4 @@
+import { majority } from '../../types/majority.ts'
 import { TOPIC_NAME } from '../../types/topic.ts'
 import {
   mapSettings,
@@ -53,12 +54,12 @@ function unmetExpectation(setting: TopicSetting, value: unknown): string | undef
 
 /** Below a majority it would promise nothing; above the replicas it would refuse every record. */
 function minInSyncProblem(minInSync: number | null, replicationFactor: number): ConfigProblem | undefined {
-  const majority = Math.floor(replicationFactor / 2) + 1
-  if (minInSync === null || (minInSync >= majority && minInSync <= replicationFactor)) return undefined
+  const lowest = majority(replicationFactor)
+  if (minInSync === null || (minInSync >= lowest && minInSync <= replicationFactor)) return undefined
   return {
     field: 'minInSync',
     detail: `minInSync is ${minInSync}, with ${replicationFactor} replicas a partition.`,
-    hint: `It is ${majority} to ${replicationFactor} for this topic, or null: a majority of the replicas.`,
+    hint: `It is ${lowest} to ${replicationFactor} for this topic, or null: a majority of the replicas.`,
   }
 }
 

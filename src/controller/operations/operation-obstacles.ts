@@ -1,5 +1,6 @@
 import { SynodError } from '../../errors.ts'
 import type { BrokerId } from '../../types/ids.ts'
+import { majority } from '../../types/majority.ts'
 import type { Operation } from '../../types/operation.ts'
 import type { PartitionPlacement, Topic } from '../../types/topic.ts'
 import type { Metadata } from '../metadata/metadata.ts'
@@ -32,11 +33,11 @@ export function missingMajority(
   { isAlive }: Present,
 ): SynodError | undefined {
   const alive = replicas.filter(isAlive).length
-  const majority = Math.floor(replicas.length / 2) + 1
-  if (alive >= majority) return undefined
+  const needed = majority(replicas.length)
+  if (alive >= needed) return undefined
   return new SynodError(
     'would-lose-quorum',
-    `Partition ${partition} of '${topic}' has ${alive} of ${replicas.length} replicas alive; ${majority} are needed to move one.`,
+    `Partition ${partition} of '${topic}' has ${alive} of ${replicas.length} replicas alive; ${needed} are needed to move one.`,
     {
       hint: 'Bring the missing brokers back first: GET /v1/brokers shows them.',
       facts: { topic, partition, replicas: replicas.map(String) },

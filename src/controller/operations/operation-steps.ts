@@ -1,5 +1,6 @@
 import { storeId, type BrokerId, type GroupId, type Replica as ReplicaId } from '../../types/ids.ts'
 import { invariant } from '../../types/invariant.ts'
+import { majority } from '../../types/majority.ts'
 import type { PartitionPlacement } from '../../types/topic.ts'
 import type { GroupState } from '../../partition/routing/inspect.ts'
 import type { Metadata } from '../metadata/metadata.ts'
@@ -25,7 +26,7 @@ export function hasMajority(
   const isVoting = (broker: BrokerId) =>
     isAlive(broker) &&
     (storeOnRecord(placement, broker) ?? metadata.broker(broker)?.store) === metadata.presentStore(broker)
-  return placement.replicas.filter(isVoting).length * 2 > placement.replicas.length
+  return placement.replicas.filter(isVoting).length >= majority(placement.replicas.length)
 }
 
 /** Changes on behalf of a broker, for which any other one will do. A move that was asked for by itself waits for those it names. */

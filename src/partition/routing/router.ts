@@ -1,7 +1,7 @@
 import type { Clock } from '../../time/clock.ts'
 import type { BrokerId, GroupId } from '../../types/ids.ts'
 import { SynodError, type ErrorCode } from '../../errors.ts'
-import { majority } from '../../paxos/quorum.ts'
+import { majority } from '../../types/majority.ts'
 import { PeerLost, PeerUnreachable, type Transport } from '../../transport/transport.ts'
 import { PeerAbortSignals } from './peer-abort-signals.ts'
 import type { Registry } from '../hosting/registry.ts'

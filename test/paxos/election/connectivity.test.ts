@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { majority } from '../../../src/paxos/quorum.ts'
+import { majority } from '../../../src/types/majority.ts'
 import { DetectedCluster, type Reach } from '../detected-cluster.ts'
 import { seeded } from '../random.ts'
 

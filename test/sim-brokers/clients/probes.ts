@@ -1,5 +1,5 @@
 import type { PartitionPlacement, Topic } from '../../../src/types/topic.ts'
-import { majority } from '../../../src/paxos/quorum.ts'
+import { majority } from '../../../src/types/majority.ts'
 import type { Random } from '../../support/random.ts'
 import type { Clients } from './clients.ts'
 import { Producer } from './producer.ts'

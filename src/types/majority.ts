@@ -1,4 +1,4 @@
-import { invariant } from '../types/invariant.ts'
+import { invariant } from './invariant.ts'
 
 /**
  * Size of a quorum among `voterCount` voters: floor(N/2)+1. Any two such sets share a voter, also when N is even;
