@@ -1733,7 +1733,7 @@ components:
             type: string
             description: A broker.
             example: "1"
-          description: Brokers that are there and take part in no vote; the list of brokers says why.
+          description: Brokers that are reachable but excluded from voting. `GET /v1/brokers` gives the reasons.
       required:
         - id
         - broker
@@ -1767,10 +1767,10 @@ components:
             - draining
             - dead
             - fenced
-          description: "An outsider is there and takes part in no vote: its disk forgot something, or is another one."
+          description: "`fenced`: reachable, but excluded from voting because its store lost data or was replaced."
         reason:
           type: string
-          description: Why it is an outsider.
+          description: Why it is fenced.
         pendingStore:
           type: string
           description: The store that waits to take over the votes of the lost one.

@@ -139,7 +139,8 @@ export class ClusterBootstrap {
   async #meetMembers(members: readonly SeedStatus[]): Promise<string | undefined> {
     const { self, adoptAsLearner } = this.#options
     const member = members.find(
-      (one) => members.filter(({ clusterId }) => clusterId === one.clusterId).length >= majority(members.length),
+      (one) =>
+        members.filter(({ clusterId }) => clusterId === one.clusterId).length >= majority(members.length),
     )
     if (member === undefined)
       return `The seeds (brokers ${members.map(({ brokerId }) => brokerId).join(', ')}) belong to different clusters. List only members of the cluster that this broker should join.`

@@ -220,7 +220,9 @@ export class Core {
   /** The gate of every promise, acceptance, granted pre-vote and campaign. */
   get isVoter(): boolean {
     return (
-      this.hasVote && this.storeStatus !== undefined && mayVote(this.self, this.configuration, this.storeStatus)
+      this.hasVote &&
+      this.storeStatus !== undefined &&
+      mayVote(this.self, this.configuration, this.storeStatus)
     )
   }
 

@@ -41,7 +41,11 @@ class TrimmedLog extends SampleLog {
             checkpoints: [],
             lastSlot: slot(Math.max(last, this.lastSlot)),
           }
-        : { ...this.state, checkpoints: [...this.state.checkpoints, checkpoint], lastSlot: slot(this.lastSlot) }
+        : {
+            ...this.state,
+            checkpoints: [...this.state.checkpoints, checkpoint],
+            lastSlot: slot(this.lastSlot),
+          }
     return [
       ...parts.map((bytes, part): Write[] => [{ kind: 'rows', slot: checkpoint.slot, part, bytes }]),
       [{ kind: 'state', state: this.state }],

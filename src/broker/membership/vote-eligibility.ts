@@ -99,9 +99,7 @@ export class VoteEligibility {
   /** The store is damaged as a whole: the next start sets it aside. */
   async fence(damage: string): Promise<void> {
     const { store } = this.#options
-    await this.#write(() =>
-      store.notes.write('fenced', { storeId: store.identity.storeId, reason: damage }),
-    )
+    await this.#write(() => store.notes.write('fenced', { storeId: store.identity.storeId, reason: damage }))
   }
 
   /** Writes down what is new. */
@@ -124,7 +122,8 @@ export class VoteEligibility {
   #look(): void {
     if (this.#isStopped) return
     const { clock, lossDetector, fatal } = this.#options
-    if (lossDetector.hasUrgentNews || clock.nowMs() - this.#notedAtMs >= NOTE_EVERY_MS) this.#note().catch(fatal)
+    if (lossDetector.hasUrgentNews || clock.nowMs() - this.#notedAtMs >= NOTE_EVERY_MS)
+      this.#note().catch(fatal)
     this.#timer = clock.later(() => this.#look(), LOOK_EVERY_MS)
   }
 

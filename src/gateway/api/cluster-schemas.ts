@@ -76,7 +76,8 @@ export const clusterSchema = z
     brokerCount: count('Brokers of the cluster.'),
     aliveCount: count('Those that are alive.'),
     fencedBrokers: z.array(brokerText('A broker.')).openapi({
-      description: 'Brokers that are reachable but excluded from voting. `GET /v1/brokers` gives the reasons.',
+      description:
+        'Brokers that are reachable but excluded from voting. `GET /v1/brokers` gives the reasons.',
     }),
   })
   .openapi('Cluster')

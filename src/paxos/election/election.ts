@@ -120,7 +120,11 @@ export function onPreVote(core: Core, from: BrokerId, message: PreVote): void {
   const { attempt } = message
   const isBehind = message.commit < log.commit - core.tuning.maxLagSlots && attempt < WAIVING_ATTEMPT
   if (!isLeaderQuorumConnected(core) && !isBehind) {
-    core.send(from, { kind: 'preVoteGranted', configNumber: configuration.number, attempt, commit: log.commit }, 0)
+    core.send(
+      from,
+      { kind: 'preVoteGranted', configNumber: configuration.number, attempt, commit: log.commit },
+      0,
+    )
     // Only for a first attempt: one that goes on failing must not keep the one who could succeed from trying.
     if (core.preVoteRound === undefined && attempt === 1)
       postponePreVote(core, core.tuning.electionTimeoutMs / 2)

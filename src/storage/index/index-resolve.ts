@@ -194,7 +194,9 @@ async function chainAtEnd(base: KeyValue, changes: GroupChanges, log: FrozenLog)
   const { state, lastSlot, group } = log
   if (state !== undefined && lastSlot === emptyThrough(state)) return state.logStart.chain
   const run = changes.runs.at(-1) ?? (await runAtOrBelow(base, group, lastSlot))
-  return run !== undefined && run.last >= lastSlot && run.first <= lastSlot ? runEntry(run, lastSlot).chain : 0
+  return run !== undefined && run.last >= lastSlot && run.first <= lastSlot
+    ? runEntry(run, lastSlot).chain
+    : 0
 }
 
 /** The run with the highest first slot that is not above `slot`. */

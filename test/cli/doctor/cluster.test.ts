@@ -49,11 +49,7 @@ describe('doctor on a cluster', () => {
       judgeCluster({
         id: 'c',
         controller: '1',
-        brokers: [
-          broker('1'),
-          broker('2'),
-          broker('3', { state: 'fenced', reason: 'It lost.', ...changes }),
-        ],
+        brokers: [broker('1'), broker('2'), broker('3', { state: 'fenced', reason: 'It lost.', ...changes })],
       }).find(({ level }) => level === 'problem')
     assert.match(fenced({})?.sentence ?? '', /no vote: It lost\.$/)
     assert.match(fenced({})?.todo ?? '', /^Start it again/)

@@ -258,7 +258,13 @@ test('a campaign goes above every round that was met', () => {
   const replica = follower()
   see(replica, { dead: [1] })
   wake(replica)
-  replica.receive(1, { kind: 'preVoteRejected', configNumber: 1, attempt: 1, commit: slot(0), promised: ballot(7, 1) })
+  replica.receive(1, {
+    kind: 'preVoteRejected',
+    configNumber: 1,
+    attempt: 1,
+    commit: slot(0),
+    promised: ballot(7, 1),
+  })
   replica.receive(3, { kind: 'preVoteGranted', configNumber: 1, attempt: 1, commit: slot(0) })
   assert.deepEqual(replica.paxos.promised, ballot(8, 2))
 })

@@ -43,7 +43,11 @@ export class Shadow {
         )
       } else if (write.kind === 'entry') {
         const { slot } = write.entry
-        judge.demand(slot <= this.lastSlot + 1, 'holes', () => `slot ${slot} is written above ${this.lastSlot}`)
+        judge.demand(
+          slot <= this.lastSlot + 1,
+          'holes',
+          () => `slot ${slot} is written above ${this.lastSlot}`,
+        )
         this.entries.length = slot
         this.entries.push(write.entry)
       }
