@@ -63,7 +63,7 @@ class ComparedBroker {
         },
       },
       position: placeOf(group, this.groups.get(group)!),
-      told: (from, commitThere) => void this.told.push({ group, from, commit: commitThere }),
+      onCommitHint: (from, commitThere) => void this.told.push({ group, from, commit: commitThere }),
     }
   }
 }

@@ -9,7 +9,7 @@ import {
 import type { BrokerId, GroupId, Slot } from '../../types/ids.ts'
 import { InvariantError } from '../../types/invariant.ts'
 import type { Paxos } from '../../paxos/paxos.ts'
-import { majority } from '../../paxos/quorum.ts'
+import { majority } from '../../types/majority.ts'
 import { describeDifference, isSamePosition, type Difference } from './difference.ts'
 
 /** How often groups in which something was chosen are compared. */
@@ -119,7 +119,7 @@ export class ConsistencyChecks {
       const pair = this.#pair(replica, from)
       if (pair !== undefined) this.#hear(replica, pair, from, digest.kind, position)
       // It may vote in a configuration that this replica has not heard of.
-      else if (position.slot > replica.paxos.commit) replica.told(from, position.slot)
+      else if (position.slot > replica.paxos.commit) replica.onCommitHint(from, position.slot)
     }
   }
 

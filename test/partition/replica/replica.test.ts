@@ -187,11 +187,11 @@ test('what a start finds chosen is not told to others as held before it is appli
     listener: { stamp: () => {}, applied: () => {}, turnEnded: () => {}, roleChanged: () => {} },
   })
   const position = { group: replica.group, nextOffset: 0 }
-  assert.equal(replica.paxos.commit, through)
+  assert.equal(replica.paxos.commit, lastSlot)
   assert.deepEqual(replica.position, { ...position, slot: NO_SLOT, chain: FIRST_CHAIN })
-  replica.standing(ADMITTED.standing)
+  replica.onStoreStatus(ADMITTED.storeStatus)
   await turns(8)
-  assert.deepEqual(replica.position, { ...position, slot: through, chain: log[1]?.chain })
+  assert.deepEqual(replica.position, { ...position, slot: lastSlot, chain: log[1]?.chain })
 })
 
 test('a stop answers everybody and takes nothing more', async () => {
