@@ -7,6 +7,12 @@ interface Waiter<Value> {
   unlisten: (() => void) | undefined
 }
 
+export interface Timeout {
+  readonly clock: Pick<Clock, 'later'>
+  readonly ms: number
+  error(): Error
+}
+
 interface Limits {
   /** Once `max` callers are waiting, further ones are rejected with `error()`. */
   readonly total?: { readonly max: number; error(): Error }
@@ -33,7 +39,7 @@ export class Waiters<Key, Value = void> {
   }
 
   /** Waits until the key is woken or rejected. A timeout rejects with `timeout.error()`. */
-  wait(key: Key, timeout?: { clock: Pick<Clock, 'later'>; ms: number; error(): Error }): Promise<Value> {
+  wait(key: Key, timeout?: Timeout): Promise<Value> {
     return new Promise((resolve, reject) => {
       const waiter = this.#add(key, resolve, reject)
       waiter.timer = timeout?.clock.later(() => this.#remove(key, waiter).reject(timeout.error()), timeout.ms)

@@ -1,5 +1,4 @@
-import { slot, type BrokerId, type GroupId, type Replica as ReplicaId, type Slot } from '../../types/ids.ts'
-import { invariant } from '../../types/invariant.ts'
+import type { BrokerId, GroupId, Replica as ReplicaId, Slot } from '../../types/ids.ts'
 import type { AppliedPosition } from '../../types/digest.ts'
 import type { SynodError } from '../../errors.ts'
 import { Paxos } from '../../paxos/paxos.ts'
@@ -7,33 +6,20 @@ import type { Effect, Moment, PaxosEvent, Proposal } from '../../paxos/effects.t
 import type { LinkView } from '../../paxos/link-view.ts'
 import type { Message } from '../../paxos/messages.ts'
 import type { StoreStatus } from '../../paxos/may-vote.ts'
-import { ENTRY_KIND, type Entry, type EntryKind } from '../../paxos/state.ts'
-import { decodeRows } from '../../storage/index/checkpoint-rows.ts'
-import type { DamageReport, OffsetMark, Row } from '../../storage/log-store.ts'
+import { ENTRY_KIND, type EntryKind } from '../../paxos/state.ts'
+import type { DamageReport } from '../../storage/log-store.ts'
 import { notLeader } from '../routing/forward.ts'
+import { Applier } from './applier.ts'
+import { LeaderRequests } from './leader-requests.ts'
+import { Outbox } from './outbox.ts'
 import type { TurnTaker } from './loop.ts'
 import { Proposals, REFUSALS, type Waiting } from './proposals.ts'
-import { Reconfigurations, type Reconfigured } from './reconfigurations.ts'
-import { Transfers } from './transfers.ts'
 import type { HostedMachine, ReplicaHost, ReplicaListener, ReplicaOptions } from './replica-host.ts'
-import { readAndSend, readForRepair, readPartAndSend } from './serve.ts'
 
-interface Tap {
-  readonly to: BrokerId
-  readonly messages: Message[]
-  readonly onMessage: () => void
-}
-/** Messages that wait for a turn; more are dropped, which the protocol tolerates. */
+/** Messages above this limit are dropped, which the protocol tolerates. */
 export const INBOX_MAX = 20_000
-/** Reads that wait for their barrier; more are refused as 'overloaded'. */
-export const READS_MAX = 4_096
-/** People who speak the protocol by hand, at once. */
-export const TAPS_MAX = 16
 
-/**
- * The host of one Paxos group on this broker: carries its effects out in the order and under the conditions that
- * `effects.ts` demands, and feeds its state machine.
- */
+/** Runs one Paxos group on this broker: steps the core and executes its effects as `paxos/effects.ts` requires. */
 export class Replica<Result> implements TurnTaker {
   readonly group: GroupId
   readonly machine: HostedMachine<Result>
@@ -42,24 +28,12 @@ export class Replica<Result> implements TurnTaker {
   readonly #host: ReplicaHost
   readonly #listener: ReplicaListener<Result>
   readonly #inbox: PaxosEvent[] = []
-  /** Bounded by the core: one message a persist and follower, and a follower's window. */
-  readonly #gated: Extract<Effect, { kind: 'send' | 'serve' | 'serveReset' }>[] = []
   readonly #proposals: Proposals<Result>
-  readonly #reads = new Map<number, { resolve(slot: Slot): void; reject(error: SynodError): void }>()
-  readonly #transfers = new Transfers()
-  readonly #reconfigurations = new Reconfigurations()
-  readonly #taps = new Set<Tap>()
-  #durableId = 0
+  readonly #requests: LeaderRequests
+  readonly #outbox: Outbox
+  readonly #applier: Applier<Result>
   #repairedCount = 0
   #token = 0
-  /** A proposal whose way is being timed. */
-  #sampled: { readonly slot: Slot; readonly atMs: number } | undefined
-  #appliedSlot: Slot
-  #appliedChain: number
-  #logBytes: number
-  /** Marks whose checkpoint the core has not heard of yet. */
-  #untoldMarkCount = 0
-  /** Proposals wait because another voter or configuration is about to take over. */
   #isHolding = false
   #isStopped = false
 
@@ -70,45 +44,38 @@ export class Replica<Result> implements TurnTaker {
     this.#host = options.host
     this.#listener = options.listener
     this.#proposals = new Proposals(options.host.queued)
-    this.#appliedSlot = options.recovered.commit
-    this.#appliedChain = options.recovered.chainAtCommit
-    this.#logBytes = options.logBytes
-    this.paxos = new Paxos(
-      {
-        self: options.self,
-        tuning: options.tuning,
-        checksum: options.host.checksum,
-        bootNumber: options.host.bootNumber,
-      },
-      options.recovered,
-    )
+    const push = (event: PaxosEvent) => this.#push(event)
+    this.#requests = new LeaderRequests(options.host.loop.clock, push)
+    this.#outbox = new Outbox(options.host, options.group)
+    this.#applier = new Applier(options, this.#proposals, push)
+    const { self, tuning, recovered } = options
+    const { checksum, bootNumber } = options.host
+    this.paxos = new Paxos({ self, tuning, checksum, bootNumber }, recovered)
   }
 
   get appliedSlot(): Slot {
-    return this.#appliedSlot
+    return this.#applier.position.slot
   }
 
-  /** What this replica holds as of the slot applied last: other replicas are the same there. */
   get position(): AppliedPosition {
-    const { nextOffset } = this.machine
-    return { group: this.group, slot: this.#appliedSlot, chain: this.#appliedChain, nextOffset }
+    return this.#applier.position
   }
 
-  /** Bytes of all bodies applied so far, trimmed ones included: a function of the log. */
+  /** The size of all bodies applied so far, including trimmed ones. It is equal on all replicas. */
   get logBytes(): number {
-    return this.#logBytes
+    return this.#applier.logBytes
   }
 
   get isLeader(): boolean {
     return this.paxos.role === 'leader'
   }
 
-  /** A mark was applied, and its checkpoint is still being made: what the core says of checkpoints is about to change. */
+  /** A TRIM entry was applied, but `paxos.checkpoints` does not include its checkpoint yet. */
   get isMarking(): boolean {
-    return this.#untoldMarkCount > 0
+    return this.#applier.hasPendingSnapshot
   }
 
-  /** Entries that were damaged here and are whole again, since the start. */
+  /** Entries repaired since startup. */
   get repairedCount(): number {
     return this.#repairedCount
   }
@@ -122,22 +89,22 @@ export class Replica<Result> implements TurnTaker {
     this.#push({ kind: 'links', links })
   }
 
-  /** The store cannot give back what it holds of this group. */
+  /** The store found corrupt data of this group. */
   damaged({ entries, isStateLost }: DamageReport): void {
     this.#push({ kind: 'damaged', entries, isStateLost })
   }
 
-  /** Until it is told one that lets it vote it promises and accepts nothing. */
+  /** The replica promises and accepts nothing until it gets a status that allows it to vote. */
   onStoreStatus(storeStatus: StoreStatus): void {
     this.#push({ kind: 'storeStatus', storeStatus })
   }
 
-  /** Another broker knows everything up to `commit` to be chosen. */
+  /** A peer reports that all slots up to `commit` are chosen. */
   onCommitHint(from: BrokerId, commit: Slot): void {
     this.#push({ kind: 'commitHint', from, commit })
   }
 
-  /** Lets a turn end soon, for the owner's sake. */
+  /** Requests a turn, so that the listener's `turnEnded` runs soon. */
   wake(): void {
     if (!this.#isStopped) this.#host.loop.wake(this)
   }
@@ -147,41 +114,29 @@ export class Replica<Result> implements TurnTaker {
   }
 
   /**
-   * Hands leadership to another voter; resolves when that has begun. Until the other leads, or the attempt is given up, what
-   * is proposed waits. Errors: 'no-leader', 'not-enough-in-sync' when the target cannot lead now, 'overloaded' when another
-   * transfer is under way.
+   * Resolves when the transfer has started. Proposals are held until it ends. Errors: 'no-leader', 'overloaded' during
+   * another transfer, 'not-enough-in-sync' if the target cannot lead now.
    */
   transfer(to: BrokerId): Promise<void> {
-    if (this.#isStopped) return Promise.reject(REFUSALS.stopping())
-    const token = ++this.#token
-    const started = this.#transfers.ask(token, to)
-    this.#push({ kind: 'transfer', token, to })
-    return started
+    return this.#requests.transfer(to)
   }
 
   /**
-   * Changes who votes; resolves when the configuration with these voters is in force, at once when it is so already. A leader
-   * of it comes a moment later, here or elsewhere: `paxos.configuration.number` and `ballot.config` of the one that leads say
-   * so, and only then may the replicas of dropped voters be deleted (docs/protocol.md#reconfiguration). What is proposed meanwhile waits.
-   * With `after` it ends that configuration and no other ('etag-mismatch'), even when the voters stay.
-   * Errors: 'no-leader'; 'overloaded' when a transfer or another change is under way; 'not-enough-in-sync', also when a new
-   * voter does not learn yet or lags; 'malformed-request' for voters that can be none; 'outcome-unknown' after the time.
+   * Resolves when a configuration with these voters is in effect. Proposals are held meanwhile. Removed voters must
+   * keep their data until the new configuration has a leader (docs/protocol.md#reconfiguration).
+   * With `after`, ends exactly that configuration, even if the voters stay the same. Errors: see `leader-requests.ts`.
    */
-  reconfigure(voters: readonly ReplicaId[], timeoutMs: number, after?: number): Promise<Reconfigured> {
-    if (this.#isStopped) return Promise.reject(REFUSALS.stopping())
-    const token = ++this.#token
-    const done = this.#reconfigurations.ask(token, timeoutMs, this.#host.loop.clock)
-    this.#push({ kind: 'reconfigure', token, voters, after })
-    return done
+  reconfigure(voters: readonly ReplicaId[], timeoutMs: number, after?: number) {
+    return this.#requests.reconfigure(voters, timeoutMs, after)
   }
 
-  /** Who learns beside the voters of configuration `since`, perhaps this replica. The placement says it, at each start and change. */
+  /** Sets the learners of configuration `since`. Call this at startup and whenever the placement changes. */
   setLearners(replicas: readonly ReplicaId[], since?: number): void {
     this.#push({ kind: 'learners', replicas, since })
-    this.#lookAround()
+    this.#refreshLinks()
   }
 
-  /** Proposes a value; resolves with what the state machine made of it. Rejects with a SynodError that tells the outcome. */
+  /** Resolves with the state machine's result. Only the error 'outcome-unknown' means that the value may be stored. */
   propose(value: {
     kind: EntryKind
     recordCount: number
@@ -201,37 +156,16 @@ export class Replica<Result> implements TurnTaker {
   }
 
   /**
-   * Resolves when a quorum has confirmed that this replica leads, with the slot up to which all was chosen when it was asked;
-   * that much is applied then. Errors: 'no-leader', also from a new leader that does not know yet what it took over;
-   * 'overloaded'.
+   * Resolves with the commit index at the time of the call, once it is applied and a quorum has confirmed this leader.
+   * Errors: 'overloaded'; 'no-leader', also from a new leader that does not know its commit index yet.
    */
   readBarrier(): Promise<Slot> {
-    return new Promise((resolve, reject) => {
-      if (this.#isStopped) return reject(REFUSALS.stopping())
-      if (this.#reads.size >= READS_MAX) return reject(REFUSALS.full())
-      const token = ++this.#token
-      this.#reads.set(token, { resolve, reject })
-      this.#push({ kind: 'readIndex', token })
-    })
+    return this.#requests.readBarrier()
   }
 
-  /**
-   * Feeds one message and returns what goes back to its sender, as a person sees it who speaks the protocol by hand. What
-   * waits for the disk is waited for; an empty answer after `waitMs` means that the message changed nothing worth a word.
-   */
+  /** Delivers a message and returns the response, if one is sent within `waitMs`. Used by the JSON endpoints. */
   exchange(from: BrokerId, message: Message, waitMs: number): Promise<readonly Message[]> {
-    return new Promise((resolve, reject) => {
-      if (this.#taps.size >= TAPS_MAX) return reject(REFUSALS.full())
-      const tap: Tap = { to: from, messages: [], onMessage: () => done() }
-      const done = () => {
-        timer.cancel()
-        this.#taps.delete(tap)
-        resolve(tap.messages)
-      }
-      const timer = this.#host.loop.clock.later(done, waitMs)
-      this.#taps.add(tap)
-      this.receive(from, message)
-    })
+    return this.#outbox.tap(from, waitMs, () => this.receive(from, message))
   }
 
   takeTurn(moment: Moment): number | undefined {
@@ -241,13 +175,13 @@ export class Replica<Result> implements TurnTaker {
       for (const event of events) {
         if (event.kind === 'message') this.#host.pace.heard(this.group, event.message)
         this.#run(this.paxos.step(event, moment))
-        if (event.kind === 'checkpointed') this.#untoldMarkCount = Math.max(0, this.#untoldMarkCount - 1)
+        if (event.kind === 'checkpointed') this.#applier.snapshotDelivered()
       }
       const deadlineMs = this.paxos.deadlineMs
       if (deadlineMs !== undefined && deadlineMs <= moment.nowMs)
         this.#run(this.paxos.step({ kind: 'tick' }, moment))
       this.#proposals.expire(moment.nowMs)
-      if (this.#isHolding && !this.#hasToHold) this.#offerAgain()
+      if (this.#isHolding && !this.#mustHold) this.#offerAgain()
       this.#listener.turnEnded()
     } catch (error) {
       this.#host.fatal(error)
@@ -257,7 +191,7 @@ export class Replica<Result> implements TurnTaker {
 
   offerProposals(moment: Moment): number | undefined {
     if (this.#isStopped || this.#proposals.queuedCount === 0) return this.#nextTurnMs()
-    if (this.#hasToHold) {
+    if (this.#mustHold) {
       this.#isHolding = true
       return this.#nextTurnMs()
     }
@@ -265,12 +199,8 @@ export class Replica<Result> implements TurnTaker {
       const queue = this.#proposals.takeQueue()
       this.#host.stages.queue(moment.nowMs - queue[0]!.queuedAtMs)
       const offered = this.#listener.join?.(queue) ?? queue
-      this.#run(
-        this.paxos.step(
-          { kind: 'propose', proposals: offered.map((waiting) => this.#proposal(waiting)) },
-          moment,
-        ),
-      )
+      const proposals = offered.map((waiting) => this.#proposal(waiting))
+      this.#run(this.paxos.step({ kind: 'propose', proposals }, moment))
       this.#listener.turnEnded()
     } catch (error) {
       this.#host.fatal(error)
@@ -278,25 +208,22 @@ export class Replica<Result> implements TurnTaker {
     return this.#nextTurnMs()
   }
 
-  /** Answers everybody who waits and takes no more turns. */
+  /** Rejects all pending requests and leaves the loop. */
   stop(error: SynodError): void {
     this.#isStopped = true
     this.#host.loop.remove(this)
-    this.#host.snapshots.drop(this)
+    this.#host.snapshots.drop(this.#applier)
     this.#proposals.stop(error)
-    this.#transfers.stop(error)
-    this.#reconfigurations.stop(error)
-    for (const read of this.#reads.values()) read.reject(error)
-    this.#reads.clear()
+    this.#requests.stop(error)
   }
 
-  /** Somebody is about to lead, perhaps this replica again: then what waits need not ask again. */
-  get #hasToHold(): boolean {
+  /** Leadership is changing. If this replica wins, held proposals need no retry. */
+  get #mustHold(): boolean {
     const { paxos } = this
     return paxos.transferTarget !== undefined || paxos.isReconfiguring || paxos.role === 'candidate'
   }
 
-  /** The handover is over. Where it came off nothing waits any more. */
+  /** The leader change has ended. If this replica lost, its queue is already empty. */
   #offerAgain(): void {
     this.#isHolding = false
     const { deadlineMs } = this.#proposals
@@ -318,10 +245,10 @@ export class Replica<Result> implements TurnTaker {
   }
 
   #run(effects: readonly Effect[]): void {
-    for (const effect of effects) this.#carryOut(effect)
+    for (const effect of effects) this.#execute(effect)
   }
 
-  #carryOut(effect: Effect): void {
+  #execute(effect: Effect): void {
     switch (effect.kind) {
       case 'persist':
         if (effect.writes[0]?.kind === 'repair') this.#repairedCount++
@@ -332,151 +259,46 @@ export class Replica<Result> implements TurnTaker {
           onDurable: () => this.#durable(effect.id),
         })
       case 'send':
-        if (effect.after <= this.#durableId) this.#send(effect.to, effect.message)
-        else this.#gated.push(effect)
-        return
+      case 'serve':
+      case 'serveRepair':
+      case 'serveReset':
+        return this.#outbox.add(effect)
       case 'apply':
-        return this.#applyAll(effect.entries)
+        return this.#applier.applyAll(effect.entries)
       case 'appended':
-        this.#sampled ??= { slot: effect.slot, atMs: this.#host.loop.clock.nowMs() }
+        this.#applier.sample(effect.slot)
         return this.#proposals.appended(effect.token, effect.slot, this.paxos.ballot)
       case 'refused':
         return this.#proposals.refused(effect.token, effect.reason)
       case 'readReady':
-        this.#reads.get(effect.token)?.resolve(effect.slot)
-        this.#reads.delete(effect.token)
-        return
       case 'readRefused':
-        this.#reads.get(effect.token)?.reject(REFUSALS['not-leader']())
-        this.#reads.delete(effect.token)
-        return
       case 'transferStarted':
-        return this.#transfers.started(effect.token)
       case 'transferRefused':
-        return this.#transfers.refused(effect.token, effect.reason)
       case 'reconfigured':
-        return this.#reconfigurations.done(effect.token, effect.number)
       case 'reconfigureRefused':
-        return this.#reconfigurations.refused(effect.token, effect.reason)
+        return this.#requests.settle(effect)
       case 'configured':
-        return this.#lookAround()
-      case 'serve':
-        if (effect.after <= this.#durableId) void readAndSend(this.#host, this.group, effect)
-        else this.#gated.push(effect)
-        return
-      case 'serveRepair':
-        void readForRepair(this.#host, this.group, effect)
-        return
-      case 'serveReset':
-        if (effect.after <= this.#durableId) void readPartAndSend(this.#host, this.group, effect)
-        else this.#gated.push(effect)
-        return
+        return this.#refreshLinks()
       case 'reset':
-        return this.#reset(effect)
+        return this.#applier.reset(effect)
       case 'role':
         return this.#roleChanged(effect)
     }
   }
 
-  /** Of brokers that are among its voters or learners only now, it has not been told. */
-  #lookAround(): void {
+  /** The core has no link information yet about voters or learners that were just added. */
+  #refreshLinks(): void {
     const links = this.#host.links()
     if (links !== undefined) this.links(links)
   }
 
-  #send(to: BrokerId, message: Message): void {
-    if (message.kind !== 'syncRequest') return this.#sendNow(to, message)
-    this.#host.pace.ask(this.group, message, () => this.#sendNow(to, message))
-  }
-
-  #sendNow(to: BrokerId, message: Message): void {
-    for (const tap of this.#taps) {
-      if (tap.to !== to) continue
-      tap.messages.push(message)
-      tap.onMessage()
-    }
-    this.#host.send(to, this.group, message)
-  }
-
   #durable(id: number): void {
     if (this.#isStopped) return
-    invariant(id === this.#durableId + 1, 'Persists of a group become durable in the order of their ids.', id)
-    this.#durableId = id
-    this.#release()
+    this.#outbox.durable(id)
     this.#push({ kind: 'persisted', id })
   }
 
-  /** Carries out what waited for a persist. A later effect may wait for less than an earlier one, so all are looked at. */
-  #release(): void {
-    for (const effect of this.#gated.splice(0)) this.#carryOut(effect)
-  }
-
-  #applyAll(entries: readonly Entry[]): void {
-    const { loop, stages } = this.#host
-    const startedAtMs = loop.clock.nowMs()
-    for (const entry of entries) this.#apply(entry)
-    const nowMs = loop.clock.nowMs()
-    stages.apply(nowMs - startedAtMs)
-    if (this.#sampled === undefined || this.#appliedSlot < this.#sampled.slot) return
-    stages.replication(nowMs - this.#sampled.atMs)
-    this.#sampled = undefined
-  }
-
-  #apply(entry: Entry): void {
-    invariant(entry.slot === this.#appliedSlot + 1, 'Slots are applied one after the other.', entry.slot)
-    this.#appliedSlot = entry.slot
-    this.#appliedChain = entry.chain
-    this.#logBytes += entry.body.length
-    const result = this.machine.apply(entry)
-    // Told first: what an entry makes others write (a new partition's first state) is queued before the index may say so.
-    this.#listener.applied(entry, result)
-    const { mark } = this.machine
-    this.#indexApplied(mark === undefined ? [] : [mark], this.machine.takeRows())
-    if (entry.kind === ENTRY_KIND.TRIM) this.#tellCheckpoint(entry.slot)
-    this.#proposals.applied(entry.slot, entry.origin, result)
-    this.#host.applied(this.position)
-  }
-
-  #indexApplied(marks: readonly OffsetMark[], rows: readonly Row[], isReset = false): void {
-    const { nextOffset, lastAppendedAtMs } = this.machine
-    this.#host.store.indexApplied({
-      group: this.group,
-      slot: this.#appliedSlot,
-      nextOffset,
-      lastAppendedAtMs,
-      logBytes: this.#logBytes,
-      marks,
-      rows,
-      isReset,
-    })
-  }
-
-  /** What the machine is right after a mark, before any later entry changes it. */
-  #tellCheckpoint(at: Slot): void {
-    const rows = this.machine.allRows?.()
-    if (rows === undefined) return
-    const { nextOffset: offset, lastAppendedAtMs } = this.machine
-    const machine = { offset, lastAppendedAtMs, logBytes: this.#logBytes }
-    this.#untoldMarkCount++
-    this.#host.snapshots.take(this, { slot: at, machine, rows }, (whole) => this.#push(whole))
-  }
-
-  #reset({ checkpoint, parts }: Extract<Effect, { kind: 'reset' }>): void {
-    const rows = decodeRows(parts)
-    this.#appliedSlot = slot(checkpoint.slot - 1)
-    this.#appliedChain = checkpoint.chain
-    this.#logBytes = checkpoint.logBytes
-    const { offset: nextOffset, lastAppendedAtMs } = checkpoint
-    this.machine.restore(rows, { slot: this.#appliedSlot, nextOffset, lastAppendedAtMs })
-    this.#indexApplied([], rows, true)
-    this.#host.snapshots.drop(this)
-    this.#untoldMarkCount = 0
-    this.#proposals.passedOver(this.#appliedSlot)
-    this.#host.applied(this.position)
-    this.#listener.wasReset?.()
-  }
-
-  /** What waits was never appended, for certain. Who asks again finds the one who was promised most likely leading. */
+  /** Queued proposals were never appended, so a retry is safe. The owner of the promised ballot probably leads. */
   #roleChanged(effect: Extract<Effect, { kind: 'role' }>): void {
     if (effect.role !== 'leader' && effect.role !== 'candidate') {
       const { broker } = this.paxos.promised

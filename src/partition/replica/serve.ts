@@ -7,68 +7,26 @@ import type { Message } from '../../paxos/messages.ts'
 import type { LogStore } from '../../storage/log-store.ts'
 import { DamagedEntryError, DamagedIndexError, TrimmedSlotError } from '../../storage/storage-errors.ts'
 
-/** Bytes of chosen entries in one SyncChunk (docs/protocol.md#synchronize). */
+/** The size limit of the entries in one SyncChunk (docs/protocol.md#synchronize). */
 export const SYNC_CHUNK_BYTES_MAX = 1024 * 1024
 
-/** What a pull is answered with, and where. */
-export interface ServingHost {
+type Request = Extract<Effect, { kind: 'serve' | 'serveReset' | 'serveRepair' }>
+
+interface ServingHost {
   readonly store: LogStore
   send(to: BrokerId, group: GroupId, message: Message): void
   fatal(error: unknown): void
 }
 
 /**
- * Answers a pull from the store: chosen entries only, so it may come late or twice. A group deleted meanwhile stays silent, and
- * so does one that was trimmed: asked once more, it answers with a checkpoint.
+ * Responds to a peer's request with data from the store. If the data was trimmed, deleted or damaged in the meantime,
+ * there is no response: the peer retries and then gets a checkpoint, or asks another replica. The store itself reports
+ * the damage.
  */
-export async function readAndSend(
-  host: ServingHost,
-  group: GroupId,
-  pull: Pick<Extract<Effect, { kind: 'serve' }>, 'to' | 'fromSlot' | 'commit'>,
-): Promise<void> {
-  const { to, fromSlot, commit } = pull
-  await answer(host, async () => {
-    const entries = await host.store.readEntries(group, slot(fromSlot), commit, SYNC_CHUNK_BYTES_MAX)
-    if (entries.length > 0) host.send(to, group, { kind: 'syncChunk', fromSlot, entries, commit })
-  })
-}
-
-/** Sends a copy of an entry to one whose own is damaged, if the store holds that very entry. */
-export async function readForRepair(
-  host: ServingHost,
-  group: GroupId,
-  wanted: Omit<Extract<Effect, { kind: 'serveRepair' }>, 'kind'>,
-): Promise<void> {
-  const { to, origin, chain } = wanted
-  await answer(host, async () => {
-    const [entry] = await host.store.readEntries(group, wanted.slot, wanted.slot, 1)
-    if (entry?.chain === chain && sameBallot(entry.origin, origin))
-      host.send(to, group, { kind: 'repairResponse', entry })
-  })
-}
-
-/** As `readAndSend`, for one part of a checkpoint. */
-export async function readPartAndSend(
-  host: ServingHost,
-  group: GroupId,
-  pull: Pick<Extract<Effect, { kind: 'serveReset' }>, 'to' | 'checkpoint' | 'part'>,
-): Promise<void> {
-  const { to, checkpoint, part } = pull
-  await answer(host, async () => {
-    const isEmpty = checkpoint.partCount === 0
-    const rows = isEmpty ? new Uint8Array(0) : await host.store.readPart(group, checkpoint.slot, part)
-    if (rows !== undefined)
-      host.send(to, group, { kind: 'syncReset', checkpoint, part, rows, crc: crc32(rows) })
-  })
-}
-
-/**
- * Silence makes the one who asks turn to another replica: a group deleted meanwhile has nothing to say, and what is damaged
- * here the store has told already: entries to the replica, the index to the operator and the next start, which rebuilds it.
- */
-async function answer(host: ServingHost, read: () => Promise<void>): Promise<void> {
+export async function serve(host: ServingHost, group: GroupId, request: Request): Promise<void> {
   try {
-    await read()
+    const response = await read(host.store, group, request)
+    if (response !== undefined) host.send(request.to, group, response)
   } catch (error) {
     if (error instanceof TrimmedSlotError) return
     if (error instanceof Error && 'code' in error && error.code === 'not-found') return
@@ -76,7 +34,29 @@ async function answer(host: ServingHost, read: () => Promise<void>): Promise<voi
   }
 }
 
-/** What this broker's disk cannot give back: entries, or the rows of the index by which they are found. Others may. */
+async function read(store: LogStore, group: GroupId, request: Request): Promise<Message | undefined> {
+  switch (request.kind) {
+    case 'serve': {
+      // These entries are chosen, so a late or repeated response is harmless.
+      const { fromSlot, commit } = request
+      const entries = await store.readEntries(group, slot(fromSlot), commit, SYNC_CHUNK_BYTES_MAX)
+      return entries.length > 0 ? { kind: 'syncChunk', fromSlot, entries, commit } : undefined
+    }
+    case 'serveRepair': {
+      const [entry] = await store.readEntries(group, request.slot, request.slot, 1)
+      const isSameEntry = entry?.chain === request.chain && sameBallot(entry.origin, request.origin)
+      return isSameEntry ? { kind: 'repairResponse', entry } : undefined
+    }
+    case 'serveReset': {
+      const { checkpoint, part } = request
+      const isEmpty = checkpoint.partCount === 0
+      const rows = isEmpty ? new Uint8Array(0) : await store.readPart(group, checkpoint.slot, part)
+      return rows && { kind: 'syncReset', checkpoint, part, rows, crc: crc32(rows) }
+    }
+  }
+}
+
+/** Whether the error reports corrupt entries or index rows on this broker. Other replicas may have intact copies. */
 export function isDamagedHere(error: unknown): boolean {
   return error instanceof DamagedEntryError || error instanceof DamagedIndexError
 }

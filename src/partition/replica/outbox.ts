@@ -1,0 +1,66 @@
+import type { Effect } from '../../paxos/effects.ts'
+import type { Message } from '../../paxos/messages.ts'
+import type { BrokerId, GroupId } from '../../types/ids.ts'
+import { invariant } from '../../types/invariant.ts'
+import { REFUSALS } from './proposals.ts'
+import type { ReplicaHost } from './replica-host.ts'
+import { serve } from './serve.ts'
+
+/** The limit of concurrent `Replica.exchange` calls. */
+export const TAPS_MAX = 16
+
+type Outgoing = Extract<Effect, { kind: 'send' | 'serve' | 'serveReset' | 'serveRepair' }>
+
+/** Sends the messages of one replica, each only after the write that it depends on is durable. */
+export class Outbox {
+  readonly #host: ReplicaHost
+  readonly #group: GroupId
+  /** The core bounds this list: one message per write and follower, within the follower's window. */
+  readonly #held: Outgoing[] = []
+  readonly #taps = new Set<(to: BrokerId, message: Message) => void>()
+  #durableId = 0
+
+  constructor(host: ReplicaHost, group: GroupId) {
+    this.#host = host
+    this.#group = group
+  }
+
+  add(effect: Outgoing): void {
+    if (effect.kind !== 'serveRepair' && effect.after > this.#durableId) this.#held.push(effect)
+    else if (effect.kind === 'send') this.#send(effect.to, effect.message)
+    else void serve(this.#host, this.#group, effect)
+  }
+
+  durable(id: number): void {
+    invariant(id === this.#durableId + 1, 'Persists of a group become durable in the order of their ids.', id)
+    this.#durableId = id
+    // A later message may depend on an earlier write, so check them all.
+    for (const effect of this.#held.splice(0)) this.add(effect)
+  }
+
+  /** Calls `trigger`, then resolves with the next message to `peer`, or with none after `waitMs`. */
+  tap(peer: BrokerId, waitMs: number, trigger: () => void): Promise<readonly Message[]> {
+    return new Promise((resolve, reject) => {
+      if (this.#taps.size >= TAPS_MAX) return reject(REFUSALS.full())
+      const tap = (to: BrokerId, message?: Message) => {
+        if (to !== peer) return
+        timer.cancel()
+        this.#taps.delete(tap)
+        resolve(message === undefined ? [] : [message])
+      }
+      const timer = this.#host.loop.clock.later(() => tap(peer), waitMs)
+      this.#taps.add(tap)
+      trigger()
+    })
+  }
+
+  #send(to: BrokerId, message: Message): void {
+    if (message.kind !== 'syncRequest') return this.#sendNow(to, message)
+    this.#host.pace.ask(this.#group, message, () => this.#sendNow(to, message))
+  }
+
+  #sendNow(to: BrokerId, message: Message): void {
+    for (const tap of this.#taps) tap(to, message)
+    this.#host.send(to, this.#group, message)
+  }
+}
