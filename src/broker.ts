@@ -1,5 +1,6 @@
 import { randomUUID } from 'node:crypto'
 import { uptime } from 'node:os'
+import { IncompatibleVersionError } from './types/feature-level.ts'
 import { httpUrl } from './types/http-url.ts'
 import type { BrokerId } from './types/ids.ts'
 import { Composition } from './broker/composition.ts'
@@ -131,7 +132,8 @@ class Broker implements RunningBroker {
         void this.stop()
       },
       onFatal: (error) => {
-        logger.error({ error }, 'The broker stops: it cannot go on safely.')
+        if (error instanceof IncompatibleVersionError) logger.error({}, error.message)
+        else logger.error({ error }, 'The broker stops: it cannot go on safely.')
         this.#markDone(error)
       },
     })

@@ -8,6 +8,7 @@ import { didYouMean, firstOfEach, sentencesOfIssue } from './config/sentences.ts
 import { parseSeed, readSecret } from './config/values.ts'
 import type { ListenAddress, Seed } from './config/values.ts'
 import { SynodError } from './errors.ts'
+import type { LevelRange } from './types/feature-level.ts'
 import { brokerId } from './types/ids.ts'
 import type { BrokerId } from './types/ids.ts'
 import { isLoopback } from './types/loopback.ts'
@@ -37,6 +38,9 @@ export interface BrokerConfig {
   readonly leaderBalance: 'on' | 'off'
   /** Undefined: a broker that is gone is waited for. */
   readonly replaceAfterMs: number | undefined
+  readonly upgrade: { readonly hold: boolean; readonly delayMs: number }
+  /** Not settings: tests use them to imitate another version and to trim the metadata's log early. */
+  readonly overrides?: { readonly levels?: LevelRange; readonly checkpointEntries?: number }
   readonly memory: MemoryShares
   readonly logLevel: 'debug' | 'info' | 'warn' | 'error'
   readonly insecure: boolean
@@ -169,6 +173,7 @@ function check(settings: Settings): BrokerConfig {
     seeds,
     clusterSecret: secret,
     replaceAfterMs: settings.replaceAfterMs,
+    upgrade: settings.upgrade,
     memory: memoryShares(memoryBytes ?? MEMORY_BYTES_MIN),
     publicUrl: settings.publicUrl?.replace(/\/+$/, ''),
     failureDomain: settings.failureDomain === '' ? `broker-${id}` : settings.failureDomain,

@@ -31,6 +31,7 @@ export const ERROR_CODES = [
   'reassignment-in-progress',
   'would-lose-quorum',
   'operation-ended',
+  'upgrade-unfinished',
   'offset-mismatch',
   'etag-mismatch',
   'offset-out-of-range',
@@ -85,4 +86,13 @@ export class SynodError extends Error {
     this.facts = more.facts ?? {}
     this.retryAfterMs = more.retryAfterMs
   }
+}
+
+/** Call this with `metadata.level` before proposing data that brokers below level `needed` cannot read. */
+export function requireLevel(active: number, needed: number, feature: string): void {
+  if (active >= needed) return
+  throw new SynodError(
+    'upgrade-unfinished',
+    `${feature} needs feature level ${needed}, but the cluster is at level ${active}.`,
+  )
 }

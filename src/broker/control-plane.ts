@@ -66,6 +66,7 @@ export class ControlPlane {
       self,
       start,
       host,
+      ...options.config.overrides,
       onEvent: (event) => this.#carryOut(event),
       onLeaderChange: () => {
         registry.leaderChanges.wake(CONTROLLER_GROUP)
@@ -115,7 +116,11 @@ export class ControlPlane {
   open(): void {
     const { registry, hosting } = this.#options.engine
     registry.addReplica(this.group.replica)
-    hosting.openAll(this.group.metadata.topics())
+    const { metadata, replica } = this.group
+    // A crash may have come between a reset to a checkpoint and the creation of the replicas that it places here.
+    if (replica.appliedSlot < replica.paxos.logStart.slot)
+      for (const topic of metadata.topics()) hosting.altered(topic)
+    else hosting.openAll(metadata.topics())
     this.followAddresses()
     this.#duties.start()
   }
@@ -153,6 +158,7 @@ export class ControlPlane {
       internalPort: addresses.internal.port,
       failureDomain: config.failureDomain === '' ? `broker-${broker}` : config.failureDomain,
       version: VERSION,
+      levels: this.group.metadata.supportedLevels,
     }
     await this.services.directory.register(info, isUnheard)
   }

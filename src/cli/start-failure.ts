@@ -1,3 +1,4 @@
+import { IncompatibleVersionError } from '../types/feature-level.ts'
 import { CommandError, EXIT } from './exit-codes.ts'
 
 /** Those with which a broker opens its ports: a name has to be looked up first. */
@@ -9,7 +10,8 @@ export function asCommandError(error: unknown): CommandError {
   const has = (...codes: string[]): boolean => chain.some((each) => codes.includes(codeOf(each)))
   const sentence = chain[0]?.message ?? String(error)
   if (error instanceof CommandError) return error
-  if (has('invalid-config')) return failed(EXIT.usage, sentence, error)
+  if (has('invalid-config') || error instanceof IncompatibleVersionError)
+    return failed(EXIT.usage, sentence, error)
   const listening = chain.find((each) => 'syscall' in each && LISTEN_CALLS.includes(String(each.syscall)))
   if (listening !== undefined) return failed(EXIT.unavailable, listenSentence(listening), error)
   const isStoreError = chain.some(

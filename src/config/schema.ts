@@ -99,6 +99,19 @@ export const SCHEMA = z.strictObject({
     .max(2_592_000_000)
     .optional()
     .describe('A broker that is gone for so long gets its replicas rebuilt on others. Default: never.'),
+  upgrade: z
+    .strictObject({
+      hold: z
+        .boolean()
+        .default(false)
+        .describe('Never raise the feature level automatically, so that a downgrade stays possible.'),
+      delayMs: z
+        .int()
+        .min(0)
+        .default(600_000)
+        .describe('Raise the feature level after all brokers have supported a higher one for this long.'),
+    })
+    .prefault({}),
   memory: z
     .string()
     .default('1GiB')

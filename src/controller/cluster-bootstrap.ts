@@ -191,7 +191,8 @@ export async function spreadConfiguration(
   options: Pick<ClusterBootstrapOptions, 'self' | 'ask' | 'tell' | 'pause' | 'isStopped'>,
 ): Promise<void> {
   const waiting = new Map(configuration.voters.map((voter) => [voter.broker, voter.store]))
-  waiting.delete(options.self.brokerId)
+  // A broker that joined later may know the first configuration from a checkpoint.
+  if (!waiting.delete(options.self.brokerId)) return
   for (
     let pauseMs = RETRY_MS;
     waiting.size > 0 && !options.isStopped();

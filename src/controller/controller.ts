@@ -1,8 +1,10 @@
+import { unsupportedLevel } from '../types/feature-level.ts'
 import type { BrokerId, TopicId } from '../types/ids.ts'
 import type { Topic } from '../types/topic.ts'
 import type { TopicConfig } from '../types/topic-settings.ts'
 import { DEFAULT_TOPIC_CONFIG } from '../types/topic-settings.ts'
 import { SynodError } from '../errors.ts'
+import { finishUpgrade } from './level-raiser.ts'
 import { PARTITIONS_PER_TOPIC_MAX, REPLICATION_FACTOR_MAX, type Command } from './metadata/commands.ts'
 import type { MetadataGroup } from './metadata/metadata-group.ts'
 import type { MetadataOutcome } from './metadata/outcomes.ts'
@@ -73,8 +75,12 @@ export class Controller {
   /** The first command of all gives the metadata the name that the stores already have. */
   async #nameCluster(): Promise<void> {
     const { group, clusterId } = this.#options
-    if (group.metadata.clusterId === '')
-      await group.submit({ kind: 'formCluster', clusterId: clusterId() }, COMMAND_TIMEOUT_MS)
+    if (group.metadata.clusterId !== '') return
+    const level = group.metadata.supportedLevels.min
+    await group.submit(
+      { kind: 'formCluster', clusterId: clusterId(), level, founders: group.voters },
+      COMMAND_TIMEOUT_MS,
+    )
   }
 
   #command(request: Exclude<ControllerRequest, { kind: 'position' }>): Command {
@@ -85,6 +91,8 @@ export class Controller {
         return { ...request, startedAtMs: wallMs() }
       case 'cancelOperation':
         return { ...request, atMs: wallMs() }
+      case 'finishUpgrade':
+        return finishUpgrade(group.metadata, group.voters)
       case 'activateBroker':
         return request
       case 'registerBroker':
@@ -247,6 +255,10 @@ function throwIfRefused(outcome: MetadataOutcome): void {
           facts: { removed: true },
         },
       )
+    case 'level-unsupported':
+      throw new SynodError('internal', unsupportedLevel(outcome.level, outcome.supported).message, {
+        facts: { incompatible: true },
+      })
     case 'exists-different':
       throw new SynodError(
         'topic-config-differs',

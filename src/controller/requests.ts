@@ -1,7 +1,7 @@
 import type { BrokerId, TopicId } from '../types/ids.ts'
 import type { BrokerInfo } from '../types/topic.ts'
 import type { TopicConfig } from '../types/topic-settings.ts'
-import type { OperationSpec } from './metadata/operation-schema.ts'
+import type { OperationSpec } from './metadata/commands.ts'
 
 /** What any broker asks of the controller, whichever broker that is at the moment. Travels as JSON. */
 export type ControllerRequest =
@@ -29,6 +29,7 @@ export type ControllerRequest =
   | { readonly kind: 'startOperation'; readonly requestId: string; readonly wish: OperationSpec }
   | { readonly kind: 'cancelOperation'; readonly operation: string }
   | { readonly kind: 'activateBroker'; readonly broker: BrokerId }
+  | { readonly kind: 'finishUpgrade' }
   /** Up to where must the metadata be applied to know all that was decided before this was asked? */
   | { readonly kind: 'position' }
 

@@ -1,4 +1,8 @@
+import type { FeatureLevel } from './feature-level.ts'
+
 interface Described {
+  /** The feature level that introduced the setting. Below it, only the default is accepted. */
+  readonly level: FeatureLevel
   /** Shown in the API reference, the generated clients and the manual. */
   readonly doc: string
   /** Chosen when the topic is created, and never changed. */
@@ -26,11 +30,12 @@ const UNBOUNDED = Number.MAX_SAFE_INTEGER
  * Every setting of a topic. The type, the API schema, the command schema, the checks and the manual's table derive from it.
  *
  * Commands that were stored before a setting existed get its default, so the default of a new setting must keep the old behaviour.
- * Brokers check bounds when they apply a command, so changing a bound changes what a stored log means.
+ * A broker stops at a stored value outside its bounds, so never narrow a bound, and widen one only behind a feature level.
  */
 export const TOPIC_SETTINGS = {
   retentionMs: {
     kind: 'number',
+    level: 1,
     default: null,
     min: 1_000,
     max: UNBOUNDED,
@@ -39,6 +44,7 @@ export const TOPIC_SETTINGS = {
   },
   retentionBytes: {
     kind: 'number',
+    level: 1,
     default: null,
     min: MIB,
     max: UNBOUNDED,
@@ -47,18 +53,21 @@ export const TOPIC_SETTINGS = {
   },
   cleanup: {
     kind: 'word',
+    level: 1,
     default: 'delete',
     words: ['delete', 'none'],
     doc: '`none` turns retention off: only an explicit trim removes records.',
   },
   onFull: {
     kind: 'word',
+    level: 1,
     default: 'trim',
     words: ['trim', 'reject'],
     doc: 'Whether a partition that has reached retentionBytes trims its oldest records, or rejects new ones with `topic-full`.',
   },
   recordBytesMax: {
     kind: 'number',
+    level: 1,
     default: MIB,
     min: 1,
     max: MIB,
@@ -67,6 +76,7 @@ export const TOPIC_SETTINGS = {
   // A delay shorter than one heartbeat cannot be measured.
   maxLagMs: {
     kind: 'number',
+    level: 1,
     default: 10_000,
     min: 100,
     max: HOUR_MS,
@@ -74,6 +84,7 @@ export const TOPIC_SETTINGS = {
   },
   maxLagSlots: {
     kind: 'number',
+    level: 1,
     default: 1_000,
     min: 1,
     max: 1_000_000,
@@ -81,6 +92,7 @@ export const TOPIC_SETTINGS = {
   },
   minInSync: {
     kind: 'number',
+    level: 1,
     default: null,
     min: 1,
     max: 7,
@@ -90,6 +102,7 @@ export const TOPIC_SETTINGS = {
   // Replicas detect duplicates from their log alone. The window is not in that log, so a change would reach them at different slots.
   dedupWindowMs: {
     kind: 'number',
+    level: 1,
     default: 600_000,
     min: 1_000,
     max: 7 * 24 * HOUR_MS,
@@ -98,13 +111,14 @@ export const TOPIC_SETTINGS = {
   },
   dedupWindowCount: {
     kind: 'number',
+    level: 1,
     default: 100_000,
     min: 1,
     max: 500_000,
     isFixed: true,
     doc: 'How many idempotency keys a partition remembers.',
   },
-  closed: { kind: 'flag', default: false, doc: 'A closed topic takes no more records.' },
+  closed: { kind: 'flag', level: 1, default: false, doc: 'A closed topic takes no more records.' },
 } as const satisfies Record<string, TopicSetting>
 
 export type SettingName = keyof typeof TOPIC_SETTINGS
@@ -122,7 +136,7 @@ export type TopicConfig = { readonly [Name in SettingName]: ValueOf<(typeof TOPI
 
 export const SETTING_NAMES = Object.keys(TOPIC_SETTINGS) as readonly SettingName[]
 
-/** An object with one member per setting. The caller vouches that `derive` gives each member its type in `Result`. */
+/** An object with one member per setting. The caller must ensure that `derive` gives each member its type in `Result`. */
 export function mapSettings<Result extends Record<SettingName, unknown>>(
   derive: (setting: TopicSetting, name: SettingName) => unknown,
 ): Result {

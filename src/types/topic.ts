@@ -1,3 +1,4 @@
+import type { LevelRange } from './feature-level.ts'
 import type { BrokerId, GroupId, Replica, TopicId } from './ids.ts'
 import type { TopicConfig } from './topic-settings.ts'
 
@@ -51,6 +52,8 @@ export interface BrokerInfo {
   readonly internalPort: number
   readonly failureDomain: string
   readonly version: string
+  /** The feature levels that it supports. Absent if it registered before levels existed, which means level 1. */
+  readonly levels?: LevelRange | undefined
   /** It runs on this store now, which waits to be given the votes of the registered one. */
   readonly pendingStore?: string | undefined
 }

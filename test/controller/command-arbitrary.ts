@@ -3,9 +3,8 @@ import { brokerId, groupId, storeId, type BrokerId } from '../../src/types/ids.t
 import type { BrokerInfo, Member, PartitionPlacement } from '../../src/types/topic.ts'
 import { DEFAULT_TOPIC_CONFIG, type TopicConfig } from '../../src/types/topic-settings.ts'
 import { ENTRY_KIND, type Entry } from '../../src/paxos/state.ts'
-import { encodeCommand } from '../../src/controller/metadata/commands.ts'
-import type { AlterTopic, AskedTopic, Command, CreateTopic } from '../../src/controller/metadata/commands.ts'
-import type { OperationCommand, OperationSpec } from '../../src/controller/metadata/operation-schema.ts'
+import { encodeCommand } from '../../src/controller/metadata/command-codec.ts'
+import type { CommandOf, Command, OperationSpec } from '../../src/controller/metadata/commands.ts'
 import { entryAt, noopAt } from '../partition/entries.ts'
 
 export function brokerInfo(id: number, change: Partial<BrokerInfo> = {}): BrokerInfo {
@@ -40,11 +39,11 @@ export interface TopicMaking {
   readonly name: string
   readonly partitions?: readonly (readonly number[])[]
   readonly config?: Partial<TopicConfig>
-  readonly asked?: AskedTopic
+  readonly asked?: CommandOf<'createTopic'>['asked']
   readonly requestId?: string
 }
 
-export function createTopic(making: TopicMaking): CreateTopic {
+export function createTopic(making: TopicMaking): CommandOf<'createTopic'> {
   const {
     name,
     partitions = [[1, 2, 3]],
@@ -117,7 +116,7 @@ const wishArbitrary: fc.Arbitrary<OperationSpec> = fc.oneof(
 )
 
 /** Operations and their steps in any order: most of them come too late or too early. */
-const operationArbitrary: fc.Arbitrary<OperationCommand> = fc.oneof(
+const operationArbitrary: fc.Arbitrary<Command> = fc.oneof(
   {
     weight: 4,
     arbitrary: fc.record({
@@ -184,7 +183,7 @@ export const commandArbitrary: fc.Arbitrary<Command> = fc.oneof(
       ifRevision: optional(fc.integer({ min: 1, max: 3 })),
       config: optional(change),
       addPartitions: optional(fc.record({ after: fc.integer({ min: 1, max: 3 }), replicas: partitions })),
-    }) satisfies fc.Arbitrary<AlterTopic>,
+    }) satisfies fc.Arbitrary<CommandOf<'alterTopic'>>,
   },
   { weight: 12, arbitrary: operationArbitrary },
   {

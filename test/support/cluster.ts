@@ -252,6 +252,7 @@ export class TestCluster {
       // Tests that move leaders mean them to stay; those of the balance turn it on.
       leaderBalance: 'off',
       replaceAfterMs: undefined,
+      upgrade: { hold: false, delayMs: 600_000 },
       memory: memoryShares(64 * 1024 * 1024),
       logLevel: 'error',
       insecure: false,

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 
-import { UnknownCommandError, type Command } from '../../src/controller/metadata/commands.ts'
+import type { Command } from '../../src/controller/metadata/commands.ts'
 import { Metadata } from '../../src/controller/metadata/metadata.ts'
 import { DEFAULT_TOPIC_CONFIG } from '../../src/types/topic-settings.ts'
 import { commandAt, createTopic, formed } from '../controller/command-arbitrary.ts'
@@ -34,7 +34,10 @@ test('a command of a newer version is never skipped', () => {
   const metadata = replay()
   const { appliedSlot } = metadata
   for (const [unknown, command] of Object.entries(newer))
-    assert.throws(() => metadata.apply(commandAt(appliedSlot + 1, command)), new UnknownCommandError(unknown))
+    assert.throws(() => metadata.apply(commandAt(appliedSlot + 1, command)), {
+      name: 'IncompatibleVersionError',
+      message: new RegExp(`'${unknown}'`),
+    })
   assert.equal(metadata.appliedSlot, appliedSlot)
 })
 

@@ -2,6 +2,7 @@ import { SynodError } from '../../errors.ts'
 import type { Logger } from '../../observability/logger.ts'
 import type { Clock } from '../../time/clock.ts'
 import type { PeerAddress } from '../../transport/transport.ts'
+import { IncompatibleVersionError } from '../../types/feature-level.ts'
 import type { ControlPlane } from '../control-plane.ts'
 import { missingQuorumReason } from './missing-quorum.ts'
 import type { VoteEligibility } from './vote-eligibility.ts'
@@ -58,6 +59,7 @@ export class Registration {
         return this.#watch()
       } catch (error) {
         if (!(error instanceof SynodError)) throw error
+        if (error.facts.incompatible === true) throw new IncompatibleVersionError(error.message)
         const { registeredStore } = error.facts
         if (typeof registeredStore === 'string') {
           const hasAsked = await this.#askForVotes(registeredStore)

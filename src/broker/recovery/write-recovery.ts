@@ -1,8 +1,8 @@
 import { crc32 } from 'node:zlib'
 import { CONTROLLER_GROUP, slot, type Replica as ReplicaId, type Slot } from '../../types/ids.ts'
 import { invariant } from '../../types/invariant.ts'
-import { encodeCommand } from '../../controller/metadata/commands.ts'
-import { RECOVERED_GROUPS_MAX, type RecoverUnsafely } from '../../controller/metadata/operation-schema.ts'
+import { encodeCommand } from '../../controller/metadata/command-codec.ts'
+import { RECOVERED_GROUPS_MAX, type CommandOf } from '../../controller/metadata/commands.ts'
 import { firstBallotBelow, type Ballot } from '../../paxos/ballot.ts'
 import type { Write } from '../../paxos/effects.ts'
 import { chainEntry } from '../../paxos/entry.ts'
@@ -57,11 +57,11 @@ function recordsOf(
   { broker, store }: ReplicaId,
   lost: readonly RecoveredGroup[],
   { requestId, atMs, text }: RecoveryNote,
-): RecoverUnsafely[] {
+): CommandOf<'recoverUnsafely'>[] {
   const groups = lost
     .filter(({ group }) => group !== CONTROLLER_GROUP)
     .map((found) => ({ group: found.group, configuration: numberAfter(found) }))
-  const commands: RecoverUnsafely[] = []
+  const commands: CommandOf<'recoverUnsafely'>[] = []
   for (let at = 0; at === 0 || at < groups.length; at += RECOVERED_GROUPS_MAX)
     commands.push({
       kind: 'recoverUnsafely',

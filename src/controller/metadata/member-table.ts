@@ -49,11 +49,6 @@ export class MemberTable {
     return member
   }
 
-  clear(): void {
-    this.#members.clear()
-    this.#changed.clear()
-  }
-
   restore(member: Member): void {
     this.#members.set(member.id, member)
   }

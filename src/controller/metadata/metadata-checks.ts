@@ -3,7 +3,7 @@ import type { BrokerInfo, Topic } from '../../types/topic.ts'
 import {
   PARTITIONS_PER_CLUSTER_MAX,
   PARTITIONS_PER_TOPIC_MAX,
-  type AskedTopic,
+  type CommandOf,
   type Replicas,
 } from './commands.ts'
 import type { Refused } from './outcomes.ts'
@@ -78,7 +78,7 @@ export function groupCountProblem(count: {
 }
 
 /** Where an existing topic is not what is asked for; what the request leaves out is no difference. */
-export function topicDifferences(topic: Topic, asked: AskedTopic): Difference[] {
+export function topicDifferences(topic: Topic, asked: CommandOf<'createTopic'>['asked']): Difference[] {
   const shape = [
     { field: 'partitions', asked: asked.partitions, actual: topic.partitions.length },
     {
@@ -98,6 +98,8 @@ export function sameBroker(a: BrokerInfo, b: BrokerInfo): boolean {
     a.internalHost === b.internalHost &&
     a.internalPort === b.internalPort &&
     a.failureDomain === b.failureDomain &&
+    a.levels?.min === b.levels?.min &&
+    a.levels?.max === b.levels?.max &&
     a.version === b.version &&
     a.pendingStore === b.pendingStore
   )

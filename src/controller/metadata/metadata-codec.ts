@@ -2,28 +2,15 @@ import { Buffer } from 'node:buffer'
 import { brokerId, groupId, storeId, topicId } from '../../types/ids.ts'
 import type { Replica } from '../../types/ids.ts'
 import { invariant } from '../../types/invariant.ts'
-import type { BrokerInfo, Member, PartitionPlacement, Topic } from '../../types/topic.ts'
+import type { BrokerInfo, Member, PartitionPlacement } from '../../types/topic.ts'
 import { DEFAULT_TOPIC_CONFIG } from '../../types/topic-settings.ts'
 import type { Row } from '../../partition/replica/state-machine.ts'
+import { settingsAt } from './command-codec.ts'
 import type { FormerRequest } from './request-history.ts'
 import { operationNumber, readOperation, type OperationEntry } from './operation-table.ts'
 import { mergeConfig } from './topic-config.ts'
-
-/** A topic with what makes a command that comes twice recognisable. */
-export interface TopicEntry {
-  readonly topic: Topic
-  /** The request that created it, and the one that changed it last. */
-  readonly createdBy: string
-  readonly alteredBy: string | undefined
-}
-
-/** What the metadata counts up, and the cluster's name ('' before it is formed). */
-export interface ClusterEntry {
-  readonly clusterId: string
-  readonly nextGroup: number
-  readonly nextTopic: number
-  readonly nextOperation: number
-}
+import { Tables, type ClusterEntry } from './tables.ts'
+import type { TopicEntry } from './topic-table.ts'
 
 /**
  * Rows of the metadata's index; values are JSON. First byte of a key (stored: keep it stable), then:
@@ -83,6 +70,32 @@ export function formerRequestRow(number: number, entry: FormerRequest | undefine
   return { key, value: entry === undefined ? undefined : encodeValue(entry) }
 }
 
+/** All rows as of now, in key order. Entries are immutable, so topics, the bulk of them, can be encoded later. */
+export function checkpointRows({
+  cluster,
+  members,
+  topics,
+  operations,
+  formerRequests,
+}: Tables): Iterable<Row> {
+  const first = [clusterRow(cluster), ...members.all().map(brokerRow)]
+  const entries = Array.from(topics.all(), ({ name }) => topics.get(name)!)
+  const last = [
+    ...operations.entries().map((entry) => operationRow(entry.operation.id, entry)),
+    ...formerRequests.entries().map((entry) => formerRequestRow(entry.number, entry)),
+  ]
+  return (function* () {
+    yield* first
+    // Checkpoints travel to other brokers, so they follow the feature level as commands do.
+    for (const { topic, ...requests } of entries)
+      yield topicRow(topic.name, {
+        topic: { ...topic, config: settingsAt(cluster.level, topic.config) },
+        ...requests,
+      })
+    yield* last
+  })()
+}
+
 /** Rows are this broker's own, so one that does not fit is an invariant broken. */
 export function decodeRow(row: Row): StoredEntry {
   invariant(row.value !== undefined, 'A stored row has a value.')
@@ -108,8 +121,7 @@ export function decodeRow(row: Row): StoredEntry {
 }
 
 function readCluster(stored: Partial<ClusterEntry>): ClusterEntry {
-  const { clusterId = '', nextGroup = 1, nextTopic = 1, nextOperation = 1 } = stored
-  return { clusterId, nextGroup, nextTopic, nextOperation }
+  return { ...new Tables().cluster, ...stored }
 }
 
 function readTopic({ topic, createdBy, alteredBy }: TopicEntry): TopicEntry {

@@ -1,4 +1,4 @@
-import { SynodError } from '../../errors.ts'
+import type { FeatureLevel, LevelRange } from '../../types/feature-level.ts'
 import { CONTROLLER_GROUP, type BrokerId, type Replica as ReplicaId } from '../../types/ids.ts'
 import {
   DEFAULT_TUNING,
@@ -8,18 +8,23 @@ import {
   type ReplicaHost,
   type StartOfGroup,
 } from '../../partition/group.ts'
-import { decodeCommand, encodeCommand, type Command } from './commands.ts'
+import { LogCompaction } from '../../partition/replica/log-compaction.ts'
+import { encodeProposal } from './command-codec.ts'
+import type { Command } from './commands.ts'
 import { Metadata } from './metadata.ts'
 import type { MetadataApplied, MetadataEvent, MetadataOutcome } from './outcomes.ts'
 import { AppliedWaiters } from '../applied-waiters.ts'
 
 /** The metadata is small and everybody needs it, so a replica counts as behind sooner (docs/protocol.md#synchronize). */
 const TUNING: PaxosTuning = { ...DEFAULT_TUNING, maxLagSlots: 100 }
+const CHECKPOINTS_LEVEL: FeatureLevel = 2
 
 export interface MetadataGroupOptions {
   readonly self: ReplicaId
   readonly start: StartOfGroup
   readonly host: ReplicaHost
+  readonly levels?: LevelRange | undefined
+  readonly checkpointEntries?: number | undefined
   /** What this broker has to do because of a command, in the order of the commands. */
   onEvent(event: MetadataEvent): void
   onLeaderChange(leader: BrokerId | undefined): void
@@ -35,9 +40,10 @@ export class MetadataGroup {
   constructor(options: MetadataGroupOptions) {
     const { self, start, host } = options
     this.#host = host
-    this.metadata = new Metadata()
+    this.metadata = new Metadata(options.levels)
     this.metadata.restore(start.rows, { slot: start.recovered.commit, nextOffset: 0, lastAppendedAtMs: 0 })
     this.waiting.applied(start.recovered.commit)
+    const compaction = new LogCompaction(options.checkpointEntries)
     this.replica = new Replica<MetadataApplied>({
       group: CONTROLLER_GROUP,
       self,
@@ -49,7 +55,11 @@ export class MetadataGroup {
       listener: {
         stamp: () => {},
         applied: (_entry, { events }) => events.forEach((event) => options.onEvent(event)),
-        turnEnded: () => this.waiting.applied(this.replica.appliedSlot),
+        wasReset: () => this.metadata.takeResetEvents().forEach((event) => options.onEvent(event)),
+        turnEnded: () => {
+          this.waiting.applied(this.replica.appliedSlot)
+          if (this.metadata.level >= CHECKPOINTS_LEVEL) compaction.turnEnded(this.replica)
+        },
         roleChanged: (_role, _ballot, leader) => options.onLeaderChange(leader),
       },
     })
@@ -69,10 +79,7 @@ export class MetadataGroup {
     command: Command,
     timeoutMs: number,
   ): Promise<{ readonly outcome: MetadataOutcome; readonly slot: number }> {
-    const body = encodeCommand(command)
-    // A newer broker may forward a command that this version cannot read. In the log, it would stop every broker of this version.
-    const read = decodeCommand(body)
-    if ('problem' in read) throw new SynodError('malformed-request', read.problem)
+    const body = encodeProposal(command, this.metadata.level)
     const { result, slot } = await this.replica.propose({
       kind: ENTRY_KIND.DATA,
       recordCount: 0,

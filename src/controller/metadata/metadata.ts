@@ -1,13 +1,5 @@
-import {
-  BROKERS_PER_CLUSTER_MAX,
-  NO_SLOT,
-  storeId,
-  topicId,
-  type BrokerId,
-  type GroupId,
-  type Slot,
-  type StoreId,
-} from '../../types/ids.ts'
+import { SUPPORTED_LEVELS, unsupportedLevel, type LevelRange } from '../../types/feature-level.ts'
+import { NO_SLOT, storeId, type BrokerId, type GroupId, type Slot, type StoreId } from '../../types/ids.ts'
 import { invariant } from '../../types/invariant.ts'
 import type { Operation } from '../../types/operation.ts'
 import type { Member, PartitionPlacement, Topic } from '../../types/topic.ts'
@@ -18,29 +10,40 @@ import {
   type Row,
   type StateMachine,
 } from '../../partition/replica/state-machine.ts'
-import { decodeCommand, UnknownCommandError } from './commands.ts'
-import type { Command, RegisterBroker, ReplaceStore } from './commands.ts'
+import { decodeCommand } from './command-codec.ts'
+import type { Command, CommandOf } from './commands.ts'
 import {
   brokerRow,
+  checkpointRows,
   clusterRow,
   decodeRow,
   formerRequestRow,
   operationRow,
   topicRow,
-  type ClusterEntry,
 } from './metadata-codec.ts'
-import { FormerRequests, type FormerRequest } from './request-history.ts'
-import { sameBroker, unknownBroker } from './metadata-checks.ts'
-import { MemberTable } from './member-table.ts'
-import { applyOperationCommand } from './operation-commands.ts'
-import { operationId, OperationTable } from './operation-table.ts'
-import { refused, without, type MetadataApplied } from './outcomes.ts'
+import type { FormerRequest } from './request-history.ts'
+import { formCluster, raiseLevel, registerBroker, replaceStore } from './cluster-commands.ts'
+import { OPERATION_HANDLERS } from './operation-commands.ts'
+import { refused, without, type MetadataApplied, type MetadataEvent } from './outcomes.ts'
 import type { BrokerLoad } from '../placement/placement.ts'
 import { applyTopicCommand } from './topic-commands.ts'
-import { onOtherStores, presentStore } from './store-replacement.ts'
-import { TopicTable, type CarriedLoad } from './topic-table.ts'
+import { presentStore } from './store-replacement.ts'
+import { resetEvents } from './reset-events.ts'
+import { Tables } from './tables.ts'
+import type { CarriedLoad } from './topic-table.ts'
 
-const EMPTY_CLUSTER: ClusterEntry = { clusterId: '', nextGroup: 1, nextTopic: 1, nextOperation: 1 }
+type Handler<Kind extends Command['kind']> = (command: CommandOf<Kind>, tables: Tables) => MetadataApplied
+
+const HANDLERS: { readonly [Kind in Command['kind']]: Handler<Kind> } = {
+  formCluster,
+  raiseLevel,
+  registerBroker,
+  replaceStore,
+  createTopic: applyTopicCommand,
+  alterTopic: applyTopicCommand,
+  deleteTopic: applyTopicCommand,
+  ...OPERATION_HANDLERS,
+}
 
 /**
  * Topics, their placement, the brokers of a cluster and its operations, as a pure state machine over the controller's group.
@@ -51,22 +54,21 @@ export class Metadata implements StateMachine<MetadataApplied> {
   readonly nextOffset = 0
   readonly lastAppendedAtMs = 0
   readonly mark = undefined
-  readonly #topics = new TopicTable()
-  readonly #members = new MemberTable()
-  readonly #operations = new OperationTable()
-  readonly #formerRequests = new FormerRequests()
-  #cluster = EMPTY_CLUSTER
+  /** The feature levels that this broker supports. */
+  readonly supportedLevels: LevelRange
+  #tables = new Tables()
+  #replaced = this.#tables
+  #storedCluster = this.#tables.cluster
   #appliedSlot: Slot = NO_SLOT
-  readonly #tables = {
-    topics: this.#topics,
-    members: this.#members,
-    operations: this.#operations,
-    formerRequests: this.#formerRequests,
-    nextTopic: () => topicId(`t${this.#count('nextTopic', 1)}`),
-    nextGroups: (count: number) => this.#count('nextGroup', count),
-    nextOperation: () => operationId(this.#count('nextOperation', 1)),
+
+  constructor(supportedLevels = SUPPORTED_LEVELS) {
+    this.supportedLevels = supportedLevels
   }
-  #isClusterChanged = false
+
+  /** The cluster's active feature level. It never falls, so a stale copy errs on the safe side. */
+  get level(): number {
+    return this.#tables.cluster.level
+  }
 
   get appliedSlot(): Slot {
     return this.#appliedSlot
@@ -74,24 +76,24 @@ export class Metadata implements StateMachine<MetadataApplied> {
 
   /** '' before the cluster is formed. */
   get clusterId(): string {
-    return this.#cluster.clusterId
+    return this.#tables.cluster.clusterId
   }
 
   get partitionCount(): number {
-    return this.#topics.partitionCount
+    return this.#tables.topics.partitionCount
   }
 
   get topicCount(): number {
-    return this.#topics.topicCount
+    return this.#tables.topics.topicCount
   }
 
   topic(name: string): Topic | undefined {
-    return this.#topics.get(name)?.topic
+    return this.#tables.topics.get(name)?.topic
   }
 
   /** In name order. */
   topics(): IterableIterator<Topic> {
-    return this.#topics.all()
+    return this.#tables.topics.all()
   }
 
   /** In name order, names above `after` only, at most `limit`. */
@@ -100,220 +102,149 @@ export class Metadata implements StateMachine<MetadataApplied> {
     readonly after: string
     readonly limit: number
   }): readonly Topic[] {
-    return this.#topics.list(query)
+    return this.#tables.topics.list(query)
   }
 
   /** A near name that exists. */
   suggest(name: string): string | undefined {
-    return this.#topics.suggest(name)
+    return this.#tables.topics.suggest(name)
   }
 
   partition(group: GroupId): { readonly topic: Topic; readonly placement: PartitionPlacement } | undefined {
-    return this.#topics.partition(group)
+    return this.#tables.topics.partition(group)
   }
 
   /** 'deleted' groups were named once; 'unknown' ones never, as far as this replica has applied. */
   groupStatus(group: GroupId): 'placed' | 'deleted' | 'unknown' {
-    if (this.#topics.partition(group) !== undefined) return 'placed'
-    return group >= 1 && group < this.#cluster.nextGroup ? 'deleted' : 'unknown'
+    if (this.#tables.topics.partition(group) !== undefined) return 'placed'
+    return group >= 1 && group < this.#tables.cluster.nextGroup ? 'deleted' : 'unknown'
   }
 
   /** Also one that was removed. */
   broker(id: BrokerId): Member | undefined {
-    return this.#members.get(id)
+    return this.#tables.members.get(id)
   }
 
   /** The store that a broker runs on, as far as it has told: it may still wait for the votes of the registered one. */
   presentStore(id: BrokerId): StoreId | undefined {
-    const member = this.#members.get(id)
+    const member = this.#tables.members.get(id)
     return member === undefined ? undefined : storeId(presentStore(member))
   }
 
   /** In order of their ids, those that were removed left out. */
   brokers(): readonly Member[] {
-    return this.#members.allPresent()
+    return this.#tables.members.allPresent()
   }
 
   removedBrokers(): readonly Member[] {
-    return this.#members.all().filter(({ membership }) => membership === 'removed')
+    return this.#tables.members.all().filter(({ membership }) => membership === 'removed')
   }
 
   /** What each broker carries that may get replicas, for `place`. In order of their ids. */
   loads(): readonly BrokerLoad[] {
-    return this.#members
+    return this.#tables.members
       .active()
-      .map(({ id, failureDomain }) => ({ id, failureDomain, ...this.#topics.load(id) }))
+      .map(({ id, failureDomain }) => ({ id, failureDomain, ...this.#tables.topics.load(id) }))
   }
 
   /** What a broker carries, whatever its membership. */
   load(broker: BrokerId): CarriedLoad {
-    return this.#topics.load(broker)
+    return this.#tables.topics.load(broker)
   }
 
   /** Partitions whose replicas are on their way. */
   changing(): readonly PartitionPlacement[] {
-    return this.#topics.changing()
+    return this.#tables.topics.changing()
   }
 
   operation(id: string): Operation | undefined {
-    return this.#operations.get(id)
+    return this.#tables.operations.get(id)
   }
 
   /** The operation that works on a broker as a whole now. */
   operationOn(broker: BrokerId): Operation | undefined {
-    return this.#operations.runningOn(broker)
+    return this.#tables.operations.runningOn(broker)
   }
 
   /** In the order of their start. */
   operations(): readonly Operation[] {
-    return this.#operations.all()
+    return this.#tables.operations.all()
   }
 
   runningOperations(): readonly Operation[] {
-    return this.#operations.running()
+    return this.#tables.operations.running()
   }
 
   /** The operation that a request started. */
   operationStartedBy(requestId: string): Operation | undefined {
-    return this.#operations.startedBy(requestId)
+    return this.#tables.operations.startedBy(requestId)
   }
 
   /** A request that changed a topic before others did. */
   formerRequest(requestId: string): FormerRequest | undefined {
-    return this.#formerRequests.get(requestId)
+    return this.#tables.formerRequests.get(requestId)
   }
 
-  /** Errors: UnknownCommandError, before anything changes. */
+  /** Error: IncompatibleVersionError. The broker must then stop without storing this slot's rows. */
   apply(entry: Entry): MetadataApplied {
     invariant(entry.slot === this.#appliedSlot + 1, 'Slots are applied one after the other.', entry.slot)
-    const read = entry.kind === ENTRY_KIND.DATA ? decodeCommand(entry.body) : undefined
-    if (read !== undefined && 'unknown' in read) throw new UnknownCommandError(read.unknown)
+    const applied = entry.kind === ENTRY_KIND.DATA ? this.#run(entry.body) : without({ kind: 'control' })
+    this.#checkLevel()
     this.#appliedSlot = entry.slot
-    if (read === undefined) return without({ kind: 'control' })
-    if ('problem' in read)
-      return refused({ code: 'malformed-request', detail: read.problem, hint: undefined })
-    return this.#run(read.command)
+    return applied
   }
 
-  #run(command: Command): MetadataApplied {
-    if (command.kind === 'formCluster') return this.#form(command.clusterId)
-    if (this.#cluster.clusterId === '') {
+  #run(body: Uint8Array): MetadataApplied {
+    const command = decodeCommand(body, this.level)
+    if (command === undefined)
+      return refused({ code: 'malformed-request', detail: 'The entry is not a command.', hint: undefined })
+    if (this.clusterId === '' && command.kind !== 'formCluster')
       return refused({ code: 'internal', detail: 'The cluster is not formed yet.', hint: undefined })
-    }
-    switch (command.kind) {
-      case 'registerBroker':
-        return this.#register(command)
-      case 'replaceStore':
-        return this.#replaceStore(command)
-      case 'createTopic':
-      case 'alterTopic':
-      case 'deleteTopic':
-        return applyTopicCommand(command, this.#tables)
-      default:
-        return applyOperationCommand(command, this.#tables)
-    }
+    return (HANDLERS[command.kind] as Handler<Command['kind']>)(command, this.#tables)
   }
 
-  #form(clusterId: string): MetadataApplied {
-    if (this.#cluster.clusterId !== '')
-      return without({ kind: 'already-formed', clusterId: this.#cluster.clusterId })
-    this.#setCluster({ ...this.#cluster, clusterId })
-    return { outcome: { kind: 'formed', clusterId }, events: [{ kind: 'cluster-formed', clusterId }] }
-  }
-
-  /**
-   * Addresses may change, the store may not: a broker with another store has forgotten what it promised. One that was removed
-   * is the other way round: its store is done with, and with a new one it joins as a new broker.
-   */
-  #register({ broker }: RegisterBroker): MetadataApplied {
-    const before = this.#members.get(broker.id)
-    if (before?.membership === 'removed' && before.store === broker.store)
-      return without({ kind: 'removed', registered: before })
-    const known = this.#members.present(broker.id)
-    if (known !== undefined && known.store !== broker.store)
-      return without({ kind: 'store-differs', registered: known })
-    if (before === undefined && this.#members.size >= BROKERS_PER_CLUSTER_MAX) {
-      return refused({
-        code: 'overloaded',
-        detail: `A cluster has at most ${BROKERS_PER_CLUSTER_MAX} brokers.`,
-        hint: undefined,
-      })
-    }
-    if (known !== undefined && sameBroker(known, { ...broker, ...this.#waiting(known) }))
-      return without({ kind: 'registered', broker: known })
-    return this.#changedMember({
-      ...broker,
-      membership: known?.membership ?? 'active',
-      ...this.#waiting(known),
-    })
-  }
-
-  /**
-   * A broker that comes back with its registered store takes a wish for another one back; where that votes already, its own is
-   * to vote again.
-   */
-  #waiting(known: Member | undefined): Pick<Member, 'pendingStore'> {
-    if (known?.pendingStore === undefined) return {}
-    const isElsewhere = onOtherStores(this.#topics.all(), known, known.store).next().done !== true
-    return isElsewhere ? { pendingStore: known.store } : {}
-  }
-
-  /** Records the wish; its votes move group by group. Asked again it is the same, and the newest store counts. */
-  #replaceStore({ broker, store }: ReplaceStore): MetadataApplied {
-    const known = this.#members.present(broker)
-    if (known === undefined) return refused(unknownBroker(broker))
-    if (known.store === store || known.pendingStore === store)
-      return without({ kind: 'registered', broker: known })
-    return this.#changedMember({ ...known, pendingStore: store })
-  }
-
-  #changedMember(member: Member): MetadataApplied {
-    this.#members.put(member)
-    return {
-      outcome: { kind: 'registered', broker: member },
-      events: [{ kind: 'broker-changed', broker: member }],
-    }
-  }
-
-  /** The first of so many numbers that were never used. */
-  #count(counter: 'nextGroup' | 'nextTopic' | 'nextOperation', count: number): number {
-    const first = this.#cluster[counter]
-    if (count > 0) this.#setCluster({ ...this.#cluster, [counter]: first + count })
-    return first
-  }
-
-  #setCluster(cluster: ClusterEntry): void {
-    this.#cluster = cluster
-    this.#isClusterChanged = true
+  /** A replay passes through old levels, so only registration checks the lower bound. */
+  #checkLevel(): void {
+    if (this.level > this.supportedLevels.max) throw unsupportedLevel(this.level, this.supportedLevels)
   }
 
   takeRows(): readonly Row[] {
     const rows: Row[] = []
-    if (this.#isClusterChanged) rows.push(clusterRow(this.#cluster))
-    for (const member of this.#members.takeChanged()) rows.push(brokerRow(member))
-    for (const [id, entry] of this.#operations.takeChanged()) rows.push(operationRow(id, entry))
-    for (const [number, entry] of this.#formerRequests.takeChanged())
+    if (this.#tables.cluster !== this.#storedCluster) rows.push(clusterRow(this.#tables.cluster))
+    for (const member of this.#tables.members.takeChanged()) rows.push(brokerRow(member))
+    for (const [id, entry] of this.#tables.operations.takeChanged()) rows.push(operationRow(id, entry))
+    for (const [number, entry] of this.#tables.formerRequests.takeChanged())
       rows.push(formerRequestRow(number, entry))
-    for (const [name, entry] of this.#topics.takeChanged()) rows.push(topicRow(name, entry))
-    this.#isClusterChanged = false
+    for (const [name, entry] of this.#tables.topics.takeChanged()) rows.push(topicRow(name, entry))
+    this.#storedCluster = this.#tables.cluster
     return rows
   }
 
+  allRows(): Iterable<Row> {
+    return checkpointRows(this.#tables)
+  }
+
+  /** The changes that the last `restore` made, as events. */
+  takeResetEvents(): readonly MetadataEvent[] {
+    const events = [...resetEvents(this.#replaced, this.#tables)]
+    this.#replaced = this.#tables
+    return events
+  }
+
   restore(rows: readonly Row[], applied: AppliedPoint): void {
-    this.#topics.clear()
-    this.#members.clear()
-    this.#operations.clear()
-    this.#formerRequests.clear()
-    this.#cluster = EMPTY_CLUSTER
+    this.#replaced = this.#tables
+    this.#tables = new Tables()
     this.#appliedSlot = applied.slot
     for (const row of rows) {
       const stored = decodeRow(row)
-      if (stored.kind === 'cluster') this.#cluster = stored.cluster
-      else if (stored.kind === 'broker') this.#members.restore(stored.broker)
-      else if (stored.kind === 'operation') this.#operations.restore(stored.entry)
-      else if (stored.kind === 'former-request') this.#formerRequests.restore(stored.entry)
-      else this.#topics.restore(stored.entry)
+      if (stored.kind === 'cluster') this.#tables.cluster = stored.cluster
+      else if (stored.kind === 'broker') this.#tables.members.restore(stored.broker)
+      else if (stored.kind === 'operation') this.#tables.operations.restore(stored.entry)
+      else if (stored.kind === 'former-request') this.#tables.formerRequests.restore(stored.entry)
+      else this.#tables.topics.restore(stored.entry)
+      // The level is in the first row, so this stops before rows that only a newer version can read.
+      this.#checkLevel()
     }
-    this.#isClusterChanged = false
+    this.#storedCluster = this.#tables.cluster
   }
 }

@@ -1,22 +1,9 @@
-import type { BrokerId } from '../../types/ids.ts'
-import { unreachable } from '../../types/invariant.ts'
 import type { Operation, OperationSubject } from '../../types/operation.ts'
 import type { PartitionPlacement } from '../../types/topic.ts'
 import type { MemberTable } from './member-table.ts'
 import { inProgress, leavingProblem, noBroker, targetProblem } from './operation-checks.ts'
-import type {
-  AbandonChange,
-  CancelOperation,
-  ChangeReplicas,
-  EndOperation,
-  OperationCommand,
-  OperationSpec,
-  RecordConfiguration,
-  RecoverUnsafely,
-  StartOperation,
-  SwitchReplicas,
-} from './operation-schema.ts'
-import { OPERATIONS_RUNNING_MAX, type OperationTable } from './operation-table.ts'
+import type { CommandOf, OperationSpec } from './commands.ts'
+import { operationId, OPERATIONS_RUNNING_MAX } from './operation-table.ts'
 import { refused, without, type MetadataApplied, type MetadataEvent } from './outcomes.ts'
 import {
   beginChange,
@@ -34,48 +21,26 @@ import {
   votersOf,
 } from './replacement-commands.ts'
 import { isReplacement } from './store-replacement.ts'
-import type { TopicTable } from './topic-table.ts'
-
-/** What the commands of operations work on. */
-export interface OperationTables {
-  readonly topics: TopicTable
-  readonly members: MemberTable
-  readonly operations: OperationTable
-  /** The id of a new operation: counted up, never used again. */
-  nextOperation(): string
-}
+import type { Tables } from './tables.ts'
 
 /** Moving a partition has two steps: the new replicas have caught up, and the configuration is recorded. */
 const MOVE_STEPS = 2
 const OUTDATED = without({ kind: 'outdated' })
 
-/** Applies a command about operations; a part of the metadata, as deterministic as all of it. */
-export function applyOperationCommand(command: OperationCommand, tables: OperationTables): MetadataApplied {
-  switch (command.kind) {
-    case 'startOperation':
-      return start(command, tables)
-    case 'changeReplicas':
-      return change(command, tables)
-    case 'abandonChange':
-      return abandon(command, tables)
-    case 'switchReplicas':
-      return switchReplicas(command, tables)
-    case 'recordConfiguration':
-      return record(command, tables)
-    case 'cancelOperation':
-      return cancel(command, tables)
-    case 'endOperation':
-      return end(command, tables)
-    case 'activateBroker':
-      return activate(command.broker, tables)
-    case 'recoverUnsafely':
-      return recoverUnsafely(command, tables, () => beginRecovery(command, tables))
-    default:
-      return unreachable(command)
-  }
+export const OPERATION_HANDLERS = {
+  startOperation: start,
+  changeReplicas: change,
+  abandonChange: abandon,
+  switchReplicas,
+  recordConfiguration: record,
+  cancelOperation: cancel,
+  endOperation: end,
+  activateBroker: activate,
+  recoverUnsafely: (command: CommandOf<'recoverUnsafely'>, tables: Tables) =>
+    recoverUnsafely(command, tables, () => beginRecovery(command, tables)),
 }
 
-function start(command: StartOperation, tables: OperationTables): MetadataApplied {
+function start(command: CommandOf<'startOperation'>, tables: Tables): MetadataApplied {
   const { operations } = tables
   const before = operations.startedBy(command.requestId)
   if (before !== undefined) return without({ kind: 'operation', operation: before })
@@ -91,9 +56,9 @@ function start(command: StartOperation, tables: OperationTables): MetadataApplie
 }
 
 function startMove(
-  command: StartOperation,
+  command: CommandOf<'startOperation'>,
   wish: Extract<OperationSpec, { kind: 'move-replicas' }>,
-  tables: OperationTables,
+  tables: Tables,
 ): MetadataApplied {
   const topic = tables.topics.get(wish.topic)?.topic
   const placement = topic?.partitions[wish.partition]
@@ -113,9 +78,9 @@ function startMove(
 }
 
 function startOnBroker(
-  command: StartOperation,
+  command: CommandOf<'startOperation'>,
   wish: Exclude<OperationSpec, { kind: 'move-replicas' | 'replace-store' }>,
-  tables: OperationTables,
+  tables: Tables,
 ): MetadataApplied {
   const { members, operations, topics } = tables
   const { broker } = wish
@@ -142,13 +107,13 @@ function startOnBroker(
 }
 
 function begin(
-  { requestId, startedAtMs }: Pick<StartOperation, 'requestId' | 'startedAtMs'>,
+  { requestId, startedAtMs }: Pick<CommandOf<'startOperation'>, 'requestId' | 'startedAtMs'>,
   subject: OperationSubject,
   stepsTotal: number,
-  tables: OperationTables,
+  tables: Tables,
 ): Operation {
   const operation: Operation = {
-    id: tables.nextOperation(),
+    id: operationId(tables.allocate('nextOperation')),
     subject,
     state: 'running',
     stepsDone: 0,
@@ -161,13 +126,13 @@ function begin(
   return operation
 }
 
-function beginRecovery(command: RecoverUnsafely, tables: OperationTables): Operation {
+function beginRecovery(command: CommandOf<'recoverUnsafely'>, tables: Tables): Operation {
   const { requestId, atMs, broker, store, groupCount } = command
   const subject = { kind: 'unsafe-recover', broker, store } as const
   return begin({ requestId, startedAtMs: atMs }, subject, groupCount, tables)
 }
 
-function change(command: ChangeReplicas, tables: OperationTables): MetadataApplied {
+function change(command: CommandOf<'changeReplicas'>, tables: Tables): MetadataApplied {
   const found = tables.topics.partition(command.group)
   if (found === undefined || tables.operations.get(command.operation)?.state !== 'running') return OUTDATED
   const { placement } = found
@@ -177,7 +142,7 @@ function change(command: ChangeReplicas, tables: OperationTables): MetadataAppli
   return carriedOut(replace(beginChange(placement, command.operation, command.target), tables))
 }
 
-function abandon(command: AbandonChange, tables: OperationTables): MetadataApplied {
+function abandon(command: CommandOf<'abandonChange'>, tables: Tables): MetadataApplied {
   const placement = tables.topics.partition(command.group)?.placement
   if (placement?.change?.operation !== command.operation || placement.change.phase !== 'learning')
     return OUTDATED
@@ -186,7 +151,7 @@ function abandon(command: AbandonChange, tables: OperationTables): MetadataAppli
   return carriedOut(replace(cancelChange(placement)!, tables))
 }
 
-function switchReplicas(command: SwitchReplicas, tables: OperationTables): MetadataApplied {
+function switchReplicas(command: CommandOf<'switchReplicas'>, tables: Tables): MetadataApplied {
   const placement = tables.topics.partition(command.group)?.placement
   if (placement?.change?.operation !== command.operation || placement.change.phase !== 'learning')
     return OUTDATED
@@ -195,7 +160,7 @@ function switchReplicas(command: SwitchReplicas, tables: OperationTables): Metad
   return carriedOut(replace(switchOver(placement), tables))
 }
 
-function record(command: RecordConfiguration, tables: OperationTables): MetadataApplied {
+function record(command: CommandOf<'recordConfiguration'>, tables: Tables): MetadataApplied {
   const placement = tables.topics.partition(command.group)?.placement
   if (placement === undefined || command.number <= placement.configuration) return OUTDATED
   // A removed broker holds nothing and gets nothing, so no leader was elected with it as a voter since.
@@ -215,14 +180,14 @@ function record(command: RecordConfiguration, tables: OperationTables): Metadata
 }
 
 /** A move that was turned round has come to the replicas of before. */
-function endMove(id: string, after: PartitionPlacement, atMs: number, tables: OperationTables): void {
+function endMove(id: string, after: PartitionPlacement, atMs: number, tables: Tables): void {
   const operation = tables.operations.get(id)
   if (operation?.state !== 'running' || operation.subject.kind !== 'move-replicas') return
   const isThere = sameBrokers(after.replicas, operation.subject.target)
   tables.operations.end(id, { state: isThere ? 'done' : 'cancelled', atMs })
 }
 
-function cancel(command: CancelOperation, tables: OperationTables): MetadataApplied {
+function cancel(command: CommandOf<'cancelOperation'>, tables: Tables): MetadataApplied {
   const { operations, members, topics } = tables
   const operation = operations.get(command.operation)
   if (operation === undefined) {
@@ -255,7 +220,7 @@ function cancel(command: CancelOperation, tables: OperationTables): MetadataAppl
   return { outcome: { kind: 'operation', operation: ended }, events }
 }
 
-function end(command: EndOperation, tables: OperationTables): MetadataApplied {
+function end(command: CommandOf<'endOperation'>, tables: Tables): MetadataApplied {
   const { operations, members, topics } = tables
   const operation = operations.get(command.operation)
   if (operation?.state !== 'running') return OUTDATED
@@ -273,7 +238,7 @@ function end(command: EndOperation, tables: OperationTables): MetadataApplied {
   return { outcome, events: [{ kind: 'broker-removed', broker }] }
 }
 
-function activate(broker: BrokerId, { members, operations }: OperationTables): MetadataApplied {
+function activate({ broker }: CommandOf<'activateBroker'>, { members, operations }: Tables): MetadataApplied {
   const member = members.present(broker)
   if (member === undefined) return refused(noBroker(broker))
   const running = operations.runningOn(broker)
@@ -296,7 +261,7 @@ function backToActive({ subject }: Operation, members: MemberTable): MetadataEve
   return [{ kind: 'broker-changed', broker: members.become(subject.broker, 'active') }]
 }
 
-function replace(placement: PartitionPlacement, tables: OperationTables): MetadataEvent {
+function replace(placement: PartitionPlacement, tables: Tables): MetadataEvent {
   const topic = tables.topics.replace(placement)
   return { kind: 'placement-changed', topic, placement }
 }

@@ -34,7 +34,11 @@ export class OperationTable {
 
   /** In the order of their start. */
   all(): readonly Operation[] {
-    return [...this.#entries.values()].map(({ operation }) => operation)
+    return this.entries().map(({ operation }) => operation)
+  }
+
+  entries(): readonly OperationEntry[] {
+    return [...this.#entries.values()]
   }
 
   running(): readonly Operation[] {
@@ -85,12 +89,6 @@ export class OperationTable {
     this.#put({ ...entry, operation: after })
     this.#forgetOldest()
     return after
-  }
-
-  clear(): void {
-    this.#entries.clear()
-    this.#running.clear()
-    this.#changed.clear()
   }
 
   /** As a restart reads it: in the order of their numbers. */

@@ -1,3 +1,4 @@
+import type { LevelRange } from '../../types/feature-level.ts'
 import type { GroupId, TopicId } from '../../types/ids.ts'
 import type { Operation } from '../../types/operation.ts'
 import type { Member, PartitionPlacement, Topic } from '../../types/topic.ts'
@@ -25,6 +26,7 @@ export type MetadataOutcome =
   | { readonly kind: 'store-differs'; readonly registered: Member }
   /** The broker was removed; it may come back with a new store only. */
   | { readonly kind: 'removed'; readonly registered: Member }
+  | { readonly kind: 'level-unsupported'; readonly level: number; readonly supported: LevelRange }
   | { readonly kind: 'created'; readonly topic: Topic }
   | { readonly kind: 'exists-same'; readonly topic: Topic }
   | { readonly kind: 'exists-different'; readonly topic: Topic; readonly differences: readonly Difference[] }

@@ -1,22 +1,15 @@
-import type { RecoverUnsafely } from './operation-schema.ts'
-import type { OperationTable } from './operation-table.ts'
+import type { CommandOf } from './commands.ts'
 import { without, type MetadataApplied, type MetadataEvent } from './outcomes.ts'
-import type { TopicTable } from './topic-table.ts'
 import type { Operation } from '../../types/operation.ts'
-
-/** What a recovery by force works on. */
-interface RecoveryTables {
-  readonly topics: TopicTable
-  readonly operations: OperationTable
-}
+import type { Tables } from './tables.ts'
 
 /**
  * One broker goes on alone with the partitions that it holds: an operator has said so, offline, knowing that the others are lost
  * (docs/protocol.md#synchronize, `unsafe-recover`). What happened to the groups has happened; here it is put on record, for everybody to see.
  */
 export function recoverUnsafely(
-  command: RecoverUnsafely,
-  { topics, operations }: RecoveryTables,
+  command: CommandOf<'recoverUnsafely'>,
+  { topics, operations }: Tables,
   begin: () => Operation,
 ): MetadataApplied {
   const { broker, store, atMs, requestId } = command

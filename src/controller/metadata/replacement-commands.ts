@@ -3,26 +3,20 @@ import { invariant } from '../../types/invariant.ts'
 import type { Operation } from '../../types/operation.ts'
 import type { Member, PartitionPlacement } from '../../types/topic.ts'
 import { inProgress, noBroker } from './operation-checks.ts'
-import type { EndOperation, OperationSpec, RecordConfiguration, StartOperation } from './operation-schema.ts'
-import type { OperationTable } from './operation-table.ts'
+import type { CommandOf, OperationSpec } from './commands.ts'
 import type { MemberTable } from './member-table.ts'
 import { refused, without, type MetadataApplied } from './outcomes.ts'
 import { isOnOtherStore, isReplacement, onOtherStores, type ReplaceOperation } from './store-replacement.ts'
-import type { TopicTable } from './topic-table.ts'
-
-/** What the replacement of a store works on. */
-interface ReplacementTables {
-  readonly topics: TopicTable
-  readonly members: MemberTable
-  readonly operations: OperationTable
-}
+import type { Tables } from './tables.ts'
 
 const OUTDATED = without({ kind: 'outdated' })
 
 /** A broker runs on another store than the registered one: `begin` makes the operation, with its number of steps. */
 export function startReplacement(
-  { wish }: StartOperation & { readonly wish: Extract<OperationSpec, { kind: 'replace-store' }> },
-  { topics, members, operations }: ReplacementTables,
+  {
+    wish,
+  }: CommandOf<'startOperation'> & { readonly wish: Extract<OperationSpec, { kind: 'replace-store' }> },
+  { topics, members, operations }: Tables,
   begin: (stepsTotal: number) => Operation,
 ): MetadataApplied {
   const member = members.present(wish.broker)
@@ -36,7 +30,10 @@ export function startReplacement(
 }
 
 /** The voters of a configuration with their stores, as its leader told them. */
-export function votersOf({ replicas, stores }: RecordConfiguration): readonly Replica[] | undefined {
+export function votersOf({
+  replicas,
+  stores,
+}: CommandOf<'recordConfiguration'>): readonly Replica[] | undefined {
   if (stores?.length !== replicas.length) return undefined
   return replicas.map((broker, place) => {
     const store = stores[place]
@@ -49,7 +46,7 @@ export function votersOf({ replicas, stores }: RecordConfiguration): readonly Re
 export function countReplaced(
   before: PartitionPlacement,
   after: PartitionPlacement,
-  { members, operations }: ReplacementTables,
+  { members, operations }: Tables,
 ): void {
   for (const operation of operations.running()) {
     if (!isReplacement(operation)) continue
@@ -71,9 +68,9 @@ export function isWanted({ subject }: ReplaceOperation, members: MemberTable): b
  * of before as their first voter, so that all brokers make them alike, whenever they hear of them.
  */
 export function endReplacement(
-  { state, atMs, problem }: EndOperation,
+  { state, atMs, problem }: CommandOf<'endOperation'>,
   operation: ReplaceOperation,
-  { topics, members, operations }: ReplacementTables,
+  { topics, members, operations }: Tables,
 ): MetadataApplied {
   const { broker, store } = operation.subject
   const before = members.present(broker)

@@ -31,6 +31,10 @@ export class FormerRequests {
     return this.#entries.get(requestId)
   }
 
+  entries(): readonly FormerRequest[] {
+    return [...this.#entries.values()]
+  }
+
   remember(request: Omit<FormerRequest, 'number'>): void {
     if (this.#entries.has(request.requestId)) return
     const entry = { number: this.#next++, ...request }
@@ -55,11 +59,5 @@ export class FormerRequests {
     const changed = [...this.#changed]
     this.#changed.clear()
     return changed
-  }
-
-  clear(): void {
-    this.#entries.clear()
-    this.#changed.clear()
-    this.#next = 1
   }
 }

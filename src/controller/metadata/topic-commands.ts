@@ -1,28 +1,16 @@
-import { groupId, type TopicId } from '../../types/ids.ts'
+import { groupId, topicId } from '../../types/ids.ts'
 import type { PartitionPlacement, Topic } from '../../types/topic.ts'
-import type { AlterTopic, CreateTopic, DeleteTopic, Replicas } from './commands.ts'
-import type { FormerRequests } from './request-history.ts'
-import type { MemberTable } from './member-table.ts'
+import type { CommandOf, Replicas } from './commands.ts'
 import { groupCountProblem, placementProblem, topicDifferences } from './metadata-checks.ts'
-import type { TopicEntry } from './metadata-codec.ts'
+import type { TopicEntry } from './topic-table.ts'
 import { refused, without, type MetadataApplied, type MetadataEvent } from './outcomes.ts'
+import type { Tables } from './tables.ts'
 import { changeProblem, configProblem, mergeConfig, sameConfig } from './topic-config.ts'
-import type { TopicTable } from './topic-table.ts'
-
-/** What the commands about topics work on. Ids are counted up and never used again. */
-export interface TopicTables {
-  readonly topics: TopicTable
-  readonly members: MemberTable
-  readonly formerRequests: FormerRequests
-  nextTopic(): TopicId
-  /** The first of so many new group ids; none are taken for a count of 0. */
-  nextGroups(count: number): number
-}
 
 /** Applies a command about topics; a part of the metadata, as deterministic as all of it. */
 export function applyTopicCommand(
-  command: CreateTopic | AlterTopic | DeleteTopic,
-  tables: TopicTables,
+  command: CommandOf<'createTopic' | 'alterTopic' | 'deleteTopic'>,
+  tables: Tables,
 ): MetadataApplied {
   const former = command.kind === 'deleteTopic' ? undefined : tables.formerRequests.get(command.requestId)
   if (former !== undefined)
@@ -37,7 +25,7 @@ export function applyTopicCommand(
   }
 }
 
-function create(command: CreateTopic, tables: TopicTables): MetadataApplied {
+function create(command: CommandOf<'createTopic'>, tables: Tables): MetadataApplied {
   const existing = tables.topics.get(command.name)
   if (existing !== undefined) return compare(existing, command)
   const replicationFactor = command.partitions[0]!.length
@@ -47,14 +35,14 @@ function create(command: CreateTopic, tables: TopicTables): MetadataApplied {
       before: 0,
       added: command.partitions.length,
       inCluster: tables.topics.partitionCount,
-      nextGroup: tables.nextGroups(0),
+      nextGroup: tables.cluster.nextGroup,
     })
   if (problem !== undefined) return refused(problem)
   const invalid = configProblem(command.config, replicationFactor)
   if (invalid !== undefined)
     return refused({ code: 'invalid-config', detail: invalid.detail, hint: invalid.hint })
   const { name, config, createdAtMs, requestId } = command
-  const id = tables.nextTopic()
+  const id = topicId(`t${tables.allocate('nextTopic')}`)
   const partitions = newPartitions(0, command.partitions, tables)
   const topic: Topic = { id, name, config, partitions, createdAtMs, revision: 1 }
   tables.topics.put({ topic, createdBy: requestId, alteredBy: undefined })
@@ -65,7 +53,10 @@ function create(command: CreateTopic, tables: TopicTables): MetadataApplied {
 }
 
 /** The command that created the topic may come twice: then it has created it. */
-function compare({ topic, createdBy }: TopicEntry, { requestId, asked }: CreateTopic): MetadataApplied {
+function compare(
+  { topic, createdBy }: TopicEntry,
+  { requestId, asked }: CommandOf<'createTopic'>,
+): MetadataApplied {
   if (createdBy === requestId) return without({ kind: 'created', topic })
   const differences = topicDifferences(topic, asked)
   return without(
@@ -75,7 +66,7 @@ function compare({ topic, createdBy }: TopicEntry, { requestId, asked }: CreateT
   )
 }
 
-function alter(command: AlterTopic, tables: TopicTables): MetadataApplied {
+function alter(command: CommandOf<'alterTopic'>, tables: Tables): MetadataApplied {
   const { name, requestId, ifRevision, addPartitions } = command
   const entry = tables.topics.get(name)
   if (entry === undefined) return without({ kind: 'not-found', name })
@@ -97,7 +88,7 @@ function alter(command: AlterTopic, tables: TopicTables): MetadataApplied {
         before,
         added: addPartitions.replicas.length,
         inCluster: tables.topics.partitionCount,
-        nextGroup: tables.nextGroups(0),
+        nextGroup: tables.cluster.nextGroup,
       })
     if (problem !== undefined) return refused(problem)
   }
@@ -118,7 +109,10 @@ function alter(command: AlterTopic, tables: TopicTables): MetadataApplied {
   return { outcome: { kind: 'altered', topic: altered }, events }
 }
 
-function remove({ name, ifRevision, topicId: meant }: DeleteTopic, tables: TopicTables): MetadataApplied {
+function remove(
+  { name, ifRevision, topicId: meant }: CommandOf<'deleteTopic'>,
+  tables: Tables,
+): MetadataApplied {
   const { topics, formerRequests } = tables
   const entry = topics.get(name)
   if (entry === undefined || (meant !== undefined && meant !== entry.topic.id))
@@ -133,13 +127,13 @@ function remove({ name, ifRevision, topicId: meant }: DeleteTopic, tables: Topic
   return { outcome: { kind: 'deleted', topic }, events: [{ kind: 'topic-deleted', topic, groups }] }
 }
 
-function rememberAlteration({ topic, alteredBy }: TopicEntry, { formerRequests }: TopicTables): void {
+function rememberAlteration({ topic, alteredBy }: TopicEntry, { formerRequests }: Tables): void {
   if (alteredBy !== undefined)
     formerRequests.remember({ requestId: alteredBy, topicId: topic.id, created: false })
 }
 
-function newPartitions(first: number, replicas: Replicas, tables: TopicTables): PartitionPlacement[] {
-  const firstGroup = tables.nextGroups(replicas.length)
+function newPartitions(first: number, replicas: Replicas, tables: Tables): PartitionPlacement[] {
+  const firstGroup = tables.allocate('nextGroup', replicas.length)
   return replicas.map((brokers, index) => ({
     partition: first + index,
     group: groupId(firstGroup + index),

@@ -25,12 +25,18 @@ export interface ConfigProblem {
 
 /** The first thing that is wrong with a configuration for `replicationFactor` replicas; undefined when nothing is. */
 export function configProblem(config: TopicConfig, replicationFactor: number): ConfigProblem | undefined {
+  return boundsProblem(config) ?? minInSyncProblem(config.minInSync, replicationFactor)
+}
+
+/** The first of the given settings that is invalid for any topic. */
+export function boundsProblem(config: ConfigChange): ConfigProblem | undefined {
   for (const field of SETTING_NAMES) {
+    if (config[field] === undefined) continue
     const expected = unmetExpectation(TOPIC_SETTINGS[field], config[field])
     if (expected !== undefined)
       return { field, detail: `${field} is ${JSON.stringify(config[field])}.`, hint: `It is ${expected}.` }
   }
-  return minInSyncProblem(config.minInSync, replicationFactor)
+  return undefined
 }
 
 /** What the value should have been; undefined if it fits. */

@@ -1,7 +1,6 @@
 import type { BrokerId, GroupId } from '../../types/ids.ts'
 import { invariant } from '../../types/invariant.ts'
 import type { PartitionPlacement, Topic } from '../../types/topic.ts'
-import type { TopicEntry } from './metadata-codec.ts'
 import { suggestName } from '../../types/did-you-mean.ts'
 import { assignedBrokers } from '../placement/placement-change.ts'
 
@@ -16,6 +15,13 @@ export interface CarriedLoad {
   readonly replicaCount: number
   /** Partitions that prefer it as their leader. */
   readonly leaderCount: number
+}
+
+/** A topic with the ids of the requests that created it and last altered it, to detect duplicates. */
+export interface TopicEntry {
+  readonly topic: Topic
+  readonly createdBy: string
+  readonly alteredBy: string | undefined
 }
 
 const NO_LOAD: CarriedLoad = { replicaCount: 0, leaderCount: 0 }
@@ -105,15 +111,6 @@ export class TopicTable {
     const changed = [...this.#changed].map((name) => [name, this.#entries.get(name)] as const)
     this.#changed.clear()
     return changed
-  }
-
-  clear(): void {
-    this.#changed.clear()
-    this.#entries.clear()
-    this.#names.length = 0
-    this.#partitions.clear()
-    this.#loads.clear()
-    this.#changing.clear()
   }
 
   /** Topics whose names begin with `prefix`, in name order, names above `after` only, at most `limit`. */

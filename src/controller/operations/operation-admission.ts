@@ -1,7 +1,7 @@
 import type { BrokerId } from '../../types/ids.ts'
 import { SynodError } from '../../errors.ts'
 import { missingMajority, missingPlace, type Present } from './operation-obstacles.ts'
-import type { OperationSpec } from '../metadata/operation-schema.ts'
+import type { OperationSpec } from '../metadata/commands.ts'
 
 /**
  * What only the present shows, and so no command can check: whether an operation could come to its end now. Errors:

@@ -4,7 +4,7 @@ import { majority } from '../../types/majority.ts'
 import type { PartitionPlacement } from '../../types/topic.ts'
 import type { GroupState } from '../../partition/routing/inspect.ts'
 import type { Metadata } from '../metadata/metadata.ts'
-import type { RecordConfiguration } from '../metadata/operation-schema.ts'
+import type { CommandOf } from '../metadata/commands.ts'
 import { storeOnRecord } from '../placement/placement-change.ts'
 
 /** The leader says of a learner that it could vote. */
@@ -48,7 +48,7 @@ export function isNamedMove({ change }: PartitionPlacement, metadata: Pick<Metad
 }
 
 /** The configuration that a leader was elected in, for the record. */
-export function recordOf(group: GroupId, state: GroupState, atMs: number): RecordConfiguration {
+export function recordOf(group: GroupId, state: GroupState, atMs: number): CommandOf<'recordConfiguration'> {
   const { configuration: number, voters } = state
   const replicas = voters.map(({ broker }) => broker)
   const stores = voters.map(({ store }) => store)

@@ -6,7 +6,7 @@ import { SynodError } from '../../errors.ts'
 import type { ControllerCalls } from '../controller-calls.ts'
 import type { MetadataGroup } from '../metadata/metadata-group.ts'
 import { presentOf, whyWaiting, type Present, type BrokerHealth } from './operation-obstacles.ts'
-import type { OperationSpec } from '../metadata/operation-schema.ts'
+import type { OperationSpec } from '../metadata/commands.ts'
 import type { ControllerRequest } from '../requests.ts'
 
 /** Long changes as any broker offers them: seen in its own copy of the metadata, started and cancelled at the controller. */
@@ -62,6 +62,11 @@ export class Operations {
   /** A drained broker may hold replicas again. */
   async activate(broker: BrokerId): Promise<void> {
     await this.#calls.change({ kind: 'activateBroker', broker })
+  }
+
+  /** Raises the feature level now. Error: 'upgrade-unfinished' if a broker is too old. */
+  async finishUpgrade(): Promise<void> {
+    await this.#calls.change({ kind: 'finishUpgrade' })
   }
 
   cancel(id: string): Promise<Operation> {

@@ -111,6 +111,15 @@ export const STATE_PROBLEMS: Readonly<Record<StateCode, ProblemText>> = {
       detail: 'Operation op7 is done.',
     },
   },
+  'upgrade-unfinished': {
+    happened: 'The request needs a higher feature level than the cluster uses.',
+    todo: 'Upgrade all brokers, then run: synod cluster upgrade --finish',
+    example: {
+      request: `curl -X POST ${HOST}/v1/cluster/upgrade`,
+      instance: '/v1/cluster/upgrade',
+      detail: 'Feature level 2 is not supported by broker 3.',
+    },
+  },
   'offset-mismatch': {
     happened:
       'The record was to be stored only at `Expected-Offset`, and the partition ends elsewhere: somebody else stored something.',

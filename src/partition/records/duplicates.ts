@@ -1,7 +1,8 @@
 import { ENTRY_KIND, type Entry } from '../../paxos/state.ts'
+import { unknownFeature } from '../../types/feature-level.ts'
 import { decideKey, fingerprintText, type KeyState } from './idempotency-keys.ts'
 import { afterAppend, APPEND, decideProducer, type Decision, type ProducerState } from './producers.ts'
-import { checkBatch, contentChecksum, type BatchHeader } from './record-batch.ts'
+import { checkBatch, contentChecksum, hasUnknownFlag, type BatchHeader } from './record-batch.ts'
 import { MalformedBatchError } from './wire.ts'
 
 /** A batch with what decides about it. */
@@ -21,6 +22,8 @@ export function readOffered(body: Uint8Array): OfferedBatch {
 /** The batch of a DATA entry; undefined, on every replica alike, when it is not one of the form it claims. */
 export function batchOf(entry: Entry): OfferedBatch | undefined {
   if (entry.kind !== ENTRY_KIND.DATA) return undefined
+  // Newer brokers give such a batch offsets. Skipping it here would shift all later ones.
+  if (hasUnknownFlag(entry.body)) throw unknownFeature(`batch flags ${entry.body[1]}`)
   try {
     const batch = readOffered(entry.body)
     return batch.recordCount === entry.recordCount ? batch : undefined

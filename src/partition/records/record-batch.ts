@@ -191,6 +191,13 @@ export function setAppendedAt(body: Uint8Array, appendedAtMs: number): void {
   writeInt53(asBuffer(body), appendedAtMs, APPENDED_AT)
 }
 
+/** Whether a newer version wrote the batch. Every extension of the format takes a new flag and a feature level. */
+export function hasUnknownFlag(body: Uint8Array): boolean {
+  return (
+    body.length >= BATCH_FIXED_BYTES && body[0] === VERSION && (body[1]! & ~(BOTH | EXPECTS_OFFSET)) !== 0
+  )
+}
+
 /** The facts of the header; the record lengths are known to fill the body exactly. Throws `MalformedBatchError`. */
 export function peekBatch(body: Uint8Array): BatchHeader {
   const bytes = asBuffer(body)
@@ -200,7 +207,7 @@ export function peekBatch(body: Uint8Array): BatchHeader {
   )
   requireForm(bytes[0] === VERSION, 'A batch has an unknown version.')
   const flags = bytes[1]!
-  requireForm(flags < 8 && (flags & BOTH) !== BOTH, 'A batch has impossible flags.')
+  requireForm(!hasUnknownFlag(bytes) && (flags & BOTH) !== BOTH, 'A batch has impossible flags.')
   const appendedAtMs = readUint53(bytes, APPENDED_AT)
   const recordCount = bytes.readUInt16BE(COUNT_AT)
   requireForm(

@@ -67,7 +67,11 @@ export function withCheckpoint(
   own: Checkpoint,
 ): readonly Checkpoint[] {
   const before = checkpoints.at(-1) ?? logStart
-  return isFurther(own, before) ? [...checkpoints.slice(0, CHECKPOINTS_MAX - 1), own] : checkpoints
+  // A machine with rows but no records, such as the metadata, spaces its checkpoints itself.
+  const hasOnlyRows = own.offset === 0 && own.lastAppendedAtMs === 0 && own.partCount > 0
+  return hasOnlyRows || isFurther(own, before)
+    ? [...checkpoints.slice(0, CHECKPOINTS_MAX - 1), own]
+    : checkpoints
 }
 
 /** Whether a checkpoint there would be worth its rows. */

@@ -1,39 +1,34 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
+import { IncompatibleVersionError } from '../../../src/types/feature-level.ts'
 import { InvariantError } from '../../../src/types/invariant.ts'
 import { DEFAULT_TOPIC_CONFIG } from '../../../src/types/topic-settings.ts'
 import {
   COMMAND_BYTES_MAX,
   decodeCommand,
   encodeCommand,
-  PARTITIONS_PER_TOPIC_MAX,
-} from '../../../src/controller/metadata/commands.ts'
+} from '../../../src/controller/metadata/command-codec.ts'
+import { PARTITIONS_PER_TOPIC_MAX } from '../../../src/controller/metadata/commands.ts'
 import { commandArbitrary, createTopic } from '../command-arbitrary.ts'
 
-function problemOf(value: unknown): string | undefined {
-  const read = decodeCommand(Buffer.from(typeof value === 'string' ? value : JSON.stringify(value)))
-  return 'problem' in read ? read.problem : undefined
-}
+const decode = (value: unknown, level = 2) =>
+  decodeCommand(Buffer.from(typeof value === 'string' ? value : JSON.stringify(value)), level)
 
 test('a command comes back as it was encoded', () => {
   fc.assert(
     fc.property(commandArbitrary, (command) => {
-      assert.deepEqual(decodeCommand(encodeCommand(command)), {
-        command: JSON.parse(JSON.stringify(command)),
-      })
+      assert.deepEqual(decodeCommand(encodeCommand(command), 1), JSON.parse(JSON.stringify(command)))
     }),
   )
 })
 
-test('what is no command is told, never thrown', () => {
+test('a command that this version cannot read stops the broker', () => {
   const good = createTopic({ name: 'a' })
-  assert.equal(problemOf(good), undefined)
+  assert.ok(decode(good))
   const wrong: unknown[] = [
-    '',
-    '{',
-    'null',
-    [],
+    { ...good, config: { maxLagSlots: 1_000_001 } },
+    { kind: 'alterTopic', name: 'a', requestId: 'r', config: { maxLagMs: 1 } },
     { kind: 'dropEverything' },
     { ...good, extra: 1 },
     { ...good, name: '../a' },
@@ -44,13 +39,19 @@ test('what is no command is told, never thrown', () => {
     { kind: 'formCluster', clusterId: '' },
     '{"kind":"deleteTopic","name":"a","__proto__":{"ifRevision":1}}',
   ]
-  for (const value of wrong) assert.ok(problemOf(value), JSON.stringify(value))
+  for (const value of wrong)
+    assert.throws(() => decode(value), IncompatibleVersionError, JSON.stringify(value))
 })
 
-test('random bytes are told to be no command', () => {
+test('an invalid value in a log of level 1 is skipped, as it was when it was written', () => {
+  assert.equal(decode({ kind: 'cancelOperation', operation: 'x', atMs: 0 }, 1), undefined)
+})
+
+test('a body that is not a command in any version is skipped', () => {
+  for (const value of ['', '{', 'null', []]) assert.equal(decode(value), undefined)
   fc.assert(
     fc.property(fc.uint8Array({ maxLength: 60 }), (bytes) => {
-      assert.ok('problem' in decodeCommand(bytes))
+      assert.equal(decodeCommand(bytes, 2), undefined)
     }),
   )
 })
@@ -59,16 +60,16 @@ test('a command is bounded in bytes and partitions', () => {
   const replicas = [65_535, 65_534, 65_533, 65_532, 65_531, 65_530, 65_529]
   const partitions = Array.from({ length: PARTITIONS_PER_TOPIC_MAX }, () => replicas)
   const largest = createTopic({ name: 'x'.repeat(249), partitions, requestId: 'r' })
-  assert.ok('command' in decodeCommand(encodeCommand(largest)))
-  assert.ok(
-    'problem' in
-      decodeCommand(encodeCommand(createTopic({ name: 'a', partitions: [...partitions, replicas] }))),
+  assert.ok(decodeCommand(encodeCommand(largest), 2))
+  assert.throws(
+    () => decode(createTopic({ name: 'a', partitions: [...partitions, replicas] })),
+    IncompatibleVersionError,
   )
   const padded = Buffer.concat([
     encodeCommand(createTopic({ name: 'a' })),
     Buffer.alloc(COMMAND_BYTES_MAX, ' '),
   ])
-  assert.ok('problem' in decodeCommand(padded))
+  assert.throws(() => decodeCommand(padded, 2), IncompatibleVersionError)
   assert.throws(
     () => encodeCommand({ kind: 'formCluster', clusterId: 'x'.repeat(COMMAND_BYTES_MAX) }),
     InvariantError,

@@ -9,8 +9,8 @@ import {
   decodeRow,
   formerRequestRow,
   topicRow,
-  type TopicEntry,
 } from '../../../src/controller/metadata/metadata-codec.ts'
+import type { TopicEntry } from '../../../src/controller/metadata/topic-table.ts'
 import { member, placedOn } from '../command-arbitrary.ts'
 
 const entry: TopicEntry = {
@@ -27,7 +27,14 @@ const entry: TopicEntry = {
 }
 
 test('each kind of row comes back as it was encoded', () => {
-  const cluster = { clusterId: 'c', nextGroup: 2 ** 32, nextTopic: 9, nextOperation: 4 }
+  const cluster = {
+    clusterId: 'c',
+    level: 2,
+    awaitedFounders: [],
+    nextGroup: 2 ** 32,
+    nextTopic: 9,
+    nextOperation: 4,
+  }
   assert.deepEqual(decodeRow(clusterRow(cluster)), { kind: 'cluster', cluster })
   const broker = member(65_535, 'draining')
   assert.deepEqual(decodeRow(brokerRow(broker)), { kind: 'broker', broker })

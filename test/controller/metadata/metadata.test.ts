@@ -8,7 +8,7 @@ import { ENTRY_KIND } from '../../../src/paxos/state.ts'
 import {
   PARTITIONS_PER_CLUSTER_MAX,
   PARTITIONS_PER_TOPIC_MAX,
-  type AlterTopic,
+  type CommandOf,
   type Command,
 } from '../../../src/controller/metadata/commands.ts'
 import { Metadata } from '../../../src/controller/metadata/metadata.ts'
@@ -32,7 +32,7 @@ function open(brokerCount = 3) {
   const run = (command: Command): MetadataApplied => metadata.apply(commandAt(++at, command))
   for (const command of formed(brokerCount)) run(command)
   metadata.takeRows()
-  const alter = (name: string, change: Omit<Partial<AlterTopic>, 'kind' | 'name'>) =>
+  const alter = (name: string, change: Omit<Partial<CommandOf<'alterTopic'>>, 'kind' | 'name'>) =>
     run({ kind: 'alterTopic', name, requestId: `alter ${at}`, ...change })
   return { metadata, run, alter }
 }

@@ -3,9 +3,8 @@ import { test } from 'node:test'
 import fc from 'fast-check'
 import { brokerId, groupId, type GroupId } from '../../../src/types/ids.ts'
 import type { PartitionPlacement } from '../../../src/types/topic.ts'
-import type { Command } from '../../../src/controller/metadata/commands.ts'
+import type { Command, OperationSpec } from '../../../src/controller/metadata/commands.ts'
 import { Metadata } from '../../../src/controller/metadata/metadata.ts'
-import type { OperationSpec } from '../../../src/controller/metadata/operation-schema.ts'
 import {
   OPERATIONS_KEPT_MAX,
   OPERATIONS_RUNNING_MAX,

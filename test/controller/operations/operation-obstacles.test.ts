@@ -1,9 +1,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import type { Command } from '../../../src/controller/metadata/commands.ts'
+import type { Command, OperationSpec } from '../../../src/controller/metadata/commands.ts'
 import { Metadata } from '../../../src/controller/metadata/metadata.ts'
 import { presentOf, whyWaiting } from '../../../src/controller/operations/operation-obstacles.ts'
-import type { OperationSpec } from '../../../src/controller/metadata/operation-schema.ts'
 import { brokerId, storeId } from '../../../src/types/ids.ts'
 import { commandAt, createTopic, formed } from '../command-arbitrary.ts'
 

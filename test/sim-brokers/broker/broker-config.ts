@@ -29,6 +29,7 @@ export function brokerConfig(
     scrubIntervalHours: 0,
     leaderBalance: 'on',
     replaceAfterMs: undefined,
+    upgrade: { hold: false, delayMs: 600_000 },
     memory: {
       ...memoryShares(MEMORY_BYTES_MIN),
       tailCacheBytes: swarm.tailCacheBytes,

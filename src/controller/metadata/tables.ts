@@ -1,0 +1,40 @@
+import type { BrokerId } from '../../types/ids.ts'
+import { MemberTable } from './member-table.ts'
+import { OperationTable } from './operation-table.ts'
+import { FormerRequests } from './request-history.ts'
+import { TopicTable } from './topic-table.ts'
+
+export interface ClusterEntry {
+  /** Empty until the cluster is formed. */
+  readonly clusterId: string
+  /** The active feature level. It never falls. */
+  readonly level: number
+  /** The founding brokers that have not registered yet. */
+  readonly awaitedFounders: readonly BrokerId[]
+  readonly nextGroup: number
+  readonly nextTopic: number
+  readonly nextOperation: number
+}
+
+/** The state that commands change. Entries are immutable: a change replaces them. */
+export class Tables {
+  cluster: ClusterEntry = {
+    clusterId: '',
+    level: 1,
+    awaitedFounders: [],
+    nextGroup: 1,
+    nextTopic: 1,
+    nextOperation: 1,
+  }
+  readonly topics = new TopicTable()
+  readonly members = new MemberTable()
+  readonly operations = new OperationTable()
+  readonly formerRequests = new FormerRequests()
+
+  /** Reserves `count` ids and returns the first. Ids are never reused. */
+  allocate(counter: 'nextGroup' | 'nextTopic' | 'nextOperation', count = 1): number {
+    const first = this.cluster[counter]
+    if (count > 0) this.cluster = { ...this.cluster, [counter]: first + count }
+    return first
+  }
+}

@@ -1,0 +1,36 @@
+/**
+ * What each feature level adds to the replicated data (docs/upgrades.md). A broker proposes such data only when the
+ * cluster's active level, `metadata.level`, allows it. Add one level per release that needs one.
+ */
+const FEATURE_LEVELS = {
+  1: 'Topics, records, operations and steps of append time.',
+  2: 'Checkpoints of the metadata, and the topic setting `partitioner`.',
+} as const
+
+export type FeatureLevel = keyof typeof FEATURE_LEVELS
+
+/** Inclusive. Plain numbers, because other brokers may support levels that this version does not know. */
+export interface LevelRange {
+  readonly min: number
+  readonly max: number
+}
+
+export const SUPPORTED_LEVELS: LevelRange = { min: 1, max: Object.keys(FEATURE_LEVELS).length }
+
+/** Stops a broker that cannot read the cluster's data. Skipping the data would make it diverge from its peers. */
+export class IncompatibleVersionError extends Error {
+  override readonly name = 'IncompatibleVersionError'
+}
+
+export function unknownFeature(feature: string): IncompatibleVersionError {
+  return new IncompatibleVersionError(
+    `The cluster uses ${feature}, which this version of Synod does not support: upgrade this broker.`,
+  )
+}
+
+export function unsupportedLevel(level: number, { min }: LevelRange): IncompatibleVersionError {
+  if (level >= min) return unknownFeature(`feature level ${level}`)
+  return new IncompatibleVersionError(
+    `The cluster uses feature level ${level}, but this version of Synod needs at least ${min}: finish the upgrade to the previous version first.`,
+  )
+}
