@@ -823,6 +823,7 @@ components:
         - reassignment-in-progress
         - would-lose-quorum
         - operation-ended
+        - upgrade-unfinished
         - offset-mismatch
         - etag-mismatch
         - offset-out-of-range

@@ -109,6 +109,7 @@ export class ControllerDuties {
       wallMs: () => time.nowMs(),
       requestId: engine.newId,
       replaceAfterMs: config.replaceAfterMs,
+      upgrade: config.upgrade,
       later: (run, delayMs) => loop.clock.later(run, delayMs),
       say: (facts, sentence) => logger.info(facts, sentence),
       fatal: (error) => host.fatal(error),

@@ -2,22 +2,10 @@ import { Ticker } from '../../time/ticker.ts'
 import type { BrokerId, Replica as ReplicaId } from '../../types/ids.ts'
 import { invariant } from '../../types/invariant.ts'
 import type { Operation } from '../../types/operation.ts'
-import type { PartitionPlacement } from '../../types/topic.ts'
-import { SynodError } from '../../errors.ts'
-import type { GroupState } from '../../partition/routing/inspect.ts'
-import type { RoutedGroup } from '../../partition/routing/router.ts'
-import type { Command } from '../metadata/commands.ts'
-import type { Metadata } from '../metadata/metadata.ts'
+import { LevelRaiser } from '../level-raiser.ts'
 import { controllerVoters, isStuck, planChanges, type ClusterSnapshot } from './operation-plan.ts'
-import {
-  changesForBrokers,
-  hasMajority,
-  isNear,
-  movesTo,
-  recordOf,
-  votersOnRecord,
-} from './operation-steps.ts'
-import { assignedBrokers } from '../placement/placement-change.ts'
+import { changesForBrokers, hasMajority, isNear, movesTo, votersOnRecord } from './operation-steps.ts'
+import { PartitionPoller, retryNextRound, type ReconcilerHost } from './reconciler-host.ts'
 import { StoreReplacer } from './store-replacer.ts'
 import { isReplacement } from '../metadata/store-replacement.ts'
 import { DownBrokerTracker } from './down-broker-tracker.ts'
@@ -29,55 +17,27 @@ const IDLE_MS = 1_000
 export const CHANGES_MAX = 8
 /** A new replica whose broker is gone for so long goes elsewhere, and the copying begins anew. */
 const ABANDON_AFTER_MS = 10_000
-/** Partitions looked at in one round. */
-const LOOKS_MAX = 64
-
-export interface OperationReconcilerOptions {
-  readonly self: BrokerId
-  readonly metadata: Metadata
-  /** Whether this broker leads the metadata now. Who does not, does nothing. */
-  isController(): boolean
-  /** Who votes on the metadata now. */
-  voters(): readonly ReplicaId[]
-  /** Puts a command into the metadata's log; rejects with a SynodError when it does not get there. */
-  submit(command: Command): Promise<unknown>
-  /** A group's state as its leader tells it; undefined when nobody is known to lead. */
-  stateOf(routed: RoutedGroup): Promise<GroupState | undefined>
-  /** Orders a group's leader to end configuration `after`. */
-  order(routed: RoutedGroup, voters: readonly ReplicaId[], after: number): Promise<void>
-  /** The same for the metadata's own group, which this broker leads. */
-  orderOwn(voters: readonly ReplicaId[]): Promise<unknown>
-  isAlive(broker: BrokerId): boolean
-  /** Its disk is nearly full. */
-  isFull(broker: BrokerId): boolean
-  nowMs(): number
-  wallMs(): number
-  requestId(): string
-  /** A broker that is gone for so long gets its replicas rebuilt elsewhere; undefined: never. */
-  readonly replaceAfterMs: number | undefined
-  later(run: () => void, delayMs: number): { cancel(): void }
-  say(facts: Readonly<Record<string, unknown>>, sentence: string): void
-  fatal(error: unknown): void
-}
 
 /**
  * Carries operations on, on the broker that is the controller. All that it knows is in the metadata and in the groups, and each
  * step can be taken twice: another controller goes on where one died.
  */
 export class OperationReconciler {
-  readonly #options: OperationReconcilerOptions
+  readonly #host: ReconcilerHost
   readonly #absent: DownBrokerTracker
   readonly #replacements: StoreReplacer
   readonly #absentLearners = new DownBrokerTracker(ABANDON_AFTER_MS)
   readonly #ticker: Ticker
-  /** Where the next look begins when there are more changes than one round looks at. */
-  #next = 0
+  readonly #poller: PartitionPoller
+  readonly #levels: LevelRaiser
 
-  constructor(options: OperationReconcilerOptions) {
-    this.#options = options
-    this.#ticker = new Ticker(options, IDLE_MS, () => this.#tick(), options.fatal)
-    this.#absent = new DownBrokerTracker(options.replaceAfterMs)
-    this.#replacements = new StoreReplacer(options)
+  constructor(host: ReconcilerHost) {
+    this.#host = host
+    this.#ticker = new Ticker(host, IDLE_MS, () => this.#tick(), host.fatal)
+    this.#absent = new DownBrokerTracker(host.replaceAfterMs)
+    this.#replacements = new StoreReplacer(host)
+    this.#poller = new PartitionPoller(host)
+    this.#levels = new LevelRaiser(host.upgrade)
   }
 
   start(): void {
@@ -94,50 +54,47 @@ export class OperationReconciler {
   }
 
   get #isBusy(): boolean {
-    const { isController, metadata } = this.#options
+    const { isController, metadata } = this.#host
     return isController() && (metadata.runningOperations().length > 0 || metadata.changing().length > 0)
   }
 
   async #round(): Promise<void> {
-    const { isController, metadata } = this.#options
+    const { isController, metadata } = this.#host
     if (!isController()) {
       this.#absent.forget()
       this.#absentLearners.forget()
+      this.#levels.reset()
       return
     }
     await this.#attempt(() => this.#abandon())
     await this.#attempt(() => this.#replacements.begin())
-    await Promise.all(this.#looks().map((placement) => this.#attempt(() => this.#carryOn(placement))))
+    await this.#attempt(() => this.#advanceMoves())
     await this.#attempt(() => this.#keepVoters())
     for (const operation of metadata.runningOperations()) await this.#attempt(() => this.#advance(operation))
     await this.#attempt(() => this.#repair())
+    await this.#attempt(() => this.#raiseLevel())
   }
 
-  /** What does not come off is tried again in the next round: each step looks first what is so already. */
   async #attempt(step: () => Promise<void>): Promise<void> {
-    if (this.#ticker.isStopped || !this.#options.isController()) return
-    try {
-      await step()
-    } catch (error) {
-      if (!(error instanceof SynodError)) throw error
-    }
+    if (this.#ticker.isStopped || !this.#host.isController()) return
+    await step().catch(retryNextRound)
   }
 
-  #looks(): readonly PartitionPlacement[] {
-    const changing = this.#options.metadata.changing()
-    if (changing.length <= LOOKS_MAX) return changing
-    const from = this.#next % changing.length
-    this.#next = from + LOOKS_MAX
-    return [...changing, ...changing].slice(from, from + LOOKS_MAX)
+  async #raiseLevel(): Promise<void> {
+    const { metadata, voters, isAlive, nowMs, submit, say } = this.#host
+    const voterIds = voters().map(({ broker }) => broker)
+    const level = this.#levels.due(metadata, voterIds, isAlive, nowMs())
+    if (level === undefined) return
+    await submit({ kind: 'raiseLevel', level })
+    if (metadata.level === level)
+      say({ featureLevel: level }, 'Raised the feature level. The upgrade is finished.')
   }
 
   /** What is on its way to a broker that is gone goes elsewhere. */
   async #abandon(): Promise<void> {
-    const { metadata, submit, isAlive, self, nowMs } = this.#options
+    const { metadata, submit, isAlive, nowMs } = this.#host
     const learning = changesForBrokers(metadata).filter(({ change }) => change?.phase === 'learning')
-    const away = new Set(
-      learning.flatMap(({ learners }) => learners.filter((id) => id !== self && !isAlive(id))),
-    )
+    const away = new Set(learning.flatMap(({ learners }) => learners.filter((id) => !isAlive(id))))
     const gone = this.#absentLearners.look([...away], nowMs())
     for (const { group, change, learners } of learning) {
       if (change === undefined || !learners.some((broker) => gone.includes(broker))) continue
@@ -145,26 +102,20 @@ export class OperationReconciler {
     }
   }
 
-  /** One step of one partition, by what its leader says. */
-  async #carryOn(placement: PartitionPlacement): Promise<void> {
-    const { stateOf, submit, order, wallMs } = this.#options
-    const { group, configuration, change } = placement
-    invariant(change !== undefined, 'Only a partition that changes is carried on.')
-    const routed = { group, replicas: this.#aliveFirst(assignedBrokers(placement)) }
-    const state = await stateOf(routed)
-    if (state === undefined || !state.isElected) return
-    if (state.configuration > configuration) {
-      await submit(recordOf(group, state, wallMs()))
-    } else if (change.phase === 'switching') {
-      const voters = votersOnRecord(placement, change.target, this.#options.metadata)
-      await order(routed, voters, configuration)
-    } else if (placement.learners.every((broker) => isNear(state, broker))) {
-      await submit({ kind: 'switchReplicas', operation: change.operation, group })
-    }
+  #advanceMoves(): Promise<void> {
+    const { metadata, submit, order } = this.#host
+    return this.#poller.poll(metadata.changing(), async (placement, state, routed) => {
+      const { group, configuration, change, learners } = placement
+      invariant(change !== undefined, 'A moving partition has a change.')
+      if (change.phase === 'switching')
+        await order(routed, votersOnRecord(placement, change.target, metadata), configuration)
+      else if (learners.every((broker) => isNear(state, broker)))
+        await submit({ kind: 'switchReplicas', operation: change.operation, group })
+    })
   }
 
   async #advance(operation: Operation): Promise<void> {
-    const { metadata, submit, wallMs } = this.#options
+    const { metadata, submit, wallMs } = this.#host
     if (isReplacement(operation)) return this.#replacements.advance(operation)
     const { subject, id } = operation
     // The commands of a recovery by force are all in the log before anybody leads it.
@@ -177,13 +128,10 @@ export class OperationReconciler {
     }
     if (subject.kind === 'remove-broker' && subject.isForced) await this.#callOffMovesTo(subject.broker)
     if (metadata.load(subject.broker).replicaCount === 0) {
-      const isVoter = this.#options.voters().some(({ broker }) => broker === subject.broker)
+      const isVoter = this.#host.voters().some(({ broker }) => broker === subject.broker)
       if (subject.kind === 'remove-broker' && isVoter) return
       await submit({ kind: 'endOperation', operation: id, state: 'done', atMs: wallMs() })
-      this.#options.say(
-        { operation: id, kind: subject.kind, subject: subject.broker },
-        'An operation is done.',
-      )
+      this.#host.say({ operation: id, kind: subject.kind, subject: subject.broker }, 'An operation is done.')
       return
     }
     const picture = this.#picture()
@@ -197,13 +145,12 @@ export class OperationReconciler {
 
   /** Without a majority a change stands still, perhaps for ever: others take its place. */
   #copyingCount(picture: ClusterSnapshot): number {
-    return changesForBrokers(this.#options.metadata).filter((placement) => picture.hasMajority(placement))
-      .length
+    return changesForBrokers(this.#host.metadata).filter((placement) => picture.hasMajority(placement)).length
   }
 
   /** Who is removed by force never comes back to copy what was to be moved there by name. */
   async #callOffMovesTo(broker: BrokerId): Promise<void> {
-    const { metadata, submit, wallMs, say } = this.#options
+    const { metadata, submit, wallMs, say } = this.#host
     for (const operation of movesTo(broker, metadata)) {
       await submit({ kind: 'cancelOperation', operation, atMs: wallMs() })
       say({ operation, broker }, 'A move is called off: the broker that it goes to is removed.')
@@ -212,7 +159,7 @@ export class OperationReconciler {
 
   /** The metadata's own group follows the members: who is removed votes no more, and a cluster that grew gets more voters. */
   async #keepVoters(): Promise<void> {
-    const { metadata, voters, self, isAlive, orderOwn } = this.#options
+    const { metadata, voters, self, isAlive, orderOwn } = this.#host
     const leaving = metadata
       .runningOperations()
       .flatMap(({ subject }) => (subject.kind === 'remove-broker' ? [subject.broker] : []))
@@ -227,7 +174,7 @@ export class OperationReconciler {
       voters: voters().map(({ broker }) => broker),
       staying,
       self,
-      isAlive: (broker) => broker === self || isAlive(broker),
+      isAlive,
     })
     if (next === undefined) {
       const onPresentStores = this.#replacements.ownVoters()
@@ -242,31 +189,28 @@ export class OperationReconciler {
 
   /** A broker that is gone for too long is replaced; one that came back keeps what it still has. */
   async #repair(): Promise<void> {
-    const { metadata, submit, isAlive, self, nowMs, wallMs, requestId } = this.#options
+    const { metadata, submit, isAlive, nowMs, wallMs, requestId } = this.#host
     const brokers = metadata.brokers().map(({ id }) => id)
     const gone = this.#absent.look(
-      brokers.filter((id) => id !== self && !isAlive(id)),
+      brokers.filter((id) => !isAlive(id)),
       nowMs(),
     )
     for (const { id, subject } of metadata.runningOperations()) {
-      if (subject.kind === 'repair-broker' && (subject.broker === self || isAlive(subject.broker)))
+      if (subject.kind === 'repair-broker' && isAlive(subject.broker))
         await submit({ kind: 'cancelOperation', operation: id, atMs: wallMs() })
     }
     for (const broker of gone) {
       const wish = { kind: 'repair-broker', broker } as const
-      const isWorkedOn = metadata
-        .runningOperations()
-        .some(({ subject }) => subject.kind !== 'move-replicas' && subject.broker === broker)
-      if (isWorkedOn || this.#isCalledOff(broker)) continue
+      if (metadata.operationOn(broker) !== undefined || this.#isCalledOff(broker)) continue
       if (planChanges(wish, this.#picture(), 1).length === 0) continue
       await submit({ kind: 'startOperation', requestId: requestId(), startedAtMs: wallMs(), wish })
-      this.#options.say({ missing: broker }, 'A broker is gone: its replicas are rebuilt on others.')
+      this.#host.say({ missing: broker }, 'A broker is gone: its replicas are rebuilt on others.')
     }
   }
 
   /** Whoever cancels a repair gets as long again as the broker had: otherwise the next round would begin it anew. */
   #isCalledOff(broker: BrokerId): boolean {
-    const { metadata, wallMs, replaceAfterMs = 0 } = this.#options
+    const { metadata, wallMs, replaceAfterMs = 0 } = this.#host
     const nowMs = wallMs()
     return metadata.operations().some(
       ({ subject, state, endedAtMs = 0 }) =>
@@ -279,28 +223,21 @@ export class OperationReconciler {
   }
 
   #picture(): ClusterSnapshot {
-    const { metadata, isAlive, isFull, self } = this.#options
-    const isReachable = (broker: BrokerId) => broker === self || isAlive(broker)
+    const { metadata, isAlive, isFull } = this.#host
     return {
       topics: () => metadata.topics(),
       loads: metadata.loads(),
       failureDomainOf: (broker) => metadata.broker(broker)?.failureDomain,
-      canTake: (broker) => isReachable(broker) && !isFull(broker),
-      hasMajority: (placement) => hasMajority(placement, metadata, isReachable),
+      canTake: (broker) => isAlive(broker) && !isFull(broker),
+      hasMajority: (placement) => hasMajority(placement, metadata, isAlive),
     }
   }
 
   #replicasOf(brokers: readonly BrokerId[]): ReplicaId[] {
     return brokers.map((broker) => {
-      const store = this.#options.metadata.presentStore(broker)
+      const store = this.#host.metadata.presentStore(broker)
       invariant(store !== undefined, 'A broker is registered before it gets replicas.', broker)
       return { broker, store }
     })
-  }
-
-  #aliveFirst(brokers: readonly BrokerId[]): BrokerId[] {
-    const { isAlive, self } = this.#options
-    const isReachable = (broker: BrokerId) => broker === self || isAlive(broker)
-    return brokers.toSorted((a, b) => Number(isReachable(b)) - Number(isReachable(a)))
   }
 }

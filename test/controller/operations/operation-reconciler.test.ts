@@ -79,6 +79,7 @@ class FakeCluster {
       wallMs: () => this.clock.nowMs(),
       requestId: () => `own${++this.#requests}`,
       replaceAfterMs: this.replaceAfterMs,
+      upgrade: { hold: true, delayMs: 0 },
       later: (run, delayMs) => this.clock.later(run, delayMs),
       say: () => {},
       fatal: (error) => this.failures.push(error),
