@@ -194,7 +194,7 @@ func (s *session) readFrame() (*serverFrame, error) {
 // endOf is how the session ends, if the frame ends it.
 func endOf(frame *serverFrame) error {
 	switch frame.Type {
-	case "moving":
+	case "goaway":
 		return &NoAnswer{Detail: "The broker stops.", WasSent: true}
 	case "error":
 		if frame.Problem == nil {

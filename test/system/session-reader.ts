@@ -22,7 +22,7 @@ export class SessionReader {
   /** Frames of types that a reader that lost nothing never sees. */
   readonly surprises: unknown[] = []
   readonly closeCodes: number[] = []
-  movingCount = 0
+  goawayCount = 0
   readonly #urls: () => readonly string[]
   readonly #topic: string
   readonly #protocol: string
@@ -85,7 +85,7 @@ export class SessionReader {
   }
 
   #on(client: SessionClient, frame: AnyServerFrame): void {
-    if (frame.type === 'moving') this.movingCount++
+    if (frame.type === 'goaway') this.goawayCount++
     else if (frame.type === 'records') this.#take(client, frame)
     else if (['error', 'reset', 'end'].includes(frame.type)) this.surprises.push(frame)
   }

@@ -39,7 +39,7 @@ export type ServerFrame =
       readonly cursor: string
     }
   | { readonly type: 'reset'; readonly lost: number }
-  | { readonly type: 'moving' }
+  | { readonly type: 'goaway' }
   | { readonly type: 'error'; readonly problem: Problem }
   | { readonly type: 'welcome' | 'heartbeat' | 'pong' | 'end' }
 

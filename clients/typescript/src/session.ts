@@ -167,7 +167,7 @@ export class RecordSession {
     if (frame.type === 'records') this.#frames.push(frame)
     else if (frame.type === 'subscribed') this.#options.onSubscribed(frame)
     // The broker stops: what it sent is good, and another one has the rest.
-    else if (frame.type === 'moving') this.drop()
+    else if (frame.type === 'goaway') this.drop()
     else if (frame.type === 'error') this.#fail(new SynodProblem(frame.problem))
     else if (frame.type === 'reset') this.#fail(trimmed(this.#options.topic, frame.lost))
   }

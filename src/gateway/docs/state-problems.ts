@@ -192,7 +192,7 @@ export const STATE_PROBLEMS: Readonly<Record<StateCode, ProblemText>> = {
   },
   draining: {
     happened:
-      'The broker is about to stop and takes nothing new. Its WebSockets are closed with 1001 if they could be told before (`moving`), else with 1012.',
+      'The broker is about to stop and takes nothing new. Its WebSockets are closed with 1001 if they could be told before (`goaway`), else with 1012.',
     todo: 'Send it to another broker: GET /v1/brokers lists them. This one is back after its restart.',
     example: { request: PRODUCE, instance: RECORDS, detail: 'This broker is about to stop.' },
   },

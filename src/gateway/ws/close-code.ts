@@ -5,7 +5,7 @@ import { PROBLEMS } from '../problem.ts'
 /**
  * Close codes: 4100-4199 ask to reconnect with backoff, 4500-4599 not to.
  *
- * GOING_AWAY: the broker stops, and said `moving` before. STOPPING: it stops, and whoever is closed could not be told.
+ * GOING_AWAY: the broker stops, and said `goaway` before. STOPPING: it stops, and whoever is closed could not be told.
  * TRY_LATER: there is no room for what the client sends. FAILED: trying again may help. SILENT: nothing came from the client and
  * nothing left for it. NO_QUORUM: this broker finds no majority to read from. FENCED: another instance of a producer took over.
  * ENDED: trying again does not help (the topic was deleted, the offset is trimmed).
@@ -26,7 +26,7 @@ export const CLOSE_CODE = {
 
 /** Each code and when it comes, for the document. Those below 4000 that are not the broker's own choice are not in it. */
 export const CLOSE_REASONS: Readonly<Record<keyof typeof CLOSE_CODE, string>> = {
-  GOING_AWAY: 'the broker stops and said `moving` before: go on at another one at once',
+  GOING_AWAY: 'the broker stops and said `goaway` before: go on at another one at once',
   STOPPING: 'the broker stops and could not say so before: go on at another one',
   TRY_LATER: 'the broker has no room for what comes: connect again with backoff, best at another one',
   FAILED: 'something went wrong: connect again with backoff',

@@ -22,7 +22,7 @@ export interface ServedSocket {
   /** Looks after the connection; called every few seconds. */
   sweep(nowMs: number): void
   /** Says that the broker will close, so that the client can go before; false if it cannot be told. */
-  announceClose(inMs: number): boolean
+  announceClose(closeInMs: number): boolean
   close(code: number, reason: string): void
   terminate(): void
 }

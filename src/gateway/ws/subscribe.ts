@@ -25,7 +25,7 @@ import { createWebSocketServer } from './web-socket-server.ts'
 const HANDSHAKE_MS_MAX = 5_000
 const SWEEP_MS = 5_000
 /** How long before the close sessions are told of it, so that they can open another one first. */
-const MOVING_MS = 1_000
+const GOAWAY_MS = 1_000
 /** How long clients have to answer the close frame when this broker stops. */
 const CLOSE_MS_MAX = 2_000
 
@@ -136,7 +136,7 @@ class SubscribeServer {
   async closeAll(): Promise<void> {
     this.#isClosing = true
     for (const refuse of this.#handshakes) refuse(draining())
-    const told = [...this.#sessions].filter((session) => session.announceClose(MOVING_MS))
+    const told = [...this.#sessions].filter((session) => session.announceClose(GOAWAY_MS))
     const isTold = new Set(told)
     for (const session of this.#sessions)
       if (!isTold.has(session)) session.close(CLOSE_CODE.STOPPING, 'The broker stops')
@@ -145,11 +145,11 @@ class SubscribeServer {
       () => {
         for (const session of told) session.close(CLOSE_CODE.GOING_AWAY, 'The broker stops')
       },
-      told.length === 0 ? 0 : MOVING_MS,
+      told.length === 0 ? 0 : GOAWAY_MS,
     )
     const timer = this.#timers.later(() => {
       for (const session of this.#sessions) session.terminate()
-    }, MOVING_MS + CLOSE_MS_MAX)
+    }, GOAWAY_MS + CLOSE_MS_MAX)
     await new Promise<void>((resolve) => (this.#whenEmpty = resolve))
     timer.cancel()
     closeTimer.cancel()

@@ -129,7 +129,7 @@ test('rule 6: a subscription goes on by itself when leaders change, and its clie
     })
   }
   const types = new Set(client.frames.map(({ type }) => type))
-  for (const type of ['error', 'reset', 'end', 'moving'] as const) assert.ok(!types.has(type), type)
+  for (const type of ['error', 'reset', 'end', 'goaway'] as const) assert.ok(!types.has(type), type)
   assert.ok(client.of('records').every(({ epoch }) => epoch === 0))
 })
 

@@ -34,7 +34,7 @@ test('rule 6: sessions of the other brokers see nothing of a leader that is kill
   }
 })
 
-test('A reader goes on at another broker with its cursor when its own is killed, and when it says moving and stops', async (t) => {
+test('A reader goes on at another broker with its cursor when its own is killed, and when it sends goaway and stops', async (t) => {
   const cluster = await startTopic(t)
   const [killed, stopped] = cluster.brokers().map(({ id }) => id) as [string, string]
   const ofKilled = readFrom(t, cluster, killed, 'synod.v1.bin')
@@ -53,10 +53,10 @@ test('A reader goes on at another broker with its cursor when its own is killed,
     },
     { timeoutMs: 30_000 },
   )
-  const before = ofStopped.movingCount
+  const before = ofStopped.goawayCount
   await restartGently(cluster, stopped, TOPIC)
   assert.equal(before, 0)
-  assert.equal(ofStopped.movingCount, 1)
+  assert.equal(ofStopped.goawayCount, 1)
   assert.deepEqual(ofStopped.closeCodes, [1001])
   await Promise.all(producers.map((producer) => producer.stop()))
   const acknowledged = producers.flatMap((producer) => producer.acknowledged)

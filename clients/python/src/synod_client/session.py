@@ -121,7 +121,7 @@ class Session:
         match frame.type:
             case "subscribed":
                 self._on_subscribed(frame.members)
-            case "moving":
+            case "goaway":
                 return NoAnswer("The broker stops.", was_sent=True)
             case "error":
                 return SynodProblem(frame.members["problem"])

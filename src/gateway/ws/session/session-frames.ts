@@ -172,9 +172,9 @@ const reset = z
 const end = z
   .strictObject({ type: z.literal('end'), id, sid })
   .openapi('EndFrame', { description: 'The subscription has ended as asked; no frame of it follows.' })
-const moving = z
-  .strictObject({ type: z.literal('moving'), inMs: count('When the broker closes the socket.') })
-  .openapi('MovingFrame', { description: 'The broker stops: go on with the cursors on another one.' })
+const goaway = z
+  .strictObject({ type: z.literal('goaway'), closeInMs: count('When the broker closes the socket.') })
+  .openapi('GoawayFrame', { description: 'The broker stops: go on with the cursors on another one.' })
 const error = z
   .strictObject({
     type: z.literal('error'),
@@ -199,7 +199,7 @@ export const SERVER_FRAMES = {
   heartbeat,
   reset,
   end,
-  moving,
+  goaway,
   error,
   pong,
 } as const

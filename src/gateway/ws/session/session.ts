@@ -98,8 +98,8 @@ export class Session implements ServedSocket {
     this.#connection.writeIdly(this.#options.codec.frame({ type: 'heartbeat', subs }))
   }
 
-  announceClose(inMs: number): boolean {
-    this.#send({ type: 'moving', inMs })
+  announceClose(closeInMs: number): boolean {
+    this.#send({ type: 'goaway', closeInMs })
     return this.#connection.isOpen
   }
 

@@ -343,7 +343,7 @@ test('rule 7: one subscription too many closes with 4505, a frame too large with
   await eventually(() => assert.equal(server.upgrade.count, 0))
 })
 
-test('rule 7: a broker that stops says moving first, then closes with 1001', async (t) => {
+test('rule 7: a broker that stops sends goaway first, then closes with 1001', async (t) => {
   const timers = new VirtualTimers()
   const server = await startSubscribeServer(t, { timers })
   const topic = server.ports.topics.add('t')
@@ -351,10 +351,10 @@ test('rule 7: a broker that stops says moving first, then closes with 1001', asy
   client.send(subscribe('a'))
   await client.next('subscribed')
   const closing = server.upgrade.closeAll()
-  const { inMs } = await client.next('moving')
+  const { closeInMs } = await client.next('goaway')
   server.ports.log.put(topic, 0, [{ value: 'x' }])
   await eventually(() => assert.deepEqual(client.offsets('a'), [0], 'records come until it closes'))
-  await timers.advance(inMs)
+  await timers.advance(closeInMs)
   assert.equal(await client.closed, 1001)
   await closing
 })

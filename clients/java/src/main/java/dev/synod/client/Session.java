@@ -117,7 +117,7 @@ final class Session extends WebSocketListener {
       frame = Frames.decode(message);
       switch (frame.type()) {
         case "records", "subscribed" -> waiting.add(frame);
-        case "moving" -> end(from, new NoAnswer("The broker stops.", true, null));
+        case "goaway" -> end(from, new NoAnswer("The broker stops.", true, null));
         case "error" -> end(from, new SynodProblem(frame.header().getAsJsonObject("problem")));
         case "reset" -> end(from, SynodProblem.trimmed(frame.header().get("lost").getAsLong()));
         default -> {
