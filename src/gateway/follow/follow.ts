@@ -49,7 +49,7 @@ export function recordsOf(chunk: Chunk): readonly StoredRecord[] {
 }
 
 /** A reader's cursor in one partition. */
-interface Place {
+interface ReadCursor {
   readonly partition: number
   readonly endOffset: number
   nextOffset: number
@@ -57,7 +57,7 @@ interface Place {
 }
 
 interface Ready {
-  readonly place: Place
+  readonly cursor: ReadCursor
   readonly chunk: Chunk
   /** More was readable when this was read. */
   readonly isBehind: boolean
@@ -75,18 +75,18 @@ export class TopicFollower {
   readonly #abort = new AbortController()
   readonly #retryTimers = new Set<Timer>()
   readonly #highWatermarks = new Map<number, number>()
-  readonly #failing = new Set<Place>()
+  readonly #failing = new Set<ReadCursor>()
   /** Since when every open place has failed and somebody waits for records. */
   #unreadableSinceMs: number | undefined
   #topic: Topic
-  #placeCount: number
+  #cursorCount: number
   #openCount = 0
   #catchUpReads = 0
   #readyBytes = 0
   #grewAtMs: number
   /** Each open place is in one of these three, or being read, or resting after a failure. */
-  #behind: Place[] = []
-  #atTail: Place[] = []
+  #behind: ReadCursor[] = []
+  #atTail: ReadCursor[] = []
   #ready: Ready[] = []
   #failure: { readonly error: unknown; readonly partition: number } | undefined
   #isStopped = false
@@ -99,7 +99,7 @@ export class TopicFollower {
     this.#log = log
     this.#topic = topic
     this.#options = options
-    this.#placeCount = starts.size
+    this.#cursorCount = starts.size
     this.#grewAtMs = options.timers.nowMs()
     // Every pending read listens on the one signal, so the usual limit of listeners does not mean a leak here.
     setMaxListeners(0, this.#abort.signal)
@@ -165,14 +165,14 @@ export class TopicFollower {
   #take(): Chunk | undefined {
     const ready = this.#ready.shift()
     if (ready === undefined) return undefined
-    const { place, chunk } = ready
-    invariant(chunk.fromOffset === place.nextOffset, 'A chunk begins where the one before ended.')
+    const { cursor, chunk } = ready
+    invariant(chunk.fromOffset === cursor.nextOffset, 'A chunk begins where the one before ended.')
     invariant(chunk.nextOffset > chunk.fromOffset, 'A chunk holds records.')
     this.#readyBytes -= chunk.byteLength
-    place.nextOffset = chunk.nextOffset
-    if (place.nextOffset >= place.endOffset) this.#openCount--
-    else if (ready.isBehind) this.#behind.push(place)
-    else this.#atTail.push(place)
+    cursor.nextOffset = chunk.nextOffset
+    if (cursor.nextOffset >= cursor.endOffset) this.#openCount--
+    else if (ready.isBehind) this.#behind.push(cursor)
+    else this.#atTail.push(cursor)
     return chunk
   }
 
@@ -181,32 +181,32 @@ export class TopicFollower {
    * without waiting, so that none keeps the others from being read. A partition that is alone just waits.
    */
   #startReads(): void {
-    for (const place of this.#atTail.splice(0)) void this.#read(place, true)
-    const isAlone = this.#placeCount === 1
+    for (const cursor of this.#atTail.splice(0)) void this.#read(cursor, true)
+    const isAlone = this.#cursorCount === 1
     while (this.#behind.length > 0 && this.#catchUpReads < CATCH_UP_READS_MAX) {
-      const place = this.#behind.shift()
-      if (place === undefined) break
-      void this.#read(place, isAlone)
+      const cursor = this.#behind.shift()
+      if (cursor === undefined) break
+      void this.#read(cursor, isAlone)
     }
   }
 
-  async #read(place: Place, waits: boolean): Promise<void> {
+  async #read(cursor: ReadCursor, waits: boolean): Promise<void> {
     const startedAtMs = this.#options.timers.nowMs()
     if (!waits) this.#catchUpReads++
     try {
       const result = await this.#log.read({
         topic: this.#topic,
-        partition: place.partition,
-        fromOffset: place.nextOffset,
+        partition: cursor.partition,
+        fromOffset: cursor.nextOffset,
         recordsMax: RECORDS_MAX,
         bytesMax: this.#options.bytesMax,
         waitMs: waits ? WAIT_MS : 0,
         signal: this.#abort.signal,
         isFollowing: this.#options.ends === undefined,
       })
-      if (!this.#isStopped) this.#keep(place, result, { waits, startedAtMs })
+      if (!this.#isStopped) this.#keep(cursor, result, { waits, startedAtMs })
     } catch (error) {
-      if (!this.#isStopped) this.#onError(place, error)
+      if (!this.#isStopped) this.#onError(cursor, error)
     } finally {
       if (!waits) this.#catchUpReads--
       this.#wakeUp()
@@ -214,43 +214,43 @@ export class TopicFollower {
   }
 
   #keep(
-    place: Place,
+    cursor: ReadCursor,
     result: ReadResult,
     how: { readonly waits: boolean; readonly startedAtMs: number },
   ): void {
-    const chunk = chunkFrom(place, result.batches)
+    const chunk = chunkFrom(cursor, result.batches)
     if (chunk === undefined && result.isLeaderless === true && this.#options.patienceMs !== undefined) {
-      this.#onError(place, noLeader(place.partition))
+      this.#onError(cursor, noLeader(cursor.partition))
       return
     }
-    place.failures = 0
-    this.#failing.delete(place)
+    cursor.failures = 0
+    this.#failing.delete(cursor)
     this.#unreadableSinceMs = undefined
-    this.#highWatermarks.set(place.partition, result.highWatermark)
+    this.#highWatermarks.set(cursor.partition, result.highWatermark)
     if (chunk === undefined) {
       const tookMs = this.#options.timers.nowMs() - how.startedAtMs
-      if (how.waits && tookMs < EARLY_MS) this.#rest(place, retryDelayMs(1))
-      else this.#atTail.push(place)
+      if (how.waits && tookMs < EARLY_MS) this.#rest(cursor, retryDelayMs(1))
+      else this.#atTail.push(cursor)
       return
     }
     // Many partitions may wake for a consumer who is not taking: what has no room is read again when its turn comes.
     if (this.#ready.length > 0 && this.#readyBytes + chunk.byteLength > this.#options.bytesMax) {
-      this.#behind.push(place)
+      this.#behind.push(cursor)
       return
     }
     this.#readyBytes += chunk.byteLength
-    this.#ready.push({ place, chunk, isBehind: chunk.nextOffset < result.highWatermark })
+    this.#ready.push({ cursor, chunk, isBehind: chunk.nextOffset < result.highWatermark })
   }
 
-  #onError(place: Place, error: unknown): void {
+  #onError(cursor: ReadCursor, error: unknown): void {
     if (!isTransient(error)) {
-      this.#failure ??= { error, partition: place.partition }
+      this.#failure ??= { error, partition: cursor.partition }
       return
     }
-    place.failures++
-    this.#failing.add(place)
-    if (this.#isGivenUp()) this.#failure ??= { error, partition: place.partition }
-    else this.#rest(place, retryDelayMs(place.failures))
+    cursor.failures++
+    this.#failing.add(cursor)
+    if (this.#isGivenUp()) this.#failure ??= { error, partition: cursor.partition }
+    else this.#rest(cursor, retryDelayMs(cursor.failures))
   }
 
   /** One partition that can be read, or that waits at its end, is reason enough to stay. */
@@ -262,10 +262,10 @@ export class TopicFollower {
     return nowMs - this.#unreadableSinceMs >= patienceMs
   }
 
-  #rest(place: Place, delayMs: number): void {
+  #rest(cursor: ReadCursor, delayMs: number): void {
     const timer = this.#options.timers.later(() => {
       this.#retryTimers.delete(timer)
-      this.#behind.push(place)
+      this.#behind.push(cursor)
       this.#wakeUp()
     }, delayMs)
     this.#retryTimers.add(timer)
@@ -286,9 +286,9 @@ export class TopicFollower {
 
   #grow(topic: Topic | undefined): void {
     if (this.#isStopped || topic === undefined || topic.id !== this.#topic.id) return
-    if (topic.partitions.length <= this.#placeCount) return
-    for (const { partition } of topic.partitions.slice(this.#placeCount)) this.#open(partition, 0)
-    this.#placeCount = topic.partitions.length
+    if (topic.partitions.length <= this.#cursorCount) return
+    for (const { partition } of topic.partitions.slice(this.#cursorCount)) this.#open(partition, 0)
+    this.#cursorCount = topic.partitions.length
     this.#topic = topic
     this.#wakeUp()
   }
@@ -305,19 +305,19 @@ function noLeader(partition: number): SynodError {
 }
 
 /** What of the batches is new at this place. A high watermark never falls inside a batch, so an end needs no cutting. */
-function chunkFrom(place: Place, batches: readonly CommittedBatch[]): Chunk | undefined {
-  let nextOffset = place.nextOffset
+function chunkFrom(cursor: ReadCursor, batches: readonly CommittedBatch[]): Chunk | undefined {
+  let nextOffset = cursor.nextOffset
   let byteLength = 0
   const wanted: CommittedBatch[] = []
   for (const batch of batches) {
     const batchEnd = batch.baseOffset + batch.recordCount
     if (batchEnd <= nextOffset) continue
-    if (batch.baseOffset >= place.endOffset) break
+    if (batch.baseOffset >= cursor.endOffset) break
     invariant(batch.baseOffset <= nextOffset, 'A read goes on where the last one ended.', nextOffset)
     wanted.push(batch)
     nextOffset = batchEnd
     byteLength += batch.byteLength
   }
   if (wanted.length === 0) return undefined
-  return { partition: place.partition, batches: wanted, fromOffset: place.nextOffset, nextOffset, byteLength }
+  return { partition: cursor.partition, batches: wanted, fromOffset: cursor.nextOffset, nextOffset, byteLength }
 }
