@@ -12,7 +12,7 @@ import { TrimmedSlotError } from '../../storage/storage-errors.ts'
 import { outcomeOf, type AppendOutcome } from '../records/append-outcome.ts'
 import type { RecordTime } from './checkpoint-ages.ts'
 import { AllInSyncAcks } from './all-in-sync-acks.ts'
-import { joined } from '../records/coalesce.ts'
+import { coalesceBatches } from '../records/coalesce.ts'
 import { offsetTrimmed, outOfRange } from './offset-errors.ts'
 import { OwnLag } from './own-lag.ts'
 import { committedBatch, peekBatch, setAppendedAt } from '../records/record-batch.ts'
@@ -102,7 +102,7 @@ export class Partition {
       tuning: tuningOf(options.config),
       host: options.host,
       listener: {
-        join: joined,
+        join: coalesceBatches,
         stamp: (body) => this.#stamp(body),
         applied: (entry, result) => this.#applied(entry, result),
         turnEnded: () => this.#turnEnded(),

@@ -4,7 +4,7 @@ import { BATCH_FIXED_BYTES, isPlainBatch, joinBatches, RECORDS_PER_BATCH_MAX } f
 import type { AppliedBatch } from './record-machine.ts'
 
 /** What is read or sent in one piece stays small: a batch of more stands alone. */
-export const JOINED_BYTES_MAX = 64 * 1024
+export const COALESCED_BYTES_MAX = 64 * 1024
 
 type WaitingBatch = Waiting<AppliedBatch>
 
@@ -13,7 +13,7 @@ type WaitingBatch = Waiting<AppliedBatch>
  * every replica about the same, however small it is. Order stays. A batch with an idempotency key, a producer or an expected
  * offset is judged as a whole at apply, so it has its own slot.
  */
-export function joined(queue: readonly WaitingBatch[]): readonly WaitingBatch[] {
+export function coalesceBatches(queue: readonly WaitingBatch[]): readonly WaitingBatch[] {
   if (queue.length < 2) return queue
   const result: WaitingBatch[] = []
   let run: WaitingBatch[] = []
@@ -29,7 +29,7 @@ export function joined(queue: readonly WaitingBatch[]): readonly WaitingBatch[] 
     const isPlain = waiting.kind === ENTRY_KIND.DATA && isPlainBatch(waiting.body)
     const ownBytes = waiting.body.length - BATCH_FIXED_BYTES
     const hasRoom =
-      bytes + ownBytes <= JOINED_BYTES_MAX && records + waiting.recordCount <= RECORDS_PER_BATCH_MAX
+      bytes + ownBytes <= COALESCED_BYTES_MAX && records + waiting.recordCount <= RECORDS_PER_BATCH_MAX
     if (!isPlain || !hasRoom) endRun()
     if (!isPlain) {
       result.push(waiting)

@@ -3,7 +3,7 @@ import { test } from 'node:test'
 import fc from 'fast-check'
 import { SynodError } from '../../../src/errors.ts'
 import { ENTRY_KIND } from '../../../src/paxos/state.ts'
-import { joined, JOINED_BYTES_MAX } from '../../../src/partition/records/coalesce.ts'
+import { coalesceBatches, COALESCED_BYTES_MAX } from '../../../src/partition/records/coalesce.ts'
 import {
   decodeRecords,
   peekBatch,
@@ -65,7 +65,7 @@ test('every producer is told what it would have been told alone, and readers see
     fc.property(fc.array(making, { maxLength: 40 }), (makings) => {
       const bodies = makings.map(batch)
       const [alone, together] = [queueOf(bodies), queueOf(bodies)]
-      assert.deepEqual(applyAll(joined(together.queue)), applyAll(alone.queue))
+      assert.deepEqual(applyAll(coalesceBatches(together.queue)), applyAll(alone.queue))
       assert.deepEqual(together.answers.map(told), alone.answers.map(told))
     }),
   )
@@ -73,7 +73,7 @@ test('every producer is told what it would have been told alone, and readers see
 
 test('plain batches that wait together are one value', () => {
   const { queue, answers } = queueOf([batch({ values: ['a'] }), batch({ values: ['b', 'c'] }), batch()])
-  const values = joined(queue)
+  const values = coalesceBatches(queue)
   assert.equal(values.length, 1)
   assert.deepEqual([values[0]!.recordCount, values[0]!.queuedAtMs, values[0]!.deadlineMs], [4, 0, 1_002])
   values[0]!.reject(new SynodError('no-leader', 'Somewhere else.'))
@@ -86,7 +86,7 @@ test('plain batches that wait together are one value', () => {
 test('what is judged as a whole stands alone, and nothing passes it', () => {
   const keyed = batch({ idempotency: key('k') })
   const { queue } = queueOf([batch(), batch(), keyed, batch(), batch({ expectedOffset: 4 }), batch()])
-  const values = joined(queue)
+  const values = coalesceBatches(queue)
   assert.deepEqual(
     values.map(({ recordCount }) => recordCount),
     [2, 1, 1, 1, 1],
@@ -96,8 +96,8 @@ test('what is judged as a whole stands alone, and nothing passes it', () => {
 })
 
 test('a joined batch stays within its bounds', () => {
-  const large = batch({ values: ['x'.repeat(JOINED_BYTES_MAX / 2)] })
-  const counts = (bodies: Buffer[]) => joined(queueOf(bodies).queue).map(({ recordCount }) => recordCount)
+  const large = batch({ values: ['x'.repeat(COALESCED_BYTES_MAX / 2)] })
+  const counts = (bodies: Buffer[]) => coalesceBatches(queueOf(bodies).queue).map(({ recordCount }) => recordCount)
   assert.deepEqual(counts([large, large, large, batch()]), [1, 1, 2])
   const many = batch({ values: Array.from({ length: 600 }, () => '') })
   assert.deepEqual(counts([many, many, batch({ values: Array(RECORDS_PER_BATCH_MAX - 600).fill('') })]), [
