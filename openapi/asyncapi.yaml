@@ -24,7 +24,7 @@ channels:
       Subprotocol synod.v1.json, which is spoken if none is offered, or synod.v1.bin.
 
       The broker closes with
-      - 1001: the broker stops and said `moving` before: go on at another one at once
+      - 1001: the broker stops and said `goaway` before: go on at another one at once
       - 1012: the broker stops and could not say so before: go on at another one
       - 1013: the broker has no room for what comes: connect again with backoff, best at another one
       - 4100: something went wrong: connect again with backoff
@@ -66,8 +66,8 @@ channels:
         $ref: "#/components/messages/reset"
       end:
         $ref: "#/components/messages/end"
-      moving:
-        $ref: "#/components/messages/moving"
+      goaway:
+        $ref: "#/components/messages/goaway"
       error:
         $ref: "#/components/messages/error"
       pong:
@@ -103,7 +103,7 @@ operations:
       - $ref: "#/channels/session/messages/heartbeat"
       - $ref: "#/channels/session/messages/reset"
       - $ref: "#/channels/session/messages/end"
-      - $ref: "#/channels/session/messages/moving"
+      - $ref: "#/channels/session/messages/goaway"
       - $ref: "#/channels/session/messages/error"
       - $ref: "#/channels/session/messages/pong"
       - $ref: "#/channels/session/messages/binaryRecords"
@@ -225,11 +225,11 @@ components:
       title: end
       payload:
         $ref: "#/components/schemas/EndFrame"
-    moving:
-      name: moving
-      title: moving
+    goaway:
+      name: goaway
+      title: goaway
       payload:
-        $ref: "#/components/schemas/MovingFrame"
+        $ref: "#/components/schemas/GoawayFrame"
     error:
       name: error
       title: error
@@ -541,6 +541,24 @@ components:
         - problem
       additionalProperties: false
       description: "With `id`: that request failed. With `sid`: that subscription has ended, all others go on."
+    GoawayFrame:
+      type: object
+      properties:
+        type:
+          type: string
+          enum:
+            - goaway
+        closeInMs:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: When the broker closes the socket.
+          format: int64
+      required:
+        - type
+        - closeInMs
+      additionalProperties: false
+      description: "The broker stops: go on with the cursors on another one."
     HeartbeatFrame:
       type: object
       properties:
@@ -557,24 +575,6 @@ components:
         - subs
       additionalProperties: false
       description: Says that the broker lives, and where each subscription is.
-    MovingFrame:
-      type: object
-      properties:
-        type:
-          type: string
-          enum:
-            - moving
-        inMs:
-          type: integer
-          minimum: 0
-          maximum: 9007199254740991
-          description: When the broker closes the socket.
-          format: int64
-      required:
-        - type
-        - inMs
-      additionalProperties: false
-      description: "The broker stops: go on with the cursors on another one."
     PingFrame:
       type: object
       properties:

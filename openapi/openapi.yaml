@@ -676,14 +676,14 @@ components:
         - sid
       additionalProperties: false
       description: The subscription has ended as asked; no frame of it follows.
-    MovingFrame:
+    GoawayFrame:
       type: object
       properties:
         type:
           type: string
           enum:
-            - moving
-        inMs:
+            - goaway
+        closeInMs:
           type: integer
           minimum: 0
           maximum: 9007199254740991
@@ -691,7 +691,7 @@ components:
           format: int64
       required:
         - type
-        - inMs
+        - closeInMs
       additionalProperties: false
       description: "The broker stops: go on with the cursors on another one."
     ErrorFrame:

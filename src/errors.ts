@@ -96,3 +96,36 @@ export function requireLevel(active: number, needed: number, feature: string): v
     `${feature} needs feature level ${needed}, but the cluster is at level ${active}.`,
   )
 }
+
+/**
+ * The retry loops inside a broker:
+ * - `read`: the gateway repeats a read.
+ * - `append`: an ingest repeats an append.
+ * - `route`: the router looks for the leader again. It passes 'overloaded' on as backpressure, and it reports
+ *   'no-quorum' itself when its search has failed.
+ */
+type RetryLoop = 'read' | 'append' | 'route'
+
+/**
+ * Errors that usually clear within seconds, and the loops that wait for that. Each guarantees that nothing was stored.
+ * 'outcome-unknown' must never be listed: only a caller that knows that its write is idempotent may repeat it.
+ */
+const TRANSIENT: Partial<Record<ErrorCode, { retriedBy: readonly RetryLoop[]; isLeaderless?: true }>> = {
+  'no-leader': { retriedBy: ['read', 'append', 'route'], isLeaderless: true },
+  'no-quorum': { retriedBy: ['read', 'append'], isLeaderless: true },
+  overloaded: { retriedBy: ['read', 'append'] },
+  'not-enough-in-sync': { retriedBy: ['append', 'route'] },
+  // A write follows the leadership to another broker. A reader has to reconnect there.
+  draining: { retriedBy: ['append', 'route'] },
+  'replica-behind': { retriedBy: ['read'] },
+  'replica-damaged': { retriedBy: ['read'] },
+}
+
+export function isTransient(error: unknown, loop: RetryLoop): boolean {
+  return error instanceof SynodError && TRANSIENT[error.code]?.retriedBy.includes(loop) === true
+}
+
+/** Whether the broker found no leader or no majority. Another broker may still reach one. */
+export function isLeaderless(error: unknown): boolean {
+  return error instanceof SynodError && TRANSIENT[error.code]?.isLeaderless === true
+}

@@ -128,3 +128,8 @@ function reasonOf(error: unknown): string {
   if (code === 'ENOTFOUND') return 'the host is not known'
   return cause instanceof Error && cause.message !== '' ? cause.message : (code ?? error.message)
 }
+
+/** Whether a read may be repeated. The broker decides this; for writes, see `mayBeDone`. */
+export function isTransient(error: unknown): error is NoAnswerError | ProblemError {
+  return error instanceof NoAnswerError || (error instanceof ProblemError && error.problem.retryable === true)
+}

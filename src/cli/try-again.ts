@@ -1,5 +1,5 @@
 import { setTimeout as delay } from 'node:timers/promises'
-import { NoAnswerError, ProblemError } from './http.ts'
+import { isTransient, NoAnswerError, ProblemError } from './http.ts'
 import type { Output } from './output.ts'
 
 const PAUSE_MS = { first: 100, longest: 2_000 }
@@ -30,8 +30,7 @@ export async function tryAgain<Result>(
 }
 
 function mayTryAgain(error: unknown): boolean {
-  if (error instanceof NoAnswerError || mayBeDone(error)) return true
-  return error instanceof ProblemError && error.problem.retryable === true
+  return isTransient(error) || mayBeDone(error)
 }
 
 /** Nobody knows whether the request was carried out. */

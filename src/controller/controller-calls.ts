@@ -1,5 +1,5 @@
 import { CONTROLLER_GROUP, type BrokerId } from '../types/ids.ts'
-import { SynodError, type ErrorCode } from '../errors.ts'
+import { isLeaderless, SynodError } from '../errors.ts'
 import { decodeJson, encodeJson } from '../partition/routing/forward.ts'
 import type { Router } from '../partition/routing/router.ts'
 import type { Controller } from './controller.ts'
@@ -9,8 +9,6 @@ import type { ControllerAnswer, ControllerRequest } from './requests.ts'
 const CONTROLLER_TIMEOUT_MS = 6_000
 /** How long an answer waits for this broker to learn what the controller decided. */
 const LEARN_TIMEOUT_MS = 3_000
-/** Whoever was asked knows no controller; another broker may. */
-const NO_CONTROLLER: ReadonlySet<ErrorCode> = new Set(['no-leader', 'no-quorum'])
 
 /** Asks the controller, whichever broker that is. */
 export class ControllerCalls {
@@ -52,7 +50,7 @@ export class ControllerCalls {
         )
         return await this.#learned(decodeJson(answer) as ControllerAnswer)
       } catch (error) {
-        if (error instanceof SynodError && !NO_CONTROLLER.has(error.code)) throw error
+        if (error instanceof SynodError && !isLeaderless(error)) throw error
         reason = error
       }
     }

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 
-import { ERROR_CODES, SynodError } from '../../src/errors.ts'
+import { ERROR_CODES, isTransient, SynodError } from '../../src/errors.ts'
 import { problemHeaders, PROBLEMS, toProblem } from '../../src/gateway/problem.ts'
 import { problemSchema } from '../../src/gateway/api/schemas.ts'
 
@@ -67,4 +67,13 @@ test('a partial append has the status of its gravest part', () => {
 test('the time to try again is rounded up to whole seconds', () => {
   const problem = toProblem(new SynodError('overloaded', 'Busy.', { retryAfterMs: 2_001 }), 'r', '/')
   assert.equal(problemHeaders(problem)['Retry-After'], '3')
+})
+
+test('a broker retries only errors that are retryable and have no side effects', () => {
+  for (const loop of ['read', 'append', 'route'] as const) {
+    const retried = ERROR_CODES.filter((code) => isTransient(new SynodError(code, ''), loop))
+    assert.ok(retried.includes('no-leader'))
+    for (const code of retried)
+      assert.ok(PROBLEMS[code].retryable && PROBLEMS[code].sideEffects === 'none', code)
+  }
 })

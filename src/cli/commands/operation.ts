@@ -3,7 +3,7 @@ import { SingleBar } from 'cli-progress'
 import { InvalidArgumentError } from 'commander'
 import type { Command } from 'commander'
 import { CommandError, EXIT } from '../exit-codes.ts'
-import { callJson, NoAnswerError, ProblemError } from '../http.ts'
+import { callJson, isTransient } from '../http.ts'
 import { table } from '../output.ts'
 import type { Output } from '../output.ts'
 import { withClientOptions } from './client-options.ts'
@@ -171,10 +171,6 @@ async function brokerUrls({ url }: ClientOptions): Promise<readonly string[]> {
     if (isTransient(error)) return [url]
     throw error
   }
-}
-
-function isTransient(error: unknown): error is Error {
-  return error instanceof NoAnswerError || (error instanceof ProblemError && error.problem.retryable === true)
 }
 
 /** Only where a person watches. */

@@ -1,7 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises'
 import type { Command } from 'commander'
-import { EXIT } from '../exit-codes.ts'
-import { callJson, NoAnswerError, ProblemError } from '../http.ts'
+import { callJson, isTransient, ProblemError } from '../http.ts'
 import type { Problem } from '../http.ts'
 import type { Output } from '../output.ts'
 import { openLines } from '../record-stream.ts'
@@ -162,10 +161,4 @@ async function resolve(
 
 function positionsText(positions: Positions): string {
   return [...positions].map(([partition, offset]) => `${partition}@${offset}`).join(',')
-}
-
-/** Whether a new stream may go on where this one ended. */
-function isTransient(error: unknown): boolean {
-  if (error instanceof NoAnswerError) return true
-  return error instanceof ProblemError && error.problem.retryable === true && error.exitCode === EXIT.tryAgain
 }

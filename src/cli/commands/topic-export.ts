@@ -3,7 +3,7 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { SingleBar } from 'cli-progress'
 import type { Command } from 'commander'
 import { CommandError, EXIT } from '../exit-codes.ts'
-import { callJson, NoAnswerError, ProblemError } from '../http.ts'
+import { callJson, isTransient, NoAnswerError, ProblemError } from '../http.ts'
 import type { Problem } from '../http.ts'
 import { countText } from '../output.ts'
 import type { Output } from '../output.ts'
@@ -233,11 +233,6 @@ function wantedOf(lines: readonly string[], next: number, untilOffset: number): 
     wanted.push(line)
   }
   return wanted
-}
-
-function isTransient(error: unknown): boolean {
-  if (error instanceof NoAnswerError) return true
-  return error instanceof ProblemError && error.problem.retryable === true
 }
 
 function tell(name: string, file: string, count: number, options: ExportOptions, output: Output): void {

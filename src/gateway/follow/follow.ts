@@ -3,8 +3,8 @@ import type { Log, ReadResult } from '../ports.ts'
 import type { CommittedBatch, StoredRecord } from '../../types/record.ts'
 import type { Topic } from '../../types/topic.ts'
 import { invariant } from '../../types/invariant.ts'
-import { SynodError } from '../../errors.ts'
-import { isTransient, retryDelayMs } from './retry.ts'
+import { isTransient, SynodError } from '../../errors.ts'
+import { retryDelayMs } from './retry.ts'
 import type { Timer, Timers } from '../../time/clock.ts'
 
 /** How long one read waits at the end of a partition; one pending read is all that an idle reader costs. */
@@ -243,7 +243,7 @@ export class TopicFollower {
   }
 
   #onError(cursor: ReadCursor, error: unknown): void {
-    if (!isTransient(error)) {
+    if (!isTransient(error, 'read')) {
       this.#failure ??= { error, partition: cursor.partition }
       return
     }
@@ -319,5 +319,11 @@ function chunkFrom(cursor: ReadCursor, batches: readonly CommittedBatch[]): Chun
     byteLength += batch.byteLength
   }
   if (wanted.length === 0) return undefined
-  return { partition: cursor.partition, batches: wanted, fromOffset: cursor.nextOffset, nextOffset, byteLength }
+  return {
+    partition: cursor.partition,
+    batches: wanted,
+    fromOffset: cursor.nextOffset,
+    nextOffset,
+    byteLength,
+  }
 }

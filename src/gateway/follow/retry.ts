@@ -1,24 +1,11 @@
-import { SynodError, type ErrorCode } from '../../errors.ts'
+import { isTransient } from '../../errors.ts'
 import { sleep, type Timers } from '../../time/clock.ts'
-
-/** Reads change nothing, so these may be tried again: they pass when a leader is found or a replica has caught up. */
-const PASSING: ReadonlySet<ErrorCode> = new Set([
-  'no-leader',
-  'no-quorum',
-  'replica-behind',
-  'replica-damaged',
-  'overloaded',
-])
 
 /** So long a subscriber of whose partitions none can be read waits for it here; another broker may do better. */
 export const UNREADABLE_MS_MAX = 30_000
 
 const RETRY_FIRST_MS = 100
 const RETRY_MS_MAX = 2_000
-
-export function isTransient(error: unknown): boolean {
-  return error instanceof SynodError && PASSING.has(error.code)
-}
 
 /** The pause after the n-th failure in a row, from 1: 100 ms, doubled up to 2 s. */
 export function retryDelayMs(failures: number): number {
@@ -33,7 +20,7 @@ export async function retryFor<T>(patienceMs: number, timers: Timers, attempt: (
       return await attempt()
     } catch (error) {
       const delayMs = retryDelayMs(failures)
-      if (!isTransient(error) || timers.nowMs() + delayMs > giveUpAtMs) throw error
+      if (!isTransient(error, 'read') || timers.nowMs() + delayMs > giveUpAtMs) throw error
       await sleep(timers, delayMs)
     }
   }

@@ -1,4 +1,4 @@
-import type { ErrorCode } from '../../errors.ts'
+import { isLeaderless } from '../../errors.ts'
 import { SynodError } from '../../errors.ts'
 import { PROBLEMS } from '../problem.ts'
 
@@ -40,11 +40,9 @@ export const CLOSE_REASONS: Readonly<Record<keyof typeof CLOSE_CODE, string>> = 
   ENDED: 'the one subscription of the simple form has ended for good: do not connect again as before',
 }
 
-/** Another broker may reach the majority that this one does not. */
-const LEADERLESS: ReadonlySet<ErrorCode> = new Set(['no-leader', 'no-quorum', 'replica-behind'])
-
+/** A replica that stays behind is probably cut off from the majority too. Another broker may reach it. */
 export function findsNoQuorum(error: unknown): boolean {
-  return error instanceof SynodError && LEADERLESS.has(error.code)
+  return isLeaderless(error) || (error instanceof SynodError && error.code === 'replica-behind')
 }
 
 /** With what to close the simple form after its one subscription failed. */

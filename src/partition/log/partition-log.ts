@@ -2,7 +2,7 @@ import type { BrokerId, GroupId } from '../../types/ids.ts'
 import { invariant } from '../../types/invariant.ts'
 import type { Idempotency, RecordDraft } from '../../types/record.ts'
 import type { PartitionPlacement, Topic } from '../../types/topic.ts'
-import { SynodError } from '../../errors.ts'
+import { isLeaderless, SynodError } from '../../errors.ts'
 import {
   decodeJson,
   decodeOutcome,
@@ -14,7 +14,6 @@ import {
 } from '../routing/forward.ts'
 import type { AppendOutcome } from '../records/append-outcome.ts'
 import {
-  isLeaderless,
   makeSure,
   maySuffice,
   neededEnd,

@@ -1,4 +1,4 @@
-import { SynodError, type ErrorCode } from '../../errors.ts'
+import { SynodError } from '../../errors.ts'
 import { outOfRange } from './offset-errors.ts'
 import type { Partition } from './partition.ts'
 
@@ -14,13 +14,6 @@ export interface LeaderFreshness {
   /** Only once a quorum has confirmed that nobody else leads. */
   readonly linearizable?: boolean | undefined
   readonly afterOffset?: number | undefined
-}
-
-/** Nobody leads, or nobody can tell. */
-const LEADERLESS: ReadonlySet<ErrorCode> = new Set(['no-leader', 'no-quorum'])
-
-export function isLeaderless(error: unknown): boolean {
-  return error instanceof SynodError && LEADERLESS.has(error.code)
 }
 
 /** The high watermark that an answer must have at least: it begins at `fromOffset`, and knows what was asked of it. */

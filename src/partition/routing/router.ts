@@ -1,7 +1,7 @@
 import type { Clock } from '../../time/clock.ts'
 import type { BrokerId, GroupId } from '../../types/ids.ts'
-import { SynodError, type ErrorCode } from '../../errors.ts'
 import { majority } from '../../types/majority.ts'
+import { isTransient, SynodError, type ErrorCode } from '../../errors.ts'
 import { PeerLost, PeerUnreachable, type Transport } from '../../transport/transport.ts'
 import { PeerAbortSignals } from './peer-abort-signals.ts'
 import type { Registry } from '../hosting/registry.ts'
@@ -35,11 +35,6 @@ const HOP_MS = 500
 /** Hints for groups that this broker holds no replica of. */
 const HINTS_MAX = 100_000
 
-/**
- * A replica has not taken the call; another one, or the same a moment later, may: a leader that was elected just now is about
- * to bring its followers into sync, one that drains is about to be followed.
- */
-const PASSING: ReadonlySet<ErrorCode> = new Set(['no-leader', 'not-enough-in-sync', 'draining'])
 /**
  * What the log itself decided, which tells of an earlier attempt as well. Whatever else a later one is refused with says nothing of it:
  * it was not taken, or refused by what is so now, and what was sent first may reach the log later, when it is so no more (broker seed
@@ -241,7 +236,7 @@ export class Router {
       if (call.changes === 'once') search.lost = error
     } else if (error instanceof PeerUnreachable) {
       this.#hints.delete(routed.group)
-    } else if (error instanceof SynodError && PASSING.has(error.code)) {
+    } else if (error instanceof SynodError && isTransient(error, 'route')) {
       search.refusal = error.code === 'not-enough-in-sync' ? error : undefined
       const leader = error.facts['leader']
       if (typeof leader === 'number') this.#hint(routed.group, leader as BrokerId)

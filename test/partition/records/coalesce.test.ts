@@ -97,7 +97,8 @@ test('what is judged as a whole stands alone, and nothing passes it', () => {
 
 test('a joined batch stays within its bounds', () => {
   const large = batch({ values: ['x'.repeat(COALESCED_BYTES_MAX / 2)] })
-  const counts = (bodies: Buffer[]) => coalesceBatches(queueOf(bodies).queue).map(({ recordCount }) => recordCount)
+  const counts = (bodies: Buffer[]) =>
+    coalesceBatches(queueOf(bodies).queue).map(({ recordCount }) => recordCount)
   assert.deepEqual(counts([large, large, large, batch()]), [1, 1, 2])
   const many = batch({ values: Array.from({ length: 600 }, () => '') })
   assert.deepEqual(counts([many, many, batch({ values: Array(RECORDS_PER_BATCH_MAX - 600).fill('') })]), [

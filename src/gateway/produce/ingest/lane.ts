@@ -1,4 +1,4 @@
-import type { ErrorCode } from '../../../errors.ts'
+import { isTransient } from '../../../errors.ts'
 import { SynodError } from '../../../errors.ts'
 import { invariant } from '../../../types/invariant.ts'
 import type { StoredRecord } from '../../../types/record.ts'
@@ -12,14 +12,6 @@ import type { RequestContext } from '../../server/context.ts'
 import type { Entry } from './receipts.ts'
 import { isSameRecord, StoredLines } from './stored-lines.ts'
 
-/** Nothing was stored, for certain, and a moment later it may be. */
-const PASSING: ReadonlySet<ErrorCode> = new Set([
-  'no-leader',
-  'no-quorum',
-  'not-enough-in-sync',
-  'overloaded',
-  'draining',
-])
 const PAUSE_MS = 200
 
 export interface LaneParts {
@@ -123,9 +115,9 @@ export class Lane {
         // The one answer that tells what became of an earlier try.
         // But if the log forgot the producer meanwhile, it does not tell, and beginning anew might store the lines twice.
         if (error.code === 'sequence-gap') throw (this.#isForgotten(error) ? lost : undefined) ?? error
-        const isTransient = isUnknown ? isRecognised : PASSING.has(error.code)
+        const mayRetry = isUnknown ? isRecognised : isTransient(error, 'append')
         // What an earlier try may have stored is not told to be missing because the last one was refused.
-        if (!isTransient || timers.nowMs() >= endMs || this.#parts.isStopped()) throw lost ?? error
+        if (!mayRetry || timers.nowMs() >= endMs || this.#parts.isStopped()) throw lost ?? error
         await sleep(timers, error.retryAfterMs ?? PAUSE_MS)
       }
     }
