@@ -43,8 +43,6 @@ export const LAYERS = {
   'gateway/follow': GATEWAY_RECORDS,
   'gateway/api': GATEWAY_RECORDS,
   ...Object.fromEntries(GATEWAY_ENDPOINTS.map((folder) => [folder, GATEWAY_SHARED])),
-  'gateway/api/read.ts': [...GATEWAY_SHARED, 'gateway/ws/frame-size.ts'],
-  'gateway/admin/admin.ts': [...GATEWAY_SHARED, 'gateway/admin', 'gateway/docs'],
   'gateway/docs': [...GATEWAY_SHARED, ...GATEWAY_ENDPOINTS, 'version.ts'],
   gateway: [...BASE, 'observability'],
 

@@ -1,7 +1,7 @@
 asyncapi: 3.0.0
 info:
   title: Synod sessions
-  version: 1.0.0
+  version: 0.1.0
   description: "Many subscriptions and produces on one WebSocket. The first frame is `welcome`. Each frame is an object whose `type` is its name. In synod.v1.json it is one text message. In synod.v1.bin it is one binary message: the length of a header (u32, big-endian), the header, which is the object, then the values of its records as they are. A client has to accept messages of up to 8388608 bytes (`welcome.limits.serverFrameBytes`). In a frame of the client, an optional field that is null counts as left out."
   license:
     name: Apache-2.0
@@ -312,24 +312,24 @@ components:
           type: integer
           minimum: 0
           maximum: 99999
-          description: The number of a partition, from 0.
+          description: The partition number, starting at 0.
           format: int64
         offset:
           type: integer
           minimum: 0
           maximum: 9007199254740991
-          description: The number of a record in its partition, from 0, without gaps.
+          description: The position of a record in its partition. Offsets start at 0 and have no gaps.
           format: int64
         timestamp:
           type: string
           format: date-time
-          description: The producer’s own time if it gave one, else when the record was appended.
+          description: The producer’s timestamp, or else the time of the append.
           example: 2026-01-31T12:00:00.000Z
         key:
           type: string
         contentType:
           type: string
-          description: As the producer named it.
+          description: The content type that the producer sent.
         headers:
           type: object
           additionalProperties:
@@ -362,7 +362,7 @@ components:
       properties:
         key:
           type: string
-          description: Records of one key are in one partition, in order.
+          description: Records with the same key stay in one partition, in order.
         headers:
           type: object
           additionalProperties:
@@ -374,12 +374,12 @@ components:
           type: integer
           minimum: 0
           maximum: 99999
-          description: The number of a partition, from 0.
+          description: The partition number, starting at 0.
           format: int64
         timestamp:
           type: string
           format: date-time
-          description: The producer’s own time; only shown.
+          description: The producer’s timestamp. Readers see it, but the broker does not use it.
           example: 2026-01-31T12:00:00.000Z
         form:
           type: string
@@ -515,7 +515,7 @@ components:
         - replica-behind
         - replica-damaged
         - partial-append
-      description: What went wrong, for programs.
+      description: The machine-readable error code.
     ErrorFrame:
       type: object
       properties:
@@ -611,7 +611,7 @@ components:
       properties:
         type:
           type: string
-          description: An address that stands for the code.
+          description: The URL of the page that explains the code.
           example: /problems/topic-not-found
         title:
           type: string
@@ -623,7 +623,7 @@ components:
           description: The HTTP status.
         detail:
           type: string
-          description: What went wrong this time; names the offending value.
+          description: What went wrong in this request, including the offending value.
         instance:
           type: string
           description: The path of the request.
@@ -631,7 +631,7 @@ components:
           $ref: "#/components/schemas/ErrorCode"
         retryable:
           type: boolean
-          description: Sending the same request again may succeed and does no harm.
+          description: Whether retrying the same request is safe and may succeed.
         sideEffects:
           type: string
           enum:
@@ -643,12 +643,12 @@ components:
           description: What to try next.
         requestId:
           type: string
-          description: The same as in the header Request-Id.
+          description: The value of the Request-Id header.
         retryAfterMs:
           type: integer
           minimum: 0
           maximum: 9007199254740991
-          description: When trying again may help.
+          description: How long to wait before retrying.
           format: int64
         errors:
           type: array
@@ -665,7 +665,7 @@ components:
               - pointer
               - code
               - detail
-          description: Each fault of a body, with a JSON pointer to its place.
+          description: All errors in the request body, each with a JSON pointer.
       required:
         - type
         - title
@@ -678,7 +678,7 @@ components:
         - hint
         - requestId
       additionalProperties: {}
-      description: What went wrong (RFC 9457). Further members give facts, such as `highWatermark`.
+      description: An error (RFC 9457). Some codes add fields, such as `highWatermark`.
     ProduceFrame:
       type: object
       properties:
@@ -767,22 +767,22 @@ components:
           type: integer
           minimum: 0
           maximum: 99999
-          description: The number of a partition, from 0.
+          description: The partition number, starting at 0.
           format: int64
         offset:
           type: integer
           minimum: 0
           maximum: 9007199254740991
-          description: Left out for a duplicate so old that its place is no longer remembered.
+          description: Omitted for a duplicate whose offset the broker no longer remembers.
           format: int64
         timestamp:
           type: string
           format: date-time
-          description: The time that readers see.
+          description: The timestamp that readers see.
           example: 2026-01-31T12:00:00.000Z
         duplicate:
           type: boolean
-          description: Stored already by an earlier try.
+          description: An earlier attempt was already stored.
       required:
         - topic
         - partition
@@ -800,18 +800,18 @@ components:
           type: integer
           minimum: 0
           maximum: 99999
-          description: The number of a partition, from 0.
+          description: The partition number, starting at 0.
           format: int64
         offset:
           type: integer
           minimum: 0
           maximum: 9007199254740991
-          description: The number of a record in its partition, from 0, without gaps.
+          description: The position of a record in its partition. Offsets start at 0 and have no gaps.
           format: int64
         timestamp:
           type: string
           format: date-time
-          description: The producer’s own time if it gave one, else when the record was appended.
+          description: The producer’s timestamp, or else the time of the append.
           example: 2026-01-31T12:00:00.000Z
         key:
           type: string
@@ -819,13 +819,13 @@ components:
           description: The value, if it was produced as JSON.
         text:
           type: string
-          description: The value, if it is a text.
+          description: The value, if it is text.
         base64:
           type: string
-          description: The value, if it is neither.
+          description: The value, if it is binary.
         contentType:
           type: string
-          description: As the producer named it.
+          description: The content type that the producer sent.
         headers:
           type: object
           additionalProperties:
@@ -844,12 +844,12 @@ components:
       properties:
         key:
           type: string
-          description: Records of one key are in one partition, in order.
+          description: Records with the same key stay in one partition, in order.
         value:
           description: Any JSON; kept byte for byte.
         text:
           type: string
-          description: "Instead of `value`: a text."
+          description: "Instead of `value`: a string."
         base64:
           type: string
           description: "Instead of `value`: any bytes, in base64."
@@ -864,15 +864,15 @@ components:
           type: integer
           minimum: 0
           maximum: 99999
-          description: The number of a partition, from 0.
+          description: The partition number, starting at 0.
           format: int64
         timestamp:
           type: string
           format: date-time
-          description: The producer’s own time; only shown.
+          description: The producer’s timestamp. Readers see it, but the broker does not use it.
           example: 2026-01-31T12:00:00.000Z
       additionalProperties: false
-      description: At most one of value, text and base64; with none of them it is a tombstone. A field that is null counts as left out, except for `value` when neither text nor base64 is given.
+      description: Set at most one of `value`, `text` and `base64`. A record with none of them is a tombstone. A null field counts as omitted, except for `value` when neither `text` nor `base64` is set.
     RecordsFrame:
       type: object
       properties:
@@ -898,7 +898,7 @@ components:
             $ref: "#/components/schemas/Record"
         cursor:
           type: string
-          description: "The place where this read ended: go on with `from=cursor:…`. At most 8 KiB."
+          description: The position after this read. Continue with `from=cursor:…`. At most 8 KiB.
       required:
         - type
         - sid
@@ -942,7 +942,7 @@ components:
             $ref: "#/components/schemas/SessionPosition"
         cursor:
           type: string
-          description: "The place where this read ended: go on with `from=cursor:…`. At most 8 KiB."
+          description: The position after this read. Continue with `from=cursor:…`. At most 8 KiB.
       required:
         - type
         - sid
@@ -978,7 +978,7 @@ components:
           description: Where to start, as in the query of a stream; `latest` if neither this nor a cursor is given.
         cursor:
           type: string
-          description: "The place where this read ended: go on with `from=cursor:…`. At most 8 KiB."
+          description: The position after this read. Continue with `from=cursor:…`. At most 8 KiB.
       required:
         - type
         - id
@@ -1011,7 +1011,7 @@ components:
           type: integer
           minimum: 0
           maximum: 99999
-          description: The number of a partition, from 0.
+          description: The partition number, starting at 0.
           format: int64
         nextOffset:
           type: integer
@@ -1052,7 +1052,7 @@ components:
             type: integer
             minimum: 0
             maximum: 99999
-            description: The number of a partition, from 0.
+            description: The partition number, starting at 0.
             format: int64
           minItems: 1
           maxItems: 1000
@@ -1064,7 +1064,7 @@ components:
           description: Where to start, as in the query of a stream; `latest` if neither this nor a cursor is given.
         cursor:
           type: string
-          description: "The place where this read ended: go on with `from=cursor:…`. At most 8 KiB."
+          description: The position after this read. Continue with `from=cursor:…`. At most 8 KiB.
         credit:
           $ref: "#/components/schemas/SessionCredit"
       required:
@@ -1105,7 +1105,7 @@ components:
             $ref: "#/components/schemas/SessionPosition"
         cursor:
           type: string
-          description: "The place where this read ended: go on with `from=cursor:…`. At most 8 KiB."
+          description: The position after this read. Continue with `from=cursor:…`. At most 8 KiB.
       required:
         - type
         - id

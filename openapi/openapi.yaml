@@ -1,7 +1,7 @@
 openapi: 3.1.0
 info:
   title: Synod
-  version: 1.0.0
+  version: 0.1.0
   description: A replicated, durable message log. Produce with POST, read with GET or subscribe over WebSocket. Any broker takes any request. Failures are `application/problem+json`; `code` says what went wrong, `hint` what to try next, and /problems/{code} on any broker what it means. This document is at /docs for people to read. In request bodies, an optional field that is null counts as left out, unless its description gives null a meaning.
   license:
     name: Apache-2.0
@@ -54,7 +54,7 @@ components:
             type: integer
             minimum: 0
             maximum: 99999
-            description: The number of a partition, from 0.
+            description: The partition number, starting at 0.
             format: int64
           minItems: 1
           maxItems: 1000
@@ -66,7 +66,7 @@ components:
           description: Where to start, as in the query of a stream; `latest` if neither this nor a cursor is given.
         cursor:
           type: string
-          description: "The place where this read ended: go on with `from=cursor:…`. At most 8 KiB."
+          description: The position after this read. Continue with `from=cursor:…`. At most 8 KiB.
         credit:
           $ref: "#/components/schemas/SessionCredit"
       required:
@@ -187,12 +187,12 @@ components:
       properties:
         key:
           type: string
-          description: Records of one key are in one partition, in order.
+          description: Records with the same key stay in one partition, in order.
         value:
           description: Any JSON; kept byte for byte.
         text:
           type: string
-          description: "Instead of `value`: a text."
+          description: "Instead of `value`: a string."
         base64:
           type: string
           description: "Instead of `value`: any bytes, in base64."
@@ -207,15 +207,15 @@ components:
           type: integer
           minimum: 0
           maximum: 99999
-          description: The number of a partition, from 0.
+          description: The partition number, starting at 0.
           format: int64
         timestamp:
           type: string
           format: date-time
-          description: The producer’s own time; only shown.
+          description: The producer’s timestamp. Readers see it, but the broker does not use it.
           example: 2026-01-31T12:00:00.000Z
       additionalProperties: false
-      description: At most one of value, text and base64; with none of them it is a tombstone. A field that is null counts as left out, except for `value` when neither text nor base64 is given.
+      description: Set at most one of `value`, `text` and `base64`. A record with none of them is a tombstone. A null field counts as omitted, except for `value` when neither `text` nor `base64` is set.
     SeekFrame:
       type: object
       properties:
@@ -241,7 +241,7 @@ components:
           description: Where to start, as in the query of a stream; `latest` if neither this nor a cursor is given.
         cursor:
           type: string
-          description: "The place where this read ended: go on with `from=cursor:…`. At most 8 KiB."
+          description: The position after this read. Continue with `from=cursor:…`. At most 8 KiB.
       required:
         - type
         - id
@@ -377,7 +377,7 @@ components:
             $ref: "#/components/schemas/SessionPosition"
         cursor:
           type: string
-          description: "The place where this read ended: go on with `from=cursor:…`. At most 8 KiB."
+          description: The position after this read. Continue with `from=cursor:…`. At most 8 KiB.
       required:
         - type
         - id
@@ -394,7 +394,7 @@ components:
           type: integer
           minimum: 0
           maximum: 99999
-          description: The number of a partition, from 0.
+          description: The partition number, starting at 0.
           format: int64
         nextOffset:
           type: integer
@@ -431,7 +431,7 @@ components:
             $ref: "#/components/schemas/Record"
         cursor:
           type: string
-          description: "The place where this read ended: go on with `from=cursor:…`. At most 8 KiB."
+          description: The position after this read. Continue with `from=cursor:…`. At most 8 KiB.
       required:
         - type
         - sid
@@ -452,18 +452,18 @@ components:
           type: integer
           minimum: 0
           maximum: 99999
-          description: The number of a partition, from 0.
+          description: The partition number, starting at 0.
           format: int64
         offset:
           type: integer
           minimum: 0
           maximum: 9007199254740991
-          description: The number of a record in its partition, from 0, without gaps.
+          description: The position of a record in its partition. Offsets start at 0 and have no gaps.
           format: int64
         timestamp:
           type: string
           format: date-time
-          description: The producer’s own time if it gave one, else when the record was appended.
+          description: The producer’s timestamp, or else the time of the append.
           example: 2026-01-31T12:00:00.000Z
         key:
           type: string
@@ -471,13 +471,13 @@ components:
           description: The value, if it was produced as JSON.
         text:
           type: string
-          description: The value, if it is a text.
+          description: The value, if it is text.
         base64:
           type: string
-          description: The value, if it is neither.
+          description: The value, if it is binary.
         contentType:
           type: string
-          description: As the producer named it.
+          description: The content type that the producer sent.
         headers:
           type: object
           additionalProperties:
@@ -525,22 +525,22 @@ components:
           type: integer
           minimum: 0
           maximum: 99999
-          description: The number of a partition, from 0.
+          description: The partition number, starting at 0.
           format: int64
         offset:
           type: integer
           minimum: 0
           maximum: 9007199254740991
-          description: Left out for a duplicate so old that its place is no longer remembered.
+          description: Omitted for a duplicate whose offset the broker no longer remembers.
           format: int64
         timestamp:
           type: string
           format: date-time
-          description: The time that readers see.
+          description: The timestamp that readers see.
           example: 2026-01-31T12:00:00.000Z
         duplicate:
           type: boolean
-          description: Stored already by an earlier try.
+          description: An earlier attempt was already stored.
       required:
         - topic
         - partition
@@ -641,7 +641,7 @@ components:
             $ref: "#/components/schemas/SessionPosition"
         cursor:
           type: string
-          description: "The place where this read ended: go on with `from=cursor:…`. At most 8 KiB."
+          description: The position after this read. Continue with `from=cursor:…`. At most 8 KiB.
       required:
         - type
         - sid
@@ -724,7 +724,7 @@ components:
       properties:
         type:
           type: string
-          description: An address that stands for the code.
+          description: The URL of the page that explains the code.
           example: /problems/topic-not-found
         title:
           type: string
@@ -736,7 +736,7 @@ components:
           description: The HTTP status.
         detail:
           type: string
-          description: What went wrong this time; names the offending value.
+          description: What went wrong in this request, including the offending value.
         instance:
           type: string
           description: The path of the request.
@@ -744,7 +744,7 @@ components:
           $ref: "#/components/schemas/ErrorCode"
         retryable:
           type: boolean
-          description: Sending the same request again may succeed and does no harm.
+          description: Whether retrying the same request is safe and may succeed.
         sideEffects:
           type: string
           enum:
@@ -756,12 +756,12 @@ components:
           description: What to try next.
         requestId:
           type: string
-          description: The same as in the header Request-Id.
+          description: The value of the Request-Id header.
         retryAfterMs:
           type: integer
           minimum: 0
           maximum: 9007199254740991
-          description: When trying again may help.
+          description: How long to wait before retrying.
           format: int64
         errors:
           type: array
@@ -778,7 +778,7 @@ components:
               - pointer
               - code
               - detail
-          description: Each fault of a body, with a JSON pointer to its place.
+          description: All errors in the request body, each with a JSON pointer.
       required:
         - type
         - title
@@ -791,7 +791,7 @@ components:
         - hint
         - requestId
       additionalProperties: {}
-      description: What went wrong (RFC 9457). Further members give facts, such as `highWatermark`.
+      description: An error (RFC 9457). Some codes add fields, such as `highWatermark`.
     ErrorCode:
       type: string
       enum:
@@ -844,7 +844,7 @@ components:
         - replica-behind
         - replica-damaged
         - partial-append
-      description: What went wrong, for programs.
+      description: The machine-readable error code.
     PongFrame:
       type: object
       properties:
@@ -919,7 +919,7 @@ components:
       properties:
         key:
           type: string
-          description: Records of one key are in one partition, in order.
+          description: Records with the same key stay in one partition, in order.
         headers:
           type: object
           additionalProperties:
@@ -931,12 +931,12 @@ components:
           type: integer
           minimum: 0
           maximum: 99999
-          description: The number of a partition, from 0.
+          description: The partition number, starting at 0.
           format: int64
         timestamp:
           type: string
           format: date-time
-          description: The producer’s own time; only shown.
+          description: The producer’s timestamp. Readers see it, but the broker does not use it.
           example: 2026-01-31T12:00:00.000Z
         form:
           type: string
@@ -976,24 +976,24 @@ components:
           type: integer
           minimum: 0
           maximum: 99999
-          description: The number of a partition, from 0.
+          description: The partition number, starting at 0.
           format: int64
         offset:
           type: integer
           minimum: 0
           maximum: 9007199254740991
-          description: The number of a record in its partition, from 0, without gaps.
+          description: The position of a record in its partition. Offsets start at 0 and have no gaps.
           format: int64
         timestamp:
           type: string
           format: date-time
-          description: The producer’s own time if it gave one, else when the record was appended.
+          description: The producer’s timestamp, or else the time of the append.
           example: 2026-01-31T12:00:00.000Z
         key:
           type: string
         contentType:
           type: string
-          description: As the producer named it.
+          description: The content type that the producer sent.
         headers:
           type: object
           additionalProperties:
@@ -1030,7 +1030,7 @@ components:
             $ref: "#/components/schemas/TopicSummary"
         nextPageToken:
           type: string
-          description: Send it as pageToken for the next page; left out on the last.
+          description: The `pageToken` for the next page. Omitted on the last page.
       required:
         - items
     TopicSummary:
@@ -1047,13 +1047,13 @@ components:
           type: integer
           minimum: 1
           maximum: 9007199254740991
-          description: How many partitions it has.
+          description: The number of partitions.
           format: int64
         replicationFactor:
           type: integer
           minimum: 1
           maximum: 9007199254740991
-          description: How many brokers hold each partition.
+          description: Replicas per partition.
           format: int64
         config:
           $ref: "#/components/schemas/TopicConfig"
@@ -1163,7 +1163,7 @@ components:
           example: orders
         id:
           type: string
-          description: A topic that is deleted and made anew has another id.
+          description: Changes if the topic is deleted and created again.
         partitions:
           type: array
           items:
@@ -1188,11 +1188,11 @@ components:
           type: integer
           minimum: 0
           maximum: 99999
-          description: The number of a partition, from 0.
+          description: The partition number, starting at 0.
           format: int64
         leader:
           type: string
-          description: The broker that leads; left out while there is none.
+          description: Omitted while there is no leader.
           example: "1"
         replicas:
           type: array
@@ -1203,12 +1203,12 @@ components:
           type: array
           items:
             type: string
-          description: Those that are within MaxLag; left out when not known.
+          description: The replicas that lag by at most `maxLagMs`. Omitted if unknown.
         logStart:
           type: integer
           minimum: 0
           maximum: 9007199254740991
-          description: The first offset that is still there.
+          description: The first retained offset.
           format: int64
         highWatermark:
           type: integer
@@ -1232,13 +1232,13 @@ components:
           type: integer
           minimum: 1
           maximum: 1000
-          description: How many partitions; 1 if left out.
+          description: "The number of partitions. Default: 1."
           format: int64
         replicationFactor:
           type: integer
           minimum: 1
           maximum: 7
-          description: How many brokers hold each partition; 3 if left out, or all brokers if fewer.
+          description: "Replicas per partition. Default: 3, or all brokers if there are fewer."
           format: int64
         config:
           $ref: "#/components/schemas/TopicConfigChange"
@@ -1316,7 +1316,7 @@ components:
           type: boolean
           description: A closed topic takes no more records.
       additionalProperties: false
-      description: The settings to set; what is left out stays as it is, or has its default in a new topic.
+      description: Omitted settings keep their values, or get their defaults in a new topic.
     TopicChange:
       type: object
       properties:
@@ -1324,7 +1324,7 @@ components:
           type: integer
           minimum: 1
           maximum: 1000
-          description: The new number of partitions, never fewer than now. Keys move, and retries from before are not recognised.
+          description: The new number of partitions, which can only grow. Keys then map to different partitions, and retries of earlier requests are not deduplicated.
           format: int64
         config:
           $ref: "#/components/schemas/TopicConfigChange"
@@ -1367,20 +1367,20 @@ components:
           type: integer
           minimum: 0
           maximum: 9007199254740991
-          description: The first offset that is not yet readable; left out of a page that never changes.
+          description: The first offset that is not yet readable. Omitted if the page has an ETag.
           format: int64
         logStart:
           type: integer
           minimum: 0
           maximum: 9007199254740991
-          description: The first offset that is still there; left out of a page that never changes.
+          description: The first retained offset. Omitted if the page has an ETag.
           format: int64
         upToDate:
           type: boolean
           description: There was nothing more to read.
         cursor:
           type: string
-          description: "The place where this read ended: go on with `from=cursor:…`. At most 8 KiB."
+          description: The position after this read. Continue with `from=cursor:…`. At most 8 KiB.
       required:
         - records
         - nextOffset
@@ -1398,7 +1398,7 @@ components:
           description: There was nothing more to read in any partition.
         cursor:
           type: string
-          description: "The place where this read ended: go on with `from=cursor:…`. At most 8 KiB."
+          description: The position after this read. Continue with `from=cursor:…`. At most 8 KiB.
       required:
         - records
         - upToDate
@@ -1415,13 +1415,13 @@ components:
           type: integer
           minimum: 0
           maximum: 99999
-          description: The number of a partition, from 0.
+          description: The partition number, starting at 0.
           format: int64
         earliest:
           type: integer
           minimum: 0
           maximum: 9007199254740991
-          description: The first offset that is still there.
+          description: The first retained offset.
           format: int64
         latest:
           type: integer
@@ -1433,7 +1433,7 @@ components:
           type: integer
           minimum: 0
           maximum: 9007199254740991
-          description: The offset that `at` means; left out without `at`.
+          description: The offset that `at` resolves to. Omitted without `at`.
           format: int64
       required:
         - topic
@@ -1452,18 +1452,18 @@ components:
           type: integer
           minimum: 0
           maximum: 99999
-          description: The number of a partition, from 0.
+          description: The partition number, starting at 0.
           format: int64
         answeredBy:
           type: string
-          description: The broker whose view this is.
+          description: The broker that reported this state.
           example: "1"
         ballot:
           type: string
-          description: The ballot in force.
+          description: The current ballot.
         leader:
           type: string
-          description: Left out while there is none.
+          description: Omitted while there is no leader.
           example: "1"
         role:
           type: string
@@ -1517,25 +1517,25 @@ components:
       properties:
         broker:
           type: string
-          description: The broker that holds it.
+          description: The broker that holds the replica.
           example: "1"
         acceptedSlot:
           type: integer
           minimum: 0
           maximum: 9007199254740991
-          description: The last slot that it accepted.
+          description: The last slot that the replica accepted.
           format: int64
         lagMs:
           type: integer
           minimum: 0
           maximum: 9007199254740991
-          description: How far it is behind.
+          description: The lag behind the leader, in milliseconds.
           format: int64
         lagSlots:
           type: integer
           minimum: 0
           maximum: 9007199254740991
-          description: The same in entries.
+          description: The lag behind the leader, in log entries.
           format: int64
         inSync:
           type: boolean
@@ -1561,107 +1561,10 @@ components:
         broker:
           type: string
           pattern: ^[1-9]\d{0,4}$
-          description: The broker that is to lead; it holds a replica.
+          description: The new leader. It must hold a replica.
           example: "2"
       required:
         - broker
-      additionalProperties: false
-    Operation:
-      type: object
-      properties:
-        id:
-          type: string
-          description: The operation’s id.
-          example: op7
-        kind:
-          type: string
-          enum:
-            - move-replicas
-            - drain-broker
-            - remove-broker
-            - repair-broker
-            - replace-store
-            - unsafe-recover
-          description: What is done.
-        state:
-          type: string
-          enum:
-            - running
-            - done
-            - failed
-            - cancelled
-        topic:
-          type: string
-          pattern: ^[A-Za-z0-9][A-Za-z0-9._-]{0,248}$
-          description: The name of a topic.
-          example: orders
-        partition:
-          type: integer
-          minimum: 0
-          maximum: 99999
-          description: The number of a partition, from 0.
-          format: int64
-        replicas:
-          type: array
-          items:
-            type: string
-            description: A broker.
-            example: "1"
-          description: The replicas that the partition is to have, the preferred leader first.
-        broker:
-          type: string
-          description: The broker whose replicas go to others, whose store is replaced, or that goes on alone.
-          example: "1"
-        store:
-          type: string
-          description: The store that is given the votes of the one that was lost, or that goes on alone.
-        stepsDone:
-          type: integer
-          minimum: 0
-          maximum: 9007199254740991
-          description: How far it is.
-          format: int64
-        stepsTotal:
-          type: integer
-          minimum: 0
-          maximum: 9007199254740991
-          description: "Of how many steps: replicas of a broker, or phases of a move."
-          format: int64
-        startedAt:
-          type: string
-          format: date-time
-          description: When it was asked for.
-          example: 2026-01-31T12:00:00.000Z
-        endedAt:
-          type: string
-          format: date-time
-          description: Left out while it runs.
-          example: 2026-01-31T12:00:00.000Z
-        problem:
-          type: string
-          description: Why it failed, was cancelled or waits; of unsafe-recover who did it, and what may be lost.
-      required:
-        - id
-        - kind
-        - state
-        - stepsDone
-        - stepsTotal
-        - startedAt
-    Replicas:
-      type: object
-      properties:
-        brokers:
-          type: array
-          items:
-            type: string
-            pattern: ^\d{1,5}$
-            description: The id of a broker.
-            example: "1"
-          minItems: 1
-          maxItems: 7
-          description: The brokers that are to hold the partition, the preferred leader first.
-      required:
-        - brokers
       additionalProperties: false
     Trimmed:
       type: object
@@ -1675,13 +1578,13 @@ components:
           type: integer
           minimum: 0
           maximum: 99999
-          description: The number of a partition, from 0.
+          description: The partition number, starting at 0.
           format: int64
         logStart:
           type: integer
           minimum: 0
           maximum: 9007199254740991
-          description: The first offset that is still there.
+          description: The first retained offset.
           format: int64
       required:
         - topic
@@ -1694,7 +1597,7 @@ components:
           type: integer
           minimum: 0
           maximum: 9007199254740991
-          description: The first offset that is still to be shown; at most the high watermark.
+          description: The first offset to keep. At most the high watermark.
           format: int64
       required:
         - beforeOffset
@@ -1707,26 +1610,26 @@ components:
           description: The cluster’s id.
         controller:
           type: string
-          description: Who leads the metadata; left out while nobody does.
+          description: The leader of the metadata group. Omitted while there is none.
           example: "1"
         broker:
           type: string
-          description: Who answers.
+          description: The responding broker.
           example: "1"
         version:
           type: string
-          description: The version of who answers.
+          description: The version of the responding broker.
         brokerCount:
           type: integer
           minimum: 0
           maximum: 9007199254740991
-          description: Brokers of the cluster.
+          description: The number of brokers.
           format: int64
         aliveCount:
           type: integer
           minimum: 0
           maximum: 9007199254740991
-          description: Those that are alive.
+          description: The number of live brokers.
           format: int64
         fencedBrokers:
           type: array
@@ -1760,7 +1663,7 @@ components:
           example: "1"
         url:
           type: string
-          description: Where clients reach it.
+          description: The broker’s URL for clients.
         state:
           type: string
           enum:
@@ -1771,38 +1674,38 @@ components:
           description: "`fenced`: reachable, but excluded from voting because its store lost data or was replaced."
         reason:
           type: string
-          description: Why it is fenced.
+          description: Why the broker is fenced.
         pendingStore:
           type: string
-          description: The store that waits to take over the votes of the lost one.
+          description: The new store that is waiting to replace the broker’s lost store.
         membership:
           type: string
           enum:
             - active
             - draining
-          description: A broker that is drained gets no new replicas.
+          description: A draining broker receives no new replicas.
         version:
           type: string
         failureDomain:
           type: string
-          description: Replicas of one partition avoid the same one.
+          description: A rack or zone. The replicas of a partition are spread across failure domains.
         leaderCount:
           type: integer
           minimum: 0
           maximum: 9007199254740991
-          description: Partitions that it leads.
+          description: The number of partitions that the broker leads.
           format: int64
         replicaCount:
           type: integer
           minimum: 0
           maximum: 9007199254740991
-          description: Partitions that it holds.
+          description: The number of replicas that the broker holds.
           format: int64
         diskFreeBytes:
           type: integer
           minimum: 0
           maximum: 9007199254740991
-          description: Only known of the broker that answers.
+          description: Reported only for the responding broker.
           format: int64
         disk:
           type: string
@@ -1810,7 +1713,7 @@ components:
             - ok
             - full
             - stalled
-          description: Whether its disk accepts writes. Left out for a dead broker.
+          description: Whether the broker’s disk accepts writes. Omitted for a dead broker.
         lag:
           type: object
           properties:
@@ -1818,18 +1721,18 @@ components:
               type: integer
               minimum: 0
               maximum: 9007199254740991
-              description: In entries of a log.
+              description: In log entries.
               format: int64
             ms:
               type: integer
               minimum: 0
               maximum: 9007199254740991
-              description: In time.
+              description: In milliseconds.
               format: int64
           required:
             - slots
             - ms
-          description: How far its replica that is furthest behind is behind, of the partitions that the broker that answers leads. Left out when it leads none that this one holds.
+          description: The lag of this broker’s slowest replica, among the partitions that the responding broker leads. Omitted if there are no such replicas.
       required:
         - id
         - url
@@ -1839,16 +1742,6 @@ components:
         - failureDomain
         - leaderCount
         - replicaCount
-    OperationList:
-      type: object
-      properties:
-        items:
-          type: array
-          items:
-            $ref: "#/components/schemas/Operation"
-          description: The newest first.
-      required:
-        - items
     Health:
       type: object
       properties:
@@ -1859,12 +1752,119 @@ components:
             - unavailable
         reason:
           type: string
-          description: Why not.
+          description: Why the broker is unavailable.
         clockWarning:
           type: string
-          description: "From `/readyz`: what is, or recently was, wrong with the broker’s clock."
+          description: "Only from `/readyz`: a current or recent problem with the broker’s clock."
       required:
         - status
+    Operation:
+      type: object
+      properties:
+        id:
+          type: string
+          description: The operation’s id.
+          example: op7
+        kind:
+          type: string
+          enum:
+            - move-replicas
+            - drain-broker
+            - remove-broker
+            - repair-broker
+            - replace-store
+            - unsafe-recover
+          description: The kind of change.
+        state:
+          type: string
+          enum:
+            - running
+            - done
+            - failed
+            - cancelled
+        topic:
+          type: string
+          pattern: ^[A-Za-z0-9][A-Za-z0-9._-]{0,248}$
+          description: The name of a topic.
+          example: orders
+        partition:
+          type: integer
+          minimum: 0
+          maximum: 99999
+          description: The partition number, starting at 0.
+          format: int64
+        replicas:
+          type: array
+          items:
+            type: string
+            description: A broker.
+            example: "1"
+          description: The target replicas, preferred leader first.
+        broker:
+          type: string
+          description: The broker whose replicas are moved, whose store is replaced, or that continues alone.
+          example: "1"
+        store:
+          type: string
+          description: The store that replaces the lost store, or that continues alone.
+        stepsDone:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: The number of completed steps.
+          format: int64
+        stepsTotal:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: "The total number of steps: the replicas of a broker, or the phases of a move."
+          format: int64
+        startedAt:
+          type: string
+          format: date-time
+          description: When the operation was requested.
+          example: 2026-01-31T12:00:00.000Z
+        endedAt:
+          type: string
+          format: date-time
+          description: Omitted while the operation is running.
+          example: 2026-01-31T12:00:00.000Z
+        problem:
+          type: string
+          description: "Why the operation failed, was cancelled or is waiting. For `unsafe-recover`: the operator, and the data that may be lost."
+      required:
+        - id
+        - kind
+        - state
+        - stepsDone
+        - stepsTotal
+        - startedAt
+    Replicas:
+      type: object
+      properties:
+        brokers:
+          type: array
+          items:
+            type: string
+            pattern: ^\d{1,5}$
+            description: The id of a broker.
+            example: "1"
+          minItems: 1
+          maxItems: 7
+          description: The brokers that should hold the partition, preferred leader first.
+      required:
+        - brokers
+      additionalProperties: false
+    OperationList:
+      type: object
+      properties:
+        items:
+          type: array
+          items:
+            $ref: "#/components/schemas/Operation"
+          description: Newest first.
+      required:
+        - items
   parameters: {}
 paths:
   /v1/topics:
@@ -1872,15 +1872,15 @@ paths:
       operationId: listTopics
       tags:
         - topics
-      summary: List topics in the order of their names
-      description: Without the live state of their partitions.
+      summary: List topics, sorted by name
+      description: Does not include the live state of the partitions.
       parameters:
         - schema:
             type: string
             maxLength: 249
-            description: Only names that begin so.
+            description: List only names with this prefix.
           required: false
-          description: Only names that begin so.
+          description: List only names with this prefix.
           name: prefix
           in: query
         - schema:
@@ -1889,17 +1889,17 @@ paths:
             minimum: 1
             maximum: 1000
             default: 100
-            description: How many at most.
+            description: The maximum number of items.
           required: false
-          description: How many at most.
+          description: The maximum number of items.
           name: limit
           in: query
         - schema:
             type: string
             maxLength: 400
-            description: The nextPageToken of the page before.
+            description: The `nextPageToken` of the previous page.
           required: false
-          description: The nextPageToken of the page before.
+          description: The `nextPageToken` of the previous page.
           name: pageToken
           in: query
       responses:
@@ -1909,15 +1909,15 @@ paths:
             Request-Id:
               schema:
                 type: string
-                description: Names this request in the broker’s log.
+                description: Identifies this request in the broker’s log.
               required: true
-              description: Names this request in the broker’s log.
+              description: Identifies this request in the broker’s log.
             Synod-Broker:
               schema:
                 type: string
-                description: The broker that answered.
+                description: The responding broker.
               required: true
-              description: The broker that answered.
+              description: The responding broker.
           content:
             application/json:
               schema:
@@ -1946,7 +1946,7 @@ paths:
       tags:
         - topics
       summary: Create a topic
-      description: Does nothing if the topic exists and is as the body says; what the body leaves out is not compared.
+      description: Does nothing if the topic exists and matches the body. Omitted fields are not compared.
       parameters:
         - schema:
             type: string
@@ -1969,26 +1969,26 @@ paths:
               $ref: "#/components/schemas/TopicSpec"
       responses:
         "200":
-          description: It was there already, as asked.
+          description: A matching topic already exists.
           headers:
             Request-Id:
               schema:
                 type: string
-                description: Names this request in the broker’s log.
+                description: Identifies this request in the broker’s log.
               required: true
-              description: Names this request in the broker’s log.
+              description: Identifies this request in the broker’s log.
             Synod-Broker:
               schema:
                 type: string
-                description: The broker that answered.
+                description: The responding broker.
               required: true
-              description: The broker that answered.
+              description: The responding broker.
             ETag:
               schema:
                 type: string
-                description: For If-Match; changes with every change.
+                description: Identifies this revision of the topic, for If-Match.
               required: true
-              description: For If-Match; changes with every change.
+              description: Identifies this revision of the topic, for If-Match.
           content:
             application/json:
               schema:
@@ -1999,21 +1999,21 @@ paths:
             Request-Id:
               schema:
                 type: string
-                description: Names this request in the broker’s log.
+                description: Identifies this request in the broker’s log.
               required: true
-              description: Names this request in the broker’s log.
+              description: Identifies this request in the broker’s log.
             Synod-Broker:
               schema:
                 type: string
-                description: The broker that answered.
+                description: The responding broker.
               required: true
-              description: The broker that answered.
+              description: The responding broker.
             ETag:
               schema:
                 type: string
-                description: For If-Match; changes with every change.
+                description: Identifies this revision of the topic, for If-Match.
               required: true
-              description: For If-Match; changes with every change.
+              description: Identifies this revision of the topic, for If-Match.
           content:
             application/json:
               schema:
@@ -2077,7 +2077,7 @@ paths:
       tags:
         - topics
       summary: Show a topic with the live state of its partitions
-      description: Leaders, high watermarks and sizes are asked of the leaders; what nobody told in time is left out. That the topic exists is what this broker knows, unless `linearizable` asks for more.
+      description: The partition leaders report the live state; values that do not arrive in time are omitted. The topic and its settings come from this broker’s metadata, unless `linearizable` is set.
       parameters:
         - schema:
             type: string
@@ -2094,9 +2094,9 @@ paths:
               - "true"
               - "false"
             default: "false"
-            description: "true: whether the topic exists, and its settings, are not older than any answer that anybody got before this request. A majority is asked first."
+            description: "`true` checks with a majority first, so the result is at least as recent as every earlier response."
           required: false
-          description: "true: whether the topic exists, and its settings, are not older than any answer that anybody got before this request. A majority is asked first."
+          description: "`true` checks with a majority first, so the result is at least as recent as every earlier response."
           name: linearizable
           in: query
       responses:
@@ -2106,21 +2106,21 @@ paths:
             Request-Id:
               schema:
                 type: string
-                description: Names this request in the broker’s log.
+                description: Identifies this request in the broker’s log.
               required: true
-              description: Names this request in the broker’s log.
+              description: Identifies this request in the broker’s log.
             Synod-Broker:
               schema:
                 type: string
-                description: The broker that answered.
+                description: The responding broker.
               required: true
-              description: The broker that answered.
+              description: The responding broker.
             ETag:
               schema:
                 type: string
-                description: For If-Match; changes with every change.
+                description: Identifies this revision of the topic, for If-Match.
               required: true
-              description: For If-Match; changes with every change.
+              description: Identifies this revision of the topic, for If-Match.
           content:
             application/json:
               schema:
@@ -2165,8 +2165,8 @@ paths:
       operationId: alterTopic
       tags:
         - topics
-      summary: Change a topic’s settings or give it more partitions
-      description: "A merge patch: what is left out stays. `null` is a value of those settings that allow it."
+      summary: Change a topic’s settings or add partitions
+      description: "A JSON merge patch: omitted fields are unchanged. `null` is a value for settings that allow it."
       parameters:
         - schema:
             type: string
@@ -2179,10 +2179,10 @@ paths:
           in: path
         - schema:
             type: string
-            description: Only if the topic still has this ETag.
+            description: Apply the request only if the topic still has this ETag.
             example: '"12"'
           required: false
-          description: Only if the topic still has this ETag.
+          description: Apply the request only if the topic still has this ETag.
           name: if-match
           in: header
       requestBody:
@@ -2201,21 +2201,21 @@ paths:
             Request-Id:
               schema:
                 type: string
-                description: Names this request in the broker’s log.
+                description: Identifies this request in the broker’s log.
               required: true
-              description: Names this request in the broker’s log.
+              description: Identifies this request in the broker’s log.
             Synod-Broker:
               schema:
                 type: string
-                description: The broker that answered.
+                description: The responding broker.
               required: true
-              description: The broker that answered.
+              description: The responding broker.
             ETag:
               schema:
                 type: string
-                description: For If-Match; changes with every change.
+                description: Identifies this revision of the topic, for If-Match.
               required: true
-              description: For If-Match; changes with every change.
+              description: Identifies this revision of the topic, for If-Match.
           content:
             application/json:
               schema:
@@ -2291,7 +2291,7 @@ paths:
       tags:
         - topics
       summary: Delete a topic and its records
-      description: There is no way back. A topic of the same name that is created later is another one.
+      description: This cannot be undone. A later topic with the same name is a different topic.
       parameters:
         - schema:
             type: string
@@ -2304,28 +2304,28 @@ paths:
           in: path
         - schema:
             type: string
-            description: Only if the topic still has this ETag.
+            description: Apply the request only if the topic still has this ETag.
             example: '"12"'
           required: false
-          description: Only if the topic still has this ETag.
+          description: Apply the request only if the topic still has this ETag.
           name: if-match
           in: header
       responses:
         "204":
-          description: Deleted. Its data leaves every disk soon after.
+          description: Deleted. Disk space is reclaimed in the background.
           headers:
             Request-Id:
               schema:
                 type: string
-                description: Names this request in the broker’s log.
+                description: Identifies this request in the broker’s log.
               required: true
-              description: Names this request in the broker’s log.
+              description: Identifies this request in the broker’s log.
             Synod-Broker:
               schema:
                 type: string
-                description: The broker that answered.
+                description: The responding broker.
               required: true
-              description: The broker that answered.
+              description: The responding broker.
         "400":
           description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`"
           content:
@@ -2380,7 +2380,7 @@ paths:
       tags:
         - records
       summary: "Append one record: the body is the value"
-      description: Any bytes of any content type; the type is kept with the record. A body with a JSON type must be valid JSON. A JSON object or array without a type is stored as JSON too. Further headers `Record-Header-<name>` are kept as the record’s headers. Answered when a majority has the record on disk.
+      description: Accepts any bytes and stores the content type with the record. A body with a JSON content type must be valid JSON. A JSON object or array without a content type is also stored as JSON. Request headers named `Record-Header-<name>` become record headers. The broker responds once a majority has the record on disk.
       parameters:
         - schema:
             type: string
@@ -2393,9 +2393,9 @@ paths:
           in: path
         - schema:
             type: string
-            description: Records of one key are in one partition, in order, as long as the topic has as many partitions.
+            description: Records with the same key stay in one partition, in order, until partitions are added.
           required: false
-          description: Records of one key are in one partition, in order, as long as the topic has as many partitions.
+          description: Records with the same key stay in one partition, in order, until partitions are added.
           name: key
           in: query
         - schema:
@@ -2403,9 +2403,9 @@ paths:
             format: int64
             minimum: 0
             maximum: 99999
-            description: The partition; if left out, the key or the turn decides.
+            description: The target partition. By default it is chosen by key, or round-robin.
           required: false
-          description: The partition; if left out, the key or the turn decides.
+          description: The target partition. By default it is chosen by key, or round-robin.
           name: partition
           in: query
         - schema:
@@ -2414,9 +2414,9 @@ paths:
               - majority
               - all
             default: majority
-            description: "all: wait for every replica that is in sync, too."
+            description: "`all` waits for every in-sync replica, in addition to a majority."
           required: false
-          description: "all: wait for every replica that is in sync, too."
+          description: "`all` waits for every in-sync replica, in addition to a majority."
           name: acks
           in: query
         - schema:
@@ -2425,58 +2425,58 @@ paths:
               - "true"
               - "false"
             default: "false"
-            description: "true: answer 307 with the address of the broker that leads all that the request is about, if there is one."
+            description: "`true` returns 307 if one other broker leads all partitions of the request."
           required: false
-          description: "true: answer 307 with the address of the broker that leads all that the request is about, if there is one."
+          description: "`true` returns 307 if one other broker leads all partitions of the request."
           name: redirect
           in: query
         - schema:
             type: string
-            description: "Makes sending the same request again safe for 10 minutes (the topic’s dedupWindowMs), unless the topic gets more partitions in between. The key of an ingest has no time limit: a partition remembers its last 10,000 producers and ingest keys."
+            description: "Makes retries of this request safe for 10 minutes (the topic’s `dedupWindowMs`), unless partitions are added in between. The key of an ingest does not expire by time: each partition remembers its last 10,000 producers and ingest keys."
           required: false
-          description: "Makes sending the same request again safe for 10 minutes (the topic’s dedupWindowMs), unless the topic gets more partitions in between. The key of an ingest has no time limit: a partition remembers its last 10,000 producers and ingest keys."
+          description: "Makes retries of this request safe for 10 minutes (the topic’s `dedupWindowMs`), unless partitions are added in between. The key of an ingest does not expire by time: each partition remembers its last 10,000 producers and ingest keys."
           name: idempotency-key
           in: header
         - schema:
             type: string
-            description: "With Producer-Epoch and Producer-Seq: the same for a sequence of records."
+            description: Identifies a producer. With Producer-Epoch and Producer-Seq, it makes retries safe.
           required: false
-          description: "With Producer-Epoch and Producer-Seq: the same for a sequence of records."
+          description: Identifies a producer. With Producer-Epoch and Producer-Seq, it makes retries safe.
           name: producer-id
           in: header
         - schema:
             type: integer
             format: int64
             minimum: 0
-            description: A higher one fences lower ones off.
+            description: A higher epoch fences producers with the same id and a lower epoch.
           required: false
-          description: A higher one fences lower ones off.
+          description: A higher epoch fences producers with the same id and a lower epoch.
           name: producer-epoch
           in: header
         - schema:
             type: integer
             format: int64
             minimum: 0
-            description: Counts the producer’s records in one partition, from 0.
+            description: The sequence number of the first record. It starts at 0 in each partition.
           required: false
-          description: Counts the producer’s records in one partition, from 0.
+          description: The sequence number of the first record. It starts at 0 in each partition.
           name: producer-seq
           in: header
         - schema:
             type: integer
             format: int64
             minimum: 0
-            description: The offset that the first record must get.
+            description: Append only if the first record gets this offset.
           required: false
-          description: The offset that the first record must get.
+          description: Append only if the first record gets this offset.
           name: expected-offset
           in: header
         - schema:
             type: string
             format: date-time
-            description: The producer’s own time; only shown.
+            description: The producer’s timestamp. Readers see it, but the broker does not use it.
           required: false
-          description: The producer’s own time; only shown.
+          description: The producer’s timestamp. Readers see it, but the broker does not use it.
           name: record-timestamp
           in: header
       requestBody:
@@ -2490,20 +2490,20 @@ paths:
               format: binary
       responses:
         "200":
-          description: Stored already, by an earlier try.
+          description: An earlier attempt was already stored.
           headers:
             Request-Id:
               schema:
                 type: string
-                description: Names this request in the broker’s log.
+                description: Identifies this request in the broker’s log.
               required: true
-              description: Names this request in the broker’s log.
+              description: Identifies this request in the broker’s log.
             Synod-Broker:
               schema:
                 type: string
-                description: The broker that answered.
+                description: The responding broker.
               required: true
-              description: The broker that answered.
+              description: The responding broker.
             Synod-Leader:
               schema:
                 type: string
@@ -2513,9 +2513,9 @@ paths:
             Idempotency-Replayed:
               schema:
                 type: string
-                description: "true: an earlier request with this key was stored."
+                description: "`true` if an earlier request with this key was already stored."
               required: false
-              description: "true: an earlier request with this key was stored."
+              description: "`true` if an earlier request with this key was already stored."
           content:
             application/json:
               schema:
@@ -2526,15 +2526,15 @@ paths:
             Request-Id:
               schema:
                 type: string
-                description: Names this request in the broker’s log.
+                description: Identifies this request in the broker’s log.
               required: true
-              description: Names this request in the broker’s log.
+              description: Identifies this request in the broker’s log.
             Synod-Broker:
               schema:
                 type: string
-                description: The broker that answered.
+                description: The responding broker.
               required: true
-              description: The broker that answered.
+              description: The responding broker.
             Synod-Leader:
               schema:
                 type: string
@@ -2546,26 +2546,26 @@ paths:
               schema:
                 $ref: "#/components/schemas/Receipt"
         "307":
-          description: Another broker leads all that the request is about.
+          description: Another broker leads all partitions of the request.
           headers:
             Request-Id:
               schema:
                 type: string
-                description: Names this request in the broker’s log.
+                description: Identifies this request in the broker’s log.
               required: true
-              description: Names this request in the broker’s log.
+              description: Identifies this request in the broker’s log.
             Synod-Broker:
               schema:
                 type: string
-                description: The broker that answered.
+                description: The responding broker.
               required: true
-              description: The broker that answered.
+              description: The responding broker.
             Location:
               schema:
                 type: string
-                description: The same request there.
+                description: The same URL on that broker.
               required: true
-              description: The same request there.
+              description: The same URL on that broker.
         "400":
           description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`, `malformed-json`"
           content:
@@ -2648,8 +2648,8 @@ paths:
       operationId: readTopic
       tags:
         - records
-      summary: Read a page of records of all partitions
-      description: Partitions take turns from page to page, with no order between them. The next page begins at the cursor of this one.
+      summary: Read a page of records from all partitions
+      description: Pages visit the partitions round-robin. Records of different partitions have no defined order. Pass the returned cursor to get the next page.
       parameters:
         - schema:
             type: string
@@ -2663,18 +2663,18 @@ paths:
         - schema:
             type: string
             maxLength: 8200
-            description: An offset (one partition only), 0@17,1@12 (partition@next offset; the others from the earliest), earliest, latest, -N (the last N of each partition), time:RFC3339 (the first appended at or after) or cursor:… (where another read of the topic ended).
+            description: "The start position: an offset (single partition only), `0@17,1@12` (partition@offset; other partitions start at their earliest record), `earliest`, `latest`, `-N` (the last N records of each partition), `time:RFC3339` (the first record appended at or after that time), or `cursor:…` (where an earlier read ended)."
             example: earliest
           required: false
-          description: An offset (one partition only), 0@17,1@12 (partition@next offset; the others from the earliest), earliest, latest, -N (the last N of each partition), time:RFC3339 (the first appended at or after) or cursor:… (where another read of the topic ended).
+          description: "The start position: an offset (single partition only), `0@17,1@12` (partition@offset; other partitions start at their earliest record), `earliest`, `latest`, `-N` (the last N records of each partition), `time:RFC3339` (the first record appended at or after that time), or `cursor:…` (where an earlier read ended)."
           name: from
           in: query
         - schema:
             type: string
             maxLength: 8192
-            description: The cursor of the page before, instead of `from`.
+            description: The cursor of the previous page. Use it instead of `from`.
           required: false
-          description: The cursor of the page before, instead of `from`.
+          description: The cursor of the previous page. Use it instead of `from`.
           name: cursor
           in: query
         - schema:
@@ -2684,9 +2684,9 @@ paths:
               - leader
               - linearizable
             default: local
-            description: "How fresh the read must be. local: this broker serves its committed records, including every write that it has acknowledged, and asks the leader if it lags by more than MaxLag. leader: the leader of the partition serves the read. linearizable: the leader first confirms its leadership with a majority, so the read includes every earlier acknowledged write. For streams and subscriptions, this applies only to the start position."
+            description: "How fresh the read must be. `local`: this broker serves its committed records, including every write that it has acknowledged, and asks the leader if it lags by more than `maxLagMs`. `leader`: the partition leader serves the read. `linearizable`: the leader first confirms its leadership with a majority, so the read includes every earlier acknowledged write. For streams and subscriptions, this applies only to the start position."
           required: false
-          description: "How fresh the read must be. local: this broker serves its committed records, including every write that it has acknowledged, and asks the leader if it lags by more than MaxLag. leader: the leader of the partition serves the read. linearizable: the leader first confirms its leadership with a majority, so the read includes every earlier acknowledged write. For streams and subscriptions, this applies only to the start position."
+          description: "How fresh the read must be. `local`: this broker serves its committed records, including every write that it has acknowledged, and asks the leader if it lags by more than `maxLagMs`. `leader`: the partition leader serves the read. `linearizable`: the leader first confirms its leadership with a majority, so the read includes every earlier acknowledged write. For streams and subscriptions, this applies only to the start position."
           name: consistency
           in: query
         - schema:
@@ -2695,9 +2695,9 @@ paths:
               - "true"
               - "false"
             default: "false"
-            description: "true: answer 307 with the address of the broker that leads all that the request is about, if there is one."
+            description: "`true` returns 307 if one other broker leads all partitions of the request."
           required: false
-          description: "true: answer 307 with the address of the broker that leads all that the request is about, if there is one."
+          description: "`true` returns 307 if one other broker leads all partitions of the request."
           name: redirect
           in: query
         - schema:
@@ -2706,9 +2706,9 @@ paths:
             minimum: 1
             maximum: 1000
             default: 100
-            description: How many records at most.
+            description: The maximum number of records.
           required: false
-          description: How many records at most.
+          description: The maximum number of records.
           name: limit
           in: query
         - schema:
@@ -2717,26 +2717,26 @@ paths:
             minimum: 1
             maximum: 4194304
             default: 1048576
-            description: How many bytes of records at most, but at least one record.
+            description: The maximum size of the records. The first record is returned even if it is larger.
           required: false
-          description: How many bytes of records at most, but at least one record.
+          description: The maximum size of the records. The first record is returned even if it is larger.
           name: maxBytes
           in: query
         - schema:
             type: string
             pattern: ^[0-9]+(ms|s)?$
-            description: "How long to wait for a record when there is none: 20s or 500ms; a plain number counts seconds. At most 60s."
+            description: "How long to wait if no record is available: `20s`, `500ms`, or a number of seconds. At most `60s`."
             example: 20s
           required: false
-          description: "How long to wait for a record when there is none: 20s or 500ms; a plain number counts seconds. At most 60s."
+          description: "How long to wait if no record is available: `20s`, `500ms`, or a number of seconds. At most `60s`."
           name: wait
           in: query
         - schema:
             type: string
-            description: "Records that the answer must know of, as receipts tell them: partition@offset, with commas. Whatever was written is so read on any broker."
+            description: A comma-separated list of partition@offset from receipts. The read waits for these records, so you can read your own writes on any broker.
             example: 0@17
           required: false
-          description: "Records that the answer must know of, as receipts tell them: partition@offset, with commas. Whatever was written is so read on any broker."
+          description: A comma-separated list of partition@offset from receipts. The read waits for these records, so you can read your own writes on any broker.
           name: read-after
           in: header
       responses:
@@ -2746,40 +2746,40 @@ paths:
             Request-Id:
               schema:
                 type: string
-                description: Names this request in the broker’s log.
+                description: Identifies this request in the broker’s log.
               required: true
-              description: Names this request in the broker’s log.
+              description: Identifies this request in the broker’s log.
             Synod-Broker:
               schema:
                 type: string
-                description: The broker that answered.
+                description: The responding broker.
               required: true
-              description: The broker that answered.
+              description: The responding broker.
           content:
             application/json:
               schema:
                 $ref: "#/components/schemas/TopicPage"
         "307":
-          description: Another broker leads all that the request is about.
+          description: Another broker leads all partitions of the request.
           headers:
             Request-Id:
               schema:
                 type: string
-                description: Names this request in the broker’s log.
+                description: Identifies this request in the broker’s log.
               required: true
-              description: Names this request in the broker’s log.
+              description: Identifies this request in the broker’s log.
             Synod-Broker:
               schema:
                 type: string
-                description: The broker that answered.
+                description: The responding broker.
               required: true
-              description: The broker that answered.
+              description: The responding broker.
             Location:
               schema:
                 type: string
-                description: The same request there.
+                description: The same URL on that broker.
               required: true
-              description: The same request there.
+              description: The same URL on that broker.
         "400":
           description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`, `invalid-offset`, `invalid-cursor`"
           content:
@@ -2834,7 +2834,7 @@ paths:
       tags:
         - records
       summary: Append up to 1,000 records
-      description: "Records for one partition are stored together or not at all. If some partitions stored their part and others did not, the answer is a problem `partial-append` with `results`: a receipt or a problem for each record."
+      description: The records for each partition are stored atomically. If only some partitions succeed, the response is the problem `partial-append`, whose `results` hold a receipt or a problem for each record.
       parameters:
         - schema:
             type: string
@@ -2851,9 +2851,9 @@ paths:
               - majority
               - all
             default: majority
-            description: "all: wait for every replica that is in sync, too."
+            description: "`all` waits for every in-sync replica, in addition to a majority."
           required: false
-          description: "all: wait for every replica that is in sync, too."
+          description: "`all` waits for every in-sync replica, in addition to a majority."
           name: acks
           in: query
         - schema:
@@ -2862,50 +2862,50 @@ paths:
               - "true"
               - "false"
             default: "false"
-            description: "true: answer 307 with the address of the broker that leads all that the request is about, if there is one."
+            description: "`true` returns 307 if one other broker leads all partitions of the request."
           required: false
-          description: "true: answer 307 with the address of the broker that leads all that the request is about, if there is one."
+          description: "`true` returns 307 if one other broker leads all partitions of the request."
           name: redirect
           in: query
         - schema:
             type: string
-            description: "Makes sending the same request again safe for 10 minutes (the topic’s dedupWindowMs), unless the topic gets more partitions in between. The key of an ingest has no time limit: a partition remembers its last 10,000 producers and ingest keys."
+            description: "Makes retries of this request safe for 10 minutes (the topic’s `dedupWindowMs`), unless partitions are added in between. The key of an ingest does not expire by time: each partition remembers its last 10,000 producers and ingest keys."
           required: false
-          description: "Makes sending the same request again safe for 10 minutes (the topic’s dedupWindowMs), unless the topic gets more partitions in between. The key of an ingest has no time limit: a partition remembers its last 10,000 producers and ingest keys."
+          description: "Makes retries of this request safe for 10 minutes (the topic’s `dedupWindowMs`), unless partitions are added in between. The key of an ingest does not expire by time: each partition remembers its last 10,000 producers and ingest keys."
           name: idempotency-key
           in: header
         - schema:
             type: string
-            description: "With Producer-Epoch and Producer-Seq: the same for a sequence of records."
+            description: Identifies a producer. With Producer-Epoch and Producer-Seq, it makes retries safe.
           required: false
-          description: "With Producer-Epoch and Producer-Seq: the same for a sequence of records."
+          description: Identifies a producer. With Producer-Epoch and Producer-Seq, it makes retries safe.
           name: producer-id
           in: header
         - schema:
             type: integer
             format: int64
             minimum: 0
-            description: A higher one fences lower ones off.
+            description: A higher epoch fences producers with the same id and a lower epoch.
           required: false
-          description: A higher one fences lower ones off.
+          description: A higher epoch fences producers with the same id and a lower epoch.
           name: producer-epoch
           in: header
         - schema:
             type: integer
             format: int64
             minimum: 0
-            description: Counts the producer’s records in one partition, from 0.
+            description: The sequence number of the first record. It starts at 0 in each partition.
           required: false
-          description: Counts the producer’s records in one partition, from 0.
+          description: The sequence number of the first record. It starts at 0 in each partition.
           name: producer-seq
           in: header
         - schema:
             type: integer
             format: int64
             minimum: 0
-            description: The offset that the first record must get.
+            description: Append only if the first record gets this offset.
           required: false
-          description: The offset that the first record must get.
+          description: Append only if the first record gets this offset.
           name: expected-offset
           in: header
       requestBody:
@@ -2923,20 +2923,20 @@ paths:
               $ref: "#/components/schemas/Batch"
       responses:
         "200":
-          description: Stored already, by an earlier try.
+          description: An earlier attempt was already stored.
           headers:
             Request-Id:
               schema:
                 type: string
-                description: Names this request in the broker’s log.
+                description: Identifies this request in the broker’s log.
               required: true
-              description: Names this request in the broker’s log.
+              description: Identifies this request in the broker’s log.
             Synod-Broker:
               schema:
                 type: string
-                description: The broker that answered.
+                description: The responding broker.
               required: true
-              description: The broker that answered.
+              description: The responding broker.
             Synod-Leader:
               schema:
                 type: string
@@ -2946,9 +2946,9 @@ paths:
             Idempotency-Replayed:
               schema:
                 type: string
-                description: "true: an earlier request with this key was stored."
+                description: "`true` if an earlier request with this key was already stored."
               required: false
-              description: "true: an earlier request with this key was stored."
+              description: "`true` if an earlier request with this key was already stored."
           content:
             application/json:
               schema:
@@ -2959,15 +2959,15 @@ paths:
             Request-Id:
               schema:
                 type: string
-                description: Names this request in the broker’s log.
+                description: Identifies this request in the broker’s log.
               required: true
-              description: Names this request in the broker’s log.
+              description: Identifies this request in the broker’s log.
             Synod-Broker:
               schema:
                 type: string
-                description: The broker that answered.
+                description: The responding broker.
               required: true
-              description: The broker that answered.
+              description: The responding broker.
             Synod-Leader:
               schema:
                 type: string
@@ -2979,26 +2979,26 @@ paths:
               schema:
                 $ref: "#/components/schemas/BatchReceipt"
         "307":
-          description: Another broker leads all that the request is about.
+          description: Another broker leads all partitions of the request.
           headers:
             Request-Id:
               schema:
                 type: string
-                description: Names this request in the broker’s log.
+                description: Identifies this request in the broker’s log.
               required: true
-              description: Names this request in the broker’s log.
+              description: Identifies this request in the broker’s log.
             Synod-Broker:
               schema:
                 type: string
-                description: The broker that answered.
+                description: The responding broker.
               required: true
-              description: The broker that answered.
+              description: The responding broker.
             Location:
               schema:
                 type: string
-                description: The same request there.
+                description: The same URL on that broker.
               required: true
-              description: The same request there.
+              description: The same URL on that broker.
         "400":
           description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`, `malformed-json`, `unknown-field`, `invalid-field`"
           content:
@@ -3082,8 +3082,8 @@ paths:
       operationId: ingestRecords
       tags:
         - records
-      summary: Append records without an end, one a line
-      description: 'Each line of the body is a record as in a batch; blank lines are skipped. Each line of the answer is the receipt of the record whose turn it is, sent when a majority has it on disk. The last line is `{"end":true,"accepted":n}` or `{"problem":{…}}` with `accepted`, the number of receipts, and `line`, the first line without one; after a problem the connection breaks. A problem before the first receipt is the whole response, with its own status. Read the receipts while you send: when neither side takes what the other has to say, the broker stops reading. Producer-Seq and Expected-Offset count on over the lines, which then go to one partition. With an Idempotency-Key the whole may be sent again from its first line: lines that are stored are answered with their receipts, further ones are stored, and a line that is another one than before ends it with `idempotency-key-reused`.'
+      summary: Append a stream of records, one per line
+      description: 'Each request line is a record, as in a batch. Blank lines are skipped. The response has one receipt per record, in order, sent once a majority has the record on disk. The last line is `{"end":true,"accepted":n}` or `{"problem":{…}}`. A problem includes `accepted` (the number of receipts) and `line` (the first line without a receipt), and the broker then aborts the connection. A problem before the first receipt is a normal error response. Read the receipts while you send, or the broker stops reading. Producer-Seq and Expected-Offset increase with each line and require all lines to go to one partition. With an Idempotency-Key you can retry from the first line: stored lines return their receipts, new lines are stored, and a changed line ends the ingest with `idempotency-key-reused`.'
       parameters:
         - schema:
             type: string
@@ -3100,9 +3100,9 @@ paths:
               - majority
               - all
             default: majority
-            description: "all: wait for every replica that is in sync, too."
+            description: "`all` waits for every in-sync replica, in addition to a majority."
           required: false
-          description: "all: wait for every replica that is in sync, too."
+          description: "`all` waits for every in-sync replica, in addition to a majority."
           name: acks
           in: query
         - schema:
@@ -3111,9 +3111,9 @@ paths:
               - "true"
               - "false"
             default: "false"
-            description: "true: answer 307 with the address of the broker that leads all that the request is about, if there is one."
+            description: "`true` returns 307 if one other broker leads all partitions of the request."
           required: false
-          description: "true: answer 307 with the address of the broker that leads all that the request is about, if there is one."
+          description: "`true` returns 307 if one other broker leads all partitions of the request."
           name: redirect
           in: query
         - schema:
@@ -3122,54 +3122,54 @@ paths:
               - "true"
               - "false"
             default: "true"
-            description: "false: answer only at the end, with the last line or with a problem and its status. For clients and proxies that cannot read while they send."
+            description: "`false` responds only at the end, with the last line or an error response. Use it with clients and proxies that cannot read while they send."
           required: false
-          description: "false: answer only at the end, with the last line or with a problem and its status. For clients and proxies that cannot read while they send."
+          description: "`false` responds only at the end, with the last line or an error response. Use it with clients and proxies that cannot read while they send."
           name: receipts
           in: query
         - schema:
             type: string
-            description: "Makes sending the same request again safe for 10 minutes (the topic’s dedupWindowMs), unless the topic gets more partitions in between. The key of an ingest has no time limit: a partition remembers its last 10,000 producers and ingest keys."
+            description: "Makes retries of this request safe for 10 minutes (the topic’s `dedupWindowMs`), unless partitions are added in between. The key of an ingest does not expire by time: each partition remembers its last 10,000 producers and ingest keys."
           required: false
-          description: "Makes sending the same request again safe for 10 minutes (the topic’s dedupWindowMs), unless the topic gets more partitions in between. The key of an ingest has no time limit: a partition remembers its last 10,000 producers and ingest keys."
+          description: "Makes retries of this request safe for 10 minutes (the topic’s `dedupWindowMs`), unless partitions are added in between. The key of an ingest does not expire by time: each partition remembers its last 10,000 producers and ingest keys."
           name: idempotency-key
           in: header
         - schema:
             type: string
-            description: "With Producer-Epoch and Producer-Seq: the same for a sequence of records."
+            description: Identifies a producer. With Producer-Epoch and Producer-Seq, it makes retries safe.
           required: false
-          description: "With Producer-Epoch and Producer-Seq: the same for a sequence of records."
+          description: Identifies a producer. With Producer-Epoch and Producer-Seq, it makes retries safe.
           name: producer-id
           in: header
         - schema:
             type: integer
             format: int64
             minimum: 0
-            description: A higher one fences lower ones off.
+            description: A higher epoch fences producers with the same id and a lower epoch.
           required: false
-          description: A higher one fences lower ones off.
+          description: A higher epoch fences producers with the same id and a lower epoch.
           name: producer-epoch
           in: header
         - schema:
             type: integer
             format: int64
             minimum: 0
-            description: Counts the producer’s records in one partition, from 0.
+            description: The sequence number of the first record. It starts at 0 in each partition.
           required: false
-          description: Counts the producer’s records in one partition, from 0.
+          description: The sequence number of the first record. It starts at 0 in each partition.
           name: producer-seq
           in: header
         - schema:
             type: integer
             format: int64
             minimum: 0
-            description: The offset that the first record must get.
+            description: Append only if the first record gets this offset.
           required: false
-          description: The offset that the first record must get.
+          description: Append only if the first record gets this offset.
           name: expected-offset
           in: header
       requestBody:
-        description: Records as lines of JSON, each a RecordInput.
+        description: One RecordInput per line.
         required: true
         content:
           application/x-ndjson:
@@ -3180,45 +3180,45 @@ paths:
                 {"text":"hello"}
       responses:
         "200":
-          description: Receipts as lines of JSON, and a last line.
+          description: One receipt per line, then a final line.
           headers:
             Request-Id:
               schema:
                 type: string
-                description: Names this request in the broker’s log.
+                description: Identifies this request in the broker’s log.
               required: true
-              description: Names this request in the broker’s log.
+              description: Identifies this request in the broker’s log.
             Synod-Broker:
               schema:
                 type: string
-                description: The broker that answered.
+                description: The responding broker.
               required: true
-              description: The broker that answered.
+              description: The responding broker.
           content:
             application/x-ndjson:
               schema:
                 type: string
         "307":
-          description: Another broker leads all that the request is about.
+          description: Another broker leads all partitions of the request.
           headers:
             Request-Id:
               schema:
                 type: string
-                description: Names this request in the broker’s log.
+                description: Identifies this request in the broker’s log.
               required: true
-              description: Names this request in the broker’s log.
+              description: Identifies this request in the broker’s log.
             Synod-Broker:
               schema:
                 type: string
-                description: The broker that answered.
+                description: The responding broker.
               required: true
-              description: The broker that answered.
+              description: The responding broker.
             Location:
               schema:
                 type: string
-                description: The same request there.
+                description: The same URL on that broker.
               required: true
-              description: The same request there.
+              description: The same URL on that broker.
         "400":
           description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`, `malformed-json`, `unknown-field`, `invalid-field`"
           content:
@@ -3303,7 +3303,7 @@ paths:
       tags:
         - records
       summary: Read a page of records
-      description: "Only records that a majority has are shown. Reading begins where you say and nowhere else: a place that was trimmed or is not there yet is an error."
+      description: "Returns only committed records. A start position that was trimmed or does not exist yet is an error: the broker never starts somewhere else."
       parameters:
         - schema:
             type: string
@@ -3319,28 +3319,28 @@ paths:
             format: int32
             minimum: 0
             maximum: 99999
-            description: The number of a partition.
+            description: The partition number, starting at 0.
             example: 0
           required: true
-          description: The number of a partition.
+          description: The partition number, starting at 0.
           name: partition
           in: path
         - schema:
             type: string
             maxLength: 8200
-            description: An offset (one partition only), 0@17,1@12 (partition@next offset; the others from the earliest), earliest, latest, -N (the last N of each partition), time:RFC3339 (the first appended at or after) or cursor:… (where another read of the topic ended).
+            description: "The start position: an offset (single partition only), `0@17,1@12` (partition@offset; other partitions start at their earliest record), `earliest`, `latest`, `-N` (the last N records of each partition), `time:RFC3339` (the first record appended at or after that time), or `cursor:…` (where an earlier read ended)."
             example: earliest
           required: false
-          description: An offset (one partition only), 0@17,1@12 (partition@next offset; the others from the earliest), earliest, latest, -N (the last N of each partition), time:RFC3339 (the first appended at or after) or cursor:… (where another read of the topic ended).
+          description: "The start position: an offset (single partition only), `0@17,1@12` (partition@offset; other partitions start at their earliest record), `earliest`, `latest`, `-N` (the last N records of each partition), `time:RFC3339` (the first record appended at or after that time), or `cursor:…` (where an earlier read ended)."
           name: from
           in: query
         - schema:
             type: string
             maxLength: 8200
-            description: "Where to end, in the forms of `from`: the page stops before that record. If both ends are offsets and the page is whole, it has an ETag and leaves out the high watermark. If one end is a cursor, which names the topic’s id, it is also `immutable`."
+            description: The end position (exclusive), in any form of `from`. A complete page between two offsets has an ETag and omits the high watermark. If one end is a cursor, which contains the topic id, the page is also `immutable`.
             example: "100"
           required: false
-          description: "Where to end, in the forms of `from`: the page stops before that record. If both ends are offsets and the page is whole, it has an ETag and leaves out the high watermark. If one end is a cursor, which names the topic’s id, it is also `immutable`."
+          description: The end position (exclusive), in any form of `from`. A complete page between two offsets has an ETag and omits the high watermark. If one end is a cursor, which contains the topic id, the page is also `immutable`.
           name: until
           in: query
         - schema:
@@ -3350,9 +3350,9 @@ paths:
               - leader
               - linearizable
             default: local
-            description: "How fresh the read must be. local: this broker serves its committed records, including every write that it has acknowledged, and asks the leader if it lags by more than MaxLag. leader: the leader of the partition serves the read. linearizable: the leader first confirms its leadership with a majority, so the read includes every earlier acknowledged write. For streams and subscriptions, this applies only to the start position."
+            description: "How fresh the read must be. `local`: this broker serves its committed records, including every write that it has acknowledged, and asks the leader if it lags by more than `maxLagMs`. `leader`: the partition leader serves the read. `linearizable`: the leader first confirms its leadership with a majority, so the read includes every earlier acknowledged write. For streams and subscriptions, this applies only to the start position."
           required: false
-          description: "How fresh the read must be. local: this broker serves its committed records, including every write that it has acknowledged, and asks the leader if it lags by more than MaxLag. leader: the leader of the partition serves the read. linearizable: the leader first confirms its leadership with a majority, so the read includes every earlier acknowledged write. For streams and subscriptions, this applies only to the start position."
+          description: "How fresh the read must be. `local`: this broker serves its committed records, including every write that it has acknowledged, and asks the leader if it lags by more than `maxLagMs`. `leader`: the partition leader serves the read. `linearizable`: the leader first confirms its leadership with a majority, so the read includes every earlier acknowledged write. For streams and subscriptions, this applies only to the start position."
           name: consistency
           in: query
         - schema:
@@ -3361,9 +3361,9 @@ paths:
               - "true"
               - "false"
             default: "false"
-            description: "true: answer 307 with the address of the broker that leads all that the request is about, if there is one."
+            description: "`true` returns 307 if one other broker leads all partitions of the request."
           required: false
-          description: "true: answer 307 with the address of the broker that leads all that the request is about, if there is one."
+          description: "`true` returns 307 if one other broker leads all partitions of the request."
           name: redirect
           in: query
         - schema:
@@ -3372,9 +3372,9 @@ paths:
             minimum: 1
             maximum: 1000
             default: 100
-            description: How many records at most.
+            description: The maximum number of records.
           required: false
-          description: How many records at most.
+          description: The maximum number of records.
           name: limit
           in: query
         - schema:
@@ -3383,33 +3383,33 @@ paths:
             minimum: 1
             maximum: 4194304
             default: 1048576
-            description: How many bytes of records at most, but at least one record.
+            description: The maximum size of the records. The first record is returned even if it is larger.
           required: false
-          description: How many bytes of records at most, but at least one record.
+          description: The maximum size of the records. The first record is returned even if it is larger.
           name: maxBytes
           in: query
         - schema:
             type: string
             pattern: ^[0-9]+(ms|s)?$
-            description: "How long to wait for a record when there is none: 20s or 500ms; a plain number counts seconds. At most 60s."
+            description: "How long to wait if no record is available: `20s`, `500ms`, or a number of seconds. At most `60s`."
             example: 20s
           required: false
-          description: "How long to wait for a record when there is none: 20s or 500ms; a plain number counts seconds. At most 60s."
+          description: "How long to wait if no record is available: `20s`, `500ms`, or a number of seconds. At most `60s`."
           name: wait
           in: query
         - schema:
             type: string
-            description: "Records that the answer must know of, as receipts tell them: partition@offset, with commas. Whatever was written is so read on any broker."
+            description: A comma-separated list of partition@offset from receipts. The read waits for these records, so you can read your own writes on any broker.
             example: 0@17
           required: false
-          description: "Records that the answer must know of, as receipts tell them: partition@offset, with commas. Whatever was written is so read on any broker."
+          description: A comma-separated list of partition@offset from receipts. The read waits for these records, so you can read your own writes on any broker.
           name: read-after
           in: header
         - schema:
             type: string
-            description: The ETag of an answer that is held already.
+            description: The ETag of a cached response.
           required: false
-          description: The ETag of an answer that is held already.
+          description: The ETag of a cached response.
           name: if-none-match
           in: header
       responses:
@@ -3419,21 +3419,21 @@ paths:
             Request-Id:
               schema:
                 type: string
-                description: Names this request in the broker’s log.
+                description: Identifies this request in the broker’s log.
               required: true
-              description: Names this request in the broker’s log.
+              description: Identifies this request in the broker’s log.
             Synod-Broker:
               schema:
                 type: string
-                description: The broker that answered.
+                description: The responding broker.
               required: true
-              description: The broker that answered.
+              description: The responding broker.
             ETag:
               schema:
                 type: string
-                description: Of an answer that never changes.
+                description: Present if the response never changes.
               required: false
-              description: Of an answer that never changes.
+              description: Present if the response never changes.
             Cache-Control:
               schema:
                 type: string
@@ -3443,51 +3443,51 @@ paths:
               schema:
                 $ref: "#/components/schemas/Page"
         "304":
-          description: The client holds the answer already.
+          description: The cached response is still valid.
           headers:
             Request-Id:
               schema:
                 type: string
-                description: Names this request in the broker’s log.
+                description: Identifies this request in the broker’s log.
               required: true
-              description: Names this request in the broker’s log.
+              description: Identifies this request in the broker’s log.
             Synod-Broker:
               schema:
                 type: string
-                description: The broker that answered.
+                description: The responding broker.
               required: true
-              description: The broker that answered.
+              description: The responding broker.
             ETag:
               schema:
                 type: string
-                description: Of an answer that never changes.
+                description: Present if the response never changes.
               required: false
-              description: Of an answer that never changes.
+              description: Present if the response never changes.
             Cache-Control:
               schema:
                 type: string
               required: false
         "307":
-          description: Another broker leads all that the request is about.
+          description: Another broker leads all partitions of the request.
           headers:
             Request-Id:
               schema:
                 type: string
-                description: Names this request in the broker’s log.
+                description: Identifies this request in the broker’s log.
               required: true
-              description: Names this request in the broker’s log.
+              description: Identifies this request in the broker’s log.
             Synod-Broker:
               schema:
                 type: string
-                description: The broker that answered.
+                description: The responding broker.
               required: true
-              description: The broker that answered.
+              description: The responding broker.
             Location:
               schema:
                 type: string
-                description: The same request there.
+                description: The same URL on that broker.
               required: true
-              description: The same request there.
+              description: The same URL on that broker.
         "400":
           description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`, `invalid-offset`, `invalid-cursor`"
           content:
@@ -3542,7 +3542,7 @@ paths:
       tags:
         - records
       summary: Read the value of one record as it was produced
-      description: With the content type that the producer named. The record’s headers come as `Record-Header-<name>`.
+      description: The response has the producer’s content type. Record headers are returned as `Record-Header-<name>`.
       parameters:
         - schema:
             type: string
@@ -3558,10 +3558,10 @@ paths:
             format: int32
             minimum: 0
             maximum: 99999
-            description: The number of a partition.
+            description: The partition number, starting at 0.
             example: 0
           required: true
-          description: The number of a partition.
+          description: The partition number, starting at 0.
           name: partition
           in: path
         - schema:
@@ -3569,10 +3569,10 @@ paths:
             format: int64
             minimum: 0
             maximum: 9007199254740991
-            description: The number of a record.
+            description: The offset of a record.
             example: 0
           required: true
-          description: The number of a record.
+          description: The offset of a record.
           name: offset
           in: path
         - schema:
@@ -3582,9 +3582,9 @@ paths:
               - leader
               - linearizable
             default: local
-            description: "How fresh the read must be. local: this broker serves its committed records, including every write that it has acknowledged, and asks the leader if it lags by more than MaxLag. leader: the leader of the partition serves the read. linearizable: the leader first confirms its leadership with a majority, so the read includes every earlier acknowledged write. For streams and subscriptions, this applies only to the start position."
+            description: "How fresh the read must be. `local`: this broker serves its committed records, including every write that it has acknowledged, and asks the leader if it lags by more than `maxLagMs`. `leader`: the partition leader serves the read. `linearizable`: the leader first confirms its leadership with a majority, so the read includes every earlier acknowledged write. For streams and subscriptions, this applies only to the start position."
           required: false
-          description: "How fresh the read must be. local: this broker serves its committed records, including every write that it has acknowledged, and asks the leader if it lags by more than MaxLag. leader: the leader of the partition serves the read. linearizable: the leader first confirms its leadership with a majority, so the read includes every earlier acknowledged write. For streams and subscriptions, this applies only to the start position."
+          description: "How fresh the read must be. `local`: this broker serves its committed records, including every write that it has acknowledged, and asks the leader if it lags by more than `maxLagMs`. `leader`: the partition leader serves the read. `linearizable`: the leader first confirms its leadership with a majority, so the read includes every earlier acknowledged write. For streams and subscriptions, this applies only to the start position."
           name: consistency
           in: query
         - schema:
@@ -3593,24 +3593,24 @@ paths:
               - "true"
               - "false"
             default: "false"
-            description: "true: answer 307 with the address of the broker that leads all that the request is about, if there is one."
+            description: "`true` returns 307 if one other broker leads all partitions of the request."
           required: false
-          description: "true: answer 307 with the address of the broker that leads all that the request is about, if there is one."
+          description: "`true` returns 307 if one other broker leads all partitions of the request."
           name: redirect
           in: query
         - schema:
             type: string
-            description: "Records that the answer must know of, as receipts tell them: partition@offset, with commas. Whatever was written is so read on any broker."
+            description: A comma-separated list of partition@offset from receipts. The read waits for these records, so you can read your own writes on any broker.
             example: 0@17
           required: false
-          description: "Records that the answer must know of, as receipts tell them: partition@offset, with commas. Whatever was written is so read on any broker."
+          description: A comma-separated list of partition@offset from receipts. The read waits for these records, so you can read your own writes on any broker.
           name: read-after
           in: header
         - schema:
             type: string
-            description: The ETag of an answer that is held already.
+            description: The ETag of a cached response.
           required: false
-          description: The ETag of an answer that is held already.
+          description: The ETag of a cached response.
           name: if-none-match
           in: header
       responses:
@@ -3620,21 +3620,21 @@ paths:
             Request-Id:
               schema:
                 type: string
-                description: Names this request in the broker’s log.
+                description: Identifies this request in the broker’s log.
               required: true
-              description: Names this request in the broker’s log.
+              description: Identifies this request in the broker’s log.
             Synod-Broker:
               schema:
                 type: string
-                description: The broker that answered.
+                description: The responding broker.
               required: true
-              description: The broker that answered.
+              description: The responding broker.
             ETag:
               schema:
                 type: string
-                description: Of an answer that never changes.
+                description: Present if the response never changes.
               required: false
-              description: Of an answer that never changes.
+              description: Present if the response never changes.
             Cache-Control:
               schema:
                 type: string
@@ -3668,61 +3668,61 @@ paths:
             Request-Id:
               schema:
                 type: string
-                description: Names this request in the broker’s log.
+                description: Identifies this request in the broker’s log.
               required: true
-              description: Names this request in the broker’s log.
+              description: Identifies this request in the broker’s log.
             Synod-Broker:
               schema:
                 type: string
-                description: The broker that answered.
+                description: The responding broker.
               required: true
-              description: The broker that answered.
+              description: The responding broker.
         "304":
-          description: The client holds the answer already.
+          description: The cached response is still valid.
           headers:
             Request-Id:
               schema:
                 type: string
-                description: Names this request in the broker’s log.
+                description: Identifies this request in the broker’s log.
               required: true
-              description: Names this request in the broker’s log.
+              description: Identifies this request in the broker’s log.
             Synod-Broker:
               schema:
                 type: string
-                description: The broker that answered.
+                description: The responding broker.
               required: true
-              description: The broker that answered.
+              description: The responding broker.
             ETag:
               schema:
                 type: string
-                description: Of an answer that never changes.
+                description: Present if the response never changes.
               required: false
-              description: Of an answer that never changes.
+              description: Present if the response never changes.
             Cache-Control:
               schema:
                 type: string
               required: false
         "307":
-          description: Another broker leads all that the request is about.
+          description: Another broker leads all partitions of the request.
           headers:
             Request-Id:
               schema:
                 type: string
-                description: Names this request in the broker’s log.
+                description: Identifies this request in the broker’s log.
               required: true
-              description: Names this request in the broker’s log.
+              description: Identifies this request in the broker’s log.
             Synod-Broker:
               schema:
                 type: string
-                description: The broker that answered.
+                description: The responding broker.
               required: true
-              description: The broker that answered.
+              description: The responding broker.
             Location:
               schema:
                 type: string
-                description: The same request there.
+                description: The same URL on that broker.
               required: true
-              description: The same request there.
+              description: The same URL on that broker.
         "400":
           description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`"
           content:
@@ -3776,8 +3776,8 @@ paths:
       operationId: streamTopic
       tags:
         - records
-      summary: Read records as they arrive, one JSON object a line
-      description: 'NDJSON of `Record`. A blank line comes every 15 seconds in which no record did: skip it. A stream that fails after it began sends a line `{"problem": …}` and breaks the connection.'
+      summary: Read records as they arrive, one JSON object per line
+      description: 'Each line is a `Record`. Skip blank lines: the broker sends one after every 15 idle seconds. If the stream fails after it has started, the broker sends `{"problem": …}` and aborts the connection.'
       parameters:
         - schema:
             type: string
@@ -3791,10 +3791,10 @@ paths:
         - schema:
             type: string
             maxLength: 8200
-            description: An offset (one partition only), 0@17,1@12 (partition@next offset; the others from the earliest), earliest, latest, -N (the last N of each partition), time:RFC3339 (the first appended at or after) or cursor:… (where another read of the topic ended).
+            description: "The start position: an offset (single partition only), `0@17,1@12` (partition@offset; other partitions start at their earliest record), `earliest`, `latest`, `-N` (the last N records of each partition), `time:RFC3339` (the first record appended at or after that time), or `cursor:…` (where an earlier read ended)."
             example: earliest
           required: false
-          description: An offset (one partition only), 0@17,1@12 (partition@next offset; the others from the earliest), earliest, latest, -N (the last N of each partition), time:RFC3339 (the first appended at or after) or cursor:… (where another read of the topic ended).
+          description: "The start position: an offset (single partition only), `0@17,1@12` (partition@offset; other partitions start at their earliest record), `earliest`, `latest`, `-N` (the last N records of each partition), `time:RFC3339` (the first record appended at or after that time), or `cursor:…` (where an earlier read ended)."
           name: from
           in: query
         - schema:
@@ -3803,9 +3803,9 @@ paths:
               - "true"
               - "false"
             default: "true"
-            description: "false: end at what is readable now, and begin at the earliest record unless `from` says otherwise."
+            description: "`false` stops at the current end of the topic, and makes `earliest` the default for `from`."
           required: false
-          description: "false: end at what is readable now, and begin at the earliest record unless `from` says otherwise."
+          description: "`false` stops at the current end of the topic, and makes `earliest` the default for `from`."
           name: follow
           in: query
         - schema:
@@ -3813,9 +3813,9 @@ paths:
             format: int64
             minimum: 0
             maximum: 99999
-            description: Only this partition.
+            description: Read only this partition.
           required: false
-          description: Only this partition.
+          description: Read only this partition.
           name: partition
           in: query
         - schema:
@@ -3825,9 +3825,9 @@ paths:
               - leader
               - linearizable
             default: local
-            description: "How fresh the read must be. local: this broker serves its committed records, including every write that it has acknowledged, and asks the leader if it lags by more than MaxLag. leader: the leader of the partition serves the read. linearizable: the leader first confirms its leadership with a majority, so the read includes every earlier acknowledged write. For streams and subscriptions, this applies only to the start position."
+            description: "How fresh the read must be. `local`: this broker serves its committed records, including every write that it has acknowledged, and asks the leader if it lags by more than `maxLagMs`. `leader`: the partition leader serves the read. `linearizable`: the leader first confirms its leadership with a majority, so the read includes every earlier acknowledged write. For streams and subscriptions, this applies only to the start position."
           required: false
-          description: "How fresh the read must be. local: this broker serves its committed records, including every write that it has acknowledged, and asks the leader if it lags by more than MaxLag. leader: the leader of the partition serves the read. linearizable: the leader first confirms its leadership with a majority, so the read includes every earlier acknowledged write. For streams and subscriptions, this applies only to the start position."
+          description: "How fresh the read must be. `local`: this broker serves its committed records, including every write that it has acknowledged, and asks the leader if it lags by more than `maxLagMs`. `leader`: the partition leader serves the read. `linearizable`: the leader first confirms its leadership with a majority, so the read includes every earlier acknowledged write. For streams and subscriptions, this applies only to the start position."
           name: consistency
           in: query
         - schema:
@@ -3836,17 +3836,17 @@ paths:
               - "true"
               - "false"
             default: "false"
-            description: "true: answer 307 with the address of the broker that leads all that the request is about, if there is one."
+            description: "`true` returns 307 if one other broker leads all partitions of the request."
           required: false
-          description: "true: answer 307 with the address of the broker that leads all that the request is about, if there is one."
+          description: "`true` returns 307 if one other broker leads all partitions of the request."
           name: redirect
           in: query
         - schema:
             type: string
-            description: "Records that the answer must know of, as receipts tell them: partition@offset, with commas. Whatever was written is so read on any broker."
+            description: A comma-separated list of partition@offset from receipts. The read waits for these records, so you can read your own writes on any broker.
             example: 0@17
           required: false
-          description: "Records that the answer must know of, as receipts tell them: partition@offset, with commas. Whatever was written is so read on any broker."
+          description: A comma-separated list of partition@offset from receipts. The read waits for these records, so you can read your own writes on any broker.
           name: read-after
           in: header
       responses:
@@ -3856,40 +3856,40 @@ paths:
             Request-Id:
               schema:
                 type: string
-                description: Names this request in the broker’s log.
+                description: Identifies this request in the broker’s log.
               required: true
-              description: Names this request in the broker’s log.
+              description: Identifies this request in the broker’s log.
             Synod-Broker:
               schema:
                 type: string
-                description: The broker that answered.
+                description: The responding broker.
               required: true
-              description: The broker that answered.
+              description: The responding broker.
           content:
             application/x-ndjson:
               schema:
                 type: string
         "307":
-          description: Another broker leads all that the request is about.
+          description: Another broker leads all partitions of the request.
           headers:
             Request-Id:
               schema:
                 type: string
-                description: Names this request in the broker’s log.
+                description: Identifies this request in the broker’s log.
               required: true
-              description: Names this request in the broker’s log.
+              description: Identifies this request in the broker’s log.
             Synod-Broker:
               schema:
                 type: string
-                description: The broker that answered.
+                description: The responding broker.
               required: true
-              description: The broker that answered.
+              description: The responding broker.
             Location:
               schema:
                 type: string
-                description: The same request there.
+                description: The same URL on that broker.
               required: true
-              description: The same request there.
+              description: The same URL on that broker.
         "400":
           description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`, `invalid-offset`, `invalid-cursor`"
           content:
@@ -3944,7 +3944,7 @@ paths:
       tags:
         - records
       summary: Read records as they arrive, as server-sent events
-      description: "For EventSource: each event is one `Record` as JSON, its id the cursor after it. Nothing is skipped or repeated when the browser connects again. A comment comes every 15 seconds. If the records at the cursor are gone, an event `reset` gives the `reason` and, after a trim, how many were `lost`; the first record that is left follows. A failure ends the stream with an event `problem`. If `Accept` names `text/event-stream`, a transient failure or a missing topic is reported that way from the start, with status 200: any other status would stop an EventSource for good."
+      description: For EventSource. Each event is a `Record`, and its id is the cursor after that record, so a browser that reconnects neither skips nor repeats records. The broker sends a comment after every 15 idle seconds. If the records at the cursor are gone, a `reset` event gives the `reason` (and after a trim, the number `lost`), and the stream continues at the earliest record. A failure ends the stream with a `problem` event. If `Accept` includes `text/event-stream`, a transient failure or a missing topic is always reported that way, with status 200, because any other status stops an EventSource permanently.
       parameters:
         - schema:
             type: string
@@ -3958,10 +3958,10 @@ paths:
         - schema:
             type: string
             maxLength: 8200
-            description: An offset (one partition only), 0@17,1@12 (partition@next offset; the others from the earliest), earliest, latest, -N (the last N of each partition), time:RFC3339 (the first appended at or after) or cursor:… (where another read of the topic ended).
+            description: "The start position: an offset (single partition only), `0@17,1@12` (partition@offset; other partitions start at their earliest record), `earliest`, `latest`, `-N` (the last N records of each partition), `time:RFC3339` (the first record appended at or after that time), or `cursor:…` (where an earlier read ended)."
             example: earliest
           required: false
-          description: An offset (one partition only), 0@17,1@12 (partition@next offset; the others from the earliest), earliest, latest, -N (the last N of each partition), time:RFC3339 (the first appended at or after) or cursor:… (where another read of the topic ended).
+          description: "The start position: an offset (single partition only), `0@17,1@12` (partition@offset; other partitions start at their earliest record), `earliest`, `latest`, `-N` (the last N records of each partition), `time:RFC3339` (the first record appended at or after that time), or `cursor:…` (where an earlier read ended)."
           name: from
           in: query
         - schema:
@@ -3969,9 +3969,9 @@ paths:
             format: int64
             minimum: 0
             maximum: 99999
-            description: Only this partition.
+            description: Read only this partition.
           required: false
-          description: Only this partition.
+          description: Read only this partition.
           name: partition
           in: query
         - schema:
@@ -3981,9 +3981,9 @@ paths:
               - leader
               - linearizable
             default: local
-            description: "How fresh the read must be. local: this broker serves its committed records, including every write that it has acknowledged, and asks the leader if it lags by more than MaxLag. leader: the leader of the partition serves the read. linearizable: the leader first confirms its leadership with a majority, so the read includes every earlier acknowledged write. For streams and subscriptions, this applies only to the start position."
+            description: "How fresh the read must be. `local`: this broker serves its committed records, including every write that it has acknowledged, and asks the leader if it lags by more than `maxLagMs`. `leader`: the partition leader serves the read. `linearizable`: the leader first confirms its leadership with a majority, so the read includes every earlier acknowledged write. For streams and subscriptions, this applies only to the start position."
           required: false
-          description: "How fresh the read must be. local: this broker serves its committed records, including every write that it has acknowledged, and asks the leader if it lags by more than MaxLag. leader: the leader of the partition serves the read. linearizable: the leader first confirms its leadership with a majority, so the read includes every earlier acknowledged write. For streams and subscriptions, this applies only to the start position."
+          description: "How fresh the read must be. `local`: this broker serves its committed records, including every write that it has acknowledged, and asks the leader if it lags by more than `maxLagMs`. `leader`: the partition leader serves the read. `linearizable`: the leader first confirms its leadership with a majority, so the read includes every earlier acknowledged write. For streams and subscriptions, this applies only to the start position."
           name: consistency
           in: query
         - schema:
@@ -3992,32 +3992,32 @@ paths:
               - "true"
               - "false"
             default: "false"
-            description: "true: answer 307 with the address of the broker that leads all that the request is about, if there is one."
+            description: "`true` returns 307 if one other broker leads all partitions of the request."
           required: false
-          description: "true: answer 307 with the address of the broker that leads all that the request is about, if there is one."
+          description: "`true` returns 307 if one other broker leads all partitions of the request."
           name: redirect
           in: query
         - schema:
             type: string
             maxLength: 8192
-            description: The same as the header Last-Event-ID, as EventSource polyfills send it. The header wins.
+            description: Last-Event-ID for EventSource polyfills. The header takes precedence.
           required: false
-          description: The same as the header Last-Event-ID, as EventSource polyfills send it. The header wins.
+          description: Last-Event-ID for EventSource polyfills. The header takes precedence.
           name: lastEventId
           in: query
         - schema:
             type: string
-            description: "Records that the answer must know of, as receipts tell them: partition@offset, with commas. Whatever was written is so read on any broker."
+            description: A comma-separated list of partition@offset from receipts. The read waits for these records, so you can read your own writes on any broker.
             example: 0@17
           required: false
-          description: "Records that the answer must know of, as receipts tell them: partition@offset, with commas. Whatever was written is so read on any broker."
+          description: A comma-separated list of partition@offset from receipts. The read waits for these records, so you can read your own writes on any broker.
           name: read-after
           in: header
         - schema:
             type: string
-            description: The id of the last event that was seen; counts instead of `from`.
+            description: The id of the last event received. Overrides `from`.
           required: false
-          description: The id of the last event that was seen; counts instead of `from`.
+          description: The id of the last event received. Overrides `from`.
           name: last-event-id
           in: header
       responses:
@@ -4027,40 +4027,40 @@ paths:
             Request-Id:
               schema:
                 type: string
-                description: Names this request in the broker’s log.
+                description: Identifies this request in the broker’s log.
               required: true
-              description: Names this request in the broker’s log.
+              description: Identifies this request in the broker’s log.
             Synod-Broker:
               schema:
                 type: string
-                description: The broker that answered.
+                description: The responding broker.
               required: true
-              description: The broker that answered.
+              description: The responding broker.
           content:
             text/event-stream:
               schema:
                 type: string
         "307":
-          description: Another broker leads all that the request is about.
+          description: Another broker leads all partitions of the request.
           headers:
             Request-Id:
               schema:
                 type: string
-                description: Names this request in the broker’s log.
+                description: Identifies this request in the broker’s log.
               required: true
-              description: Names this request in the broker’s log.
+              description: Identifies this request in the broker’s log.
             Synod-Broker:
               schema:
                 type: string
-                description: The broker that answered.
+                description: The responding broker.
               required: true
-              description: The broker that answered.
+              description: The responding broker.
             Location:
               schema:
                 type: string
-                description: The same request there.
+                description: The same URL on that broker.
               required: true
-              description: The same request there.
+              description: The same URL on that broker.
         "400":
           description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`, `invalid-offset`, `invalid-cursor`"
           content:
@@ -4115,7 +4115,7 @@ paths:
       tags:
         - records
       summary: "Subscribe over WebSocket: each text frame is one record as JSON"
-      description: A plain GET is answered 426. The broker reads no faster than the subscriber takes; one that takes nothing for two minutes is cut off. A subscription that fails later ends with a frame of one problem.
+      description: A plain GET returns 426. The broker sends only as fast as the subscriber reads, and disconnects a subscriber that reads nothing for two minutes. If the subscription fails, its last frame is a problem.
       parameters:
         - schema:
             type: string
@@ -4129,10 +4129,10 @@ paths:
         - schema:
             type: string
             maxLength: 8200
-            description: An offset (one partition only), 0@17,1@12 (partition@next offset; the others from the earliest), earliest, latest, -N (the last N of each partition), time:RFC3339 (the first appended at or after) or cursor:… (where another read of the topic ended).
+            description: "The start position: an offset (single partition only), `0@17,1@12` (partition@offset; other partitions start at their earliest record), `earliest`, `latest`, `-N` (the last N records of each partition), `time:RFC3339` (the first record appended at or after that time), or `cursor:…` (where an earlier read ended)."
             example: earliest
           required: false
-          description: An offset (one partition only), 0@17,1@12 (partition@next offset; the others from the earliest), earliest, latest, -N (the last N of each partition), time:RFC3339 (the first appended at or after) or cursor:… (where another read of the topic ended).
+          description: "The start position: an offset (single partition only), `0@17,1@12` (partition@offset; other partitions start at their earliest record), `earliest`, `latest`, `-N` (the last N records of each partition), `time:RFC3339` (the first record appended at or after that time), or `cursor:…` (where an earlier read ended)."
           name: from
           in: query
         - schema:
@@ -4140,9 +4140,9 @@ paths:
             format: int64
             minimum: 0
             maximum: 99999
-            description: Only this partition.
+            description: Read only this partition.
           required: false
-          description: Only this partition.
+          description: Read only this partition.
           name: partition
           in: query
         - schema:
@@ -4152,9 +4152,9 @@ paths:
               - leader
               - linearizable
             default: local
-            description: "How fresh the read must be. local: this broker serves its committed records, including every write that it has acknowledged, and asks the leader if it lags by more than MaxLag. leader: the leader of the partition serves the read. linearizable: the leader first confirms its leadership with a majority, so the read includes every earlier acknowledged write. For streams and subscriptions, this applies only to the start position."
+            description: "How fresh the read must be. `local`: this broker serves its committed records, including every write that it has acknowledged, and asks the leader if it lags by more than `maxLagMs`. `leader`: the partition leader serves the read. `linearizable`: the leader first confirms its leadership with a majority, so the read includes every earlier acknowledged write. For streams and subscriptions, this applies only to the start position."
           required: false
-          description: "How fresh the read must be. local: this broker serves its committed records, including every write that it has acknowledged, and asks the leader if it lags by more than MaxLag. leader: the leader of the partition serves the read. linearizable: the leader first confirms its leadership with a majority, so the read includes every earlier acknowledged write. For streams and subscriptions, this applies only to the start position."
+          description: "How fresh the read must be. `local`: this broker serves its committed records, including every write that it has acknowledged, and asks the leader if it lags by more than `maxLagMs`. `leader`: the partition leader serves the read. `linearizable`: the leader first confirms its leadership with a majority, so the read includes every earlier acknowledged write. For streams and subscriptions, this applies only to the start position."
           name: consistency
           in: query
         - schema:
@@ -4163,9 +4163,9 @@ paths:
               - "true"
               - "false"
             default: "false"
-            description: "true: answer 307 with the address of the broker that leads all that the request is about, if there is one."
+            description: "`true` returns 307 if one other broker leads all partitions of the request."
           required: false
-          description: "true: answer 307 with the address of the broker that leads all that the request is about, if there is one."
+          description: "`true` returns 307 if one other broker leads all partitions of the request."
           name: redirect
           in: query
         - schema:
@@ -4173,9 +4173,9 @@ paths:
             format: int64
             minimum: 1
             maximum: 1000
-            description: Frames are arrays of up to so many records.
+            description: Send arrays of up to this many records per frame.
           required: false
-          description: Frames are arrays of up to so many records.
+          description: Send arrays of up to this many records per frame.
           name: batch
           in: query
         - schema:
@@ -4183,52 +4183,52 @@ paths:
             format: int64
             minimum: 1024
             maximum: 8388608
-            description: "The largest frame to send. A record that does not fit comes as a reference: its position, `omitted: true`, the `size` of its value, and the `href` to fetch it from."
+            description: "The maximum frame size. A larger record is replaced by a reference: its position, `omitted: true`, the `size` of its value, and the `href` to fetch it from."
           required: false
-          description: "The largest frame to send. A record that does not fit comes as a reference: its position, `omitted: true`, the `size` of its value, and the `href` to fetch it from."
+          description: "The maximum frame size. A larger record is replaced by a reference: its position, `omitted: true`, the `size` of its value, and the `href` to fetch it from."
           name: maxBytes
           in: query
         - schema:
             type: string
             enum:
               - only
-            description: "only: frames are the values alone."
+            description: "`only` sends the values without metadata."
           required: false
-          description: "only: frames are the values alone."
+          description: "`only` sends the values without metadata."
           name: values
           in: query
         - schema:
             type: string
-            description: "Records that the answer must know of, as receipts tell them: partition@offset, with commas. Whatever was written is so read on any broker."
+            description: A comma-separated list of partition@offset from receipts. The read waits for these records, so you can read your own writes on any broker.
             example: 0@17
           required: false
-          description: "Records that the answer must know of, as receipts tell them: partition@offset, with commas. Whatever was written is so read on any broker."
+          description: A comma-separated list of partition@offset from receipts. The read waits for these records, so you can read your own writes on any broker.
           name: read-after
           in: header
       responses:
         "101":
-          description: The connection speaks WebSocket from here on.
+          description: The connection is upgraded to WebSocket.
         "307":
-          description: Another broker leads all that the request is about.
+          description: Another broker leads all partitions of the request.
           headers:
             Request-Id:
               schema:
                 type: string
-                description: Names this request in the broker’s log.
+                description: Identifies this request in the broker’s log.
               required: true
-              description: Names this request in the broker’s log.
+              description: Identifies this request in the broker’s log.
             Synod-Broker:
               schema:
                 type: string
-                description: The broker that answered.
+                description: The responding broker.
               required: true
-              description: The broker that answered.
+              description: The responding broker.
             Location:
               schema:
                 type: string
-                description: The same request there.
+                description: The same URL on that broker.
               required: true
-              description: The same request there.
+              description: The same URL on that broker.
         "400":
           description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`, `invalid-offset`, `invalid-cursor`"
           content:
@@ -4289,10 +4289,10 @@ paths:
       tags:
         - records
       summary: "Open a WebSocket session: many subscriptions and produces on one socket"
-      description: A plain GET is answered 426. `GET /asyncapi.json` describes the frames; the subprotocol is `synod.v1.json`, the default, or `synod.v1.bin`.
+      description: A plain GET returns 426. `GET /asyncapi.json` describes the frames. The subprotocol is `synod.v1.json` (the default) or `synod.v1.bin`.
       responses:
         "101":
-          description: The connection speaks WebSocket from here on.
+          description: The connection is upgraded to WebSocket.
         "400":
           description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`"
           content:
@@ -4300,7 +4300,7 @@ paths:
               schema:
                 $ref: "#/components/schemas/Problem"
         "403":
-          description: "`origin-not-allowed`, `origin-not-allowed`"
+          description: "`origin-not-allowed`"
           content:
             application/problem+json:
               schema:
@@ -4328,8 +4328,8 @@ paths:
       operationId: getOffsets
       tags:
         - topics
-      summary: Show the first and the next offset of a partition, and what a position means
-      description: "Both ends move: what is true now may not be a moment later. Any replica answers with what it knows to be committed, unless `linearizable` asks for more."
+      summary: Show the offset range of a partition, and resolve a position
+      description: Both ends can change at any time. A replica responds with the offsets that it knows are committed, unless `linearizable` is set.
       parameters:
         - schema:
             type: string
@@ -4345,19 +4345,19 @@ paths:
             format: int32
             minimum: 0
             maximum: 99999
-            description: The number of a partition.
+            description: The partition number, starting at 0.
             example: 0
           required: true
-          description: The number of a partition.
+          description: The partition number, starting at 0.
           name: partition
           in: path
         - schema:
             type: string
             maxLength: 8200
-            description: earliest, latest, an offset, -N for the last N records, time:RFC3339 for the first appended at or after, or cursor:… for where a read ended.
+            description: "The position to resolve: `earliest`, `latest`, an offset, `-N` (the last N records), `time:RFC3339` (the first record appended at or after that time), or `cursor:…`."
             example: time:2026-01-31T12:00:00Z
           required: false
-          description: earliest, latest, an offset, -N for the last N records, time:RFC3339 for the first appended at or after, or cursor:… for where a read ended.
+          description: "The position to resolve: `earliest`, `latest`, an offset, `-N` (the last N records), `time:RFC3339` (the first record appended at or after that time), or `cursor:…`."
           name: at
           in: query
         - schema:
@@ -4366,9 +4366,9 @@ paths:
               - "true"
               - "false"
             default: "false"
-            description: "true: the ends are not older than any answer that anybody got before this request. A majority is asked first."
+            description: "`true` checks with a majority first, so the result is at least as recent as every earlier response."
           required: false
-          description: "true: the ends are not older than any answer that anybody got before this request. A majority is asked first."
+          description: "`true` checks with a majority first, so the result is at least as recent as every earlier response."
           name: linearizable
           in: query
         - schema:
@@ -4377,9 +4377,9 @@ paths:
               - "true"
               - "false"
             default: "false"
-            description: "true: answer 307 with the address of the broker that leads all that the request is about, if there is one."
+            description: "`true` returns 307 if one other broker leads all partitions of the request."
           required: false
-          description: "true: answer 307 with the address of the broker that leads all that the request is about, if there is one."
+          description: "`true` returns 307 if one other broker leads all partitions of the request."
           name: redirect
           in: query
       responses:
@@ -4389,40 +4389,40 @@ paths:
             Request-Id:
               schema:
                 type: string
-                description: Names this request in the broker’s log.
+                description: Identifies this request in the broker’s log.
               required: true
-              description: Names this request in the broker’s log.
+              description: Identifies this request in the broker’s log.
             Synod-Broker:
               schema:
                 type: string
-                description: The broker that answered.
+                description: The responding broker.
               required: true
-              description: The broker that answered.
+              description: The responding broker.
           content:
             application/json:
               schema:
                 $ref: "#/components/schemas/Offsets"
         "307":
-          description: Another broker leads all that the request is about.
+          description: Another broker leads all partitions of the request.
           headers:
             Request-Id:
               schema:
                 type: string
-                description: Names this request in the broker’s log.
+                description: Identifies this request in the broker’s log.
               required: true
-              description: Names this request in the broker’s log.
+              description: Identifies this request in the broker’s log.
             Synod-Broker:
               schema:
                 type: string
-                description: The broker that answered.
+                description: The responding broker.
               required: true
-              description: The broker that answered.
+              description: The responding broker.
             Location:
               schema:
                 type: string
-                description: The same request there.
+                description: The same URL on that broker.
               required: true
-              description: The same request there.
+              description: The same URL on that broker.
         "400":
           description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`, `invalid-offset`, `invalid-cursor`"
           content:
@@ -4470,8 +4470,8 @@ paths:
       operationId: getPaxos
       tags:
         - topics
-      summary: Show how a partition decides, live
-      description: As its leader sees it, or as the broker that answers does when the leader cannot be asked.
+      summary: Show the live Paxos state of a partition
+      description: Returns the leader’s view, or the responding broker’s view if the leader is unreachable.
       parameters:
         - schema:
             type: string
@@ -4487,28 +4487,28 @@ paths:
             format: int32
             minimum: 0
             maximum: 99999
-            description: The number of a partition.
+            description: The partition number, starting at 0.
             example: 0
           required: true
-          description: The number of a partition.
+          description: The partition number, starting at 0.
           name: partition
           in: path
       responses:
         "200":
-          description: The state of its Paxos group.
+          description: The state of the Paxos group.
           headers:
             Request-Id:
               schema:
                 type: string
-                description: Names this request in the broker’s log.
+                description: Identifies this request in the broker’s log.
               required: true
-              description: Names this request in the broker’s log.
+              description: Identifies this request in the broker’s log.
             Synod-Broker:
               schema:
                 type: string
-                description: The broker that answered.
+                description: The responding broker.
               required: true
-              description: The broker that answered.
+              description: The responding broker.
           content:
             application/json:
               schema:
@@ -4554,8 +4554,8 @@ paths:
       operationId: moveLeader
       tags:
         - topics
-      summary: Let another replica of a partition lead
-      description: Answered when the leader has begun to hand over, which takes some milliseconds; requests wait meanwhile and do not fail. Does nothing if the broker leads already. It is a 503 while the broker is not in sync or about to stop.
+      summary: Transfer the leadership of a partition
+      description: Responds once the transfer has started. The transfer takes milliseconds, and requests wait for it instead of failing. Does nothing if the target already leads. Returns 503 if the target is out of sync or shutting down.
       parameters:
         - schema:
             type: string
@@ -4571,10 +4571,10 @@ paths:
             format: int32
             minimum: 0
             maximum: 99999
-            description: The number of a partition.
+            description: The partition number, starting at 0.
             example: 0
           required: true
-          description: The number of a partition.
+          description: The partition number, starting at 0.
           name: partition
           in: path
       requestBody:
@@ -4587,20 +4587,20 @@ paths:
               $ref: "#/components/schemas/LeaderMove"
       responses:
         "202":
-          description: It has begun.
+          description: The transfer has started.
           headers:
             Request-Id:
               schema:
                 type: string
-                description: Names this request in the broker’s log.
+                description: Identifies this request in the broker’s log.
               required: true
-              description: Names this request in the broker’s log.
+              description: Identifies this request in the broker’s log.
             Synod-Broker:
               schema:
                 type: string
-                description: The broker that answered.
+                description: The responding broker.
               required: true
-              description: The broker that answered.
+              description: The responding broker.
           content:
             application/json:
               schema:
@@ -4665,13 +4665,13 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/Problem"
-  /v1/topics/{topic}/partitions/{partition}/replicas:
-    put:
-      operationId: moveReplicas
+  /v1/topics/{topic}/partitions/{partition}/trim:
+    post:
+      operationId: trimPartition
       tags:
-        - operations
-      summary: Move a partition to other brokers
-      description: The new ones copy it first, without a vote; then they take over at once, and the old ones free their data. Reading and producing go on. The same brokers in another order only change who leads by preference.
+        - topics
+      summary: Delete the oldest records of a partition
+      description: Makes the records below the offset unreadable on all brokers. The remaining records keep their offsets. The offset is rounded down to the start of a batch. Disk space is reclaimed in the background, up to the last checkpoint below the offset; each trim adds a checkpoint at the end of the log.
       parameters:
         - schema:
             type: string
@@ -4687,10 +4687,615 @@ paths:
             format: int32
             minimum: 0
             maximum: 99999
-            description: The number of a partition.
+            description: The partition number, starting at 0.
             example: 0
           required: true
-          description: The number of a partition.
+          description: The partition number, starting at 0.
+          name: partition
+          in: path
+      requestBody:
+        required: true
+        content:
+          application/json:
+            example:
+              beforeOffset: 17
+            schema:
+              $ref: "#/components/schemas/Trim"
+      responses:
+        "200":
+          description: Trimmed.
+          headers:
+            Request-Id:
+              schema:
+                type: string
+                description: Identifies this request in the broker’s log.
+              required: true
+              description: Identifies this request in the broker’s log.
+            Synod-Broker:
+              schema:
+                type: string
+                description: The responding broker.
+              required: true
+              description: The responding broker.
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/Trimmed"
+        "400":
+          description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`, `malformed-json`, `unknown-field`, `invalid-field`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "403":
+          description: "`origin-not-allowed`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "404":
+          description: "`topic-not-found`, `partition-not-found`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "410":
+          description: "`topic-deleted`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "413":
+          description: "`batch-too-large`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "415":
+          description: "`unsupported-media-type`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "416":
+          description: "`offset-out-of-range`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "503":
+          description: "`not-enough-in-sync`, `overloaded`, `draining`, `replica-damaged`, `no-leader`, `no-quorum`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "504":
+          description: "`outcome-unknown`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        default:
+          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `draining`, `internal`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+  /v1/cluster:
+    get:
+      operationId: getCluster
+      tags:
+        - cluster
+      summary: Show the cluster and its controller
+      description: Returns the view of the responding broker.
+      responses:
+        "200":
+          description: The cluster.
+          headers:
+            Request-Id:
+              schema:
+                type: string
+                description: Identifies this request in the broker’s log.
+              required: true
+              description: Identifies this request in the broker’s log.
+            Synod-Broker:
+              schema:
+                type: string
+                description: The responding broker.
+              required: true
+              description: The responding broker.
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/Cluster"
+        "400":
+          description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "403":
+          description: "`origin-not-allowed`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        default:
+          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `draining`, `internal`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+  /v1/brokers:
+    get:
+      operationId: listBrokers
+      tags:
+        - cluster
+      summary: List the brokers
+      description: Lists all members, sorted by id. Removed brokers are not included.
+      responses:
+        "200":
+          description: The brokers.
+          headers:
+            Request-Id:
+              schema:
+                type: string
+                description: Identifies this request in the broker’s log.
+              required: true
+              description: Identifies this request in the broker’s log.
+            Synod-Broker:
+              schema:
+                type: string
+                description: The responding broker.
+              required: true
+              description: The responding broker.
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/BrokerList"
+        "400":
+          description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "403":
+          description: "`origin-not-allowed`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        default:
+          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `draining`, `internal`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+  /v1/brokers/{broker}:
+    get:
+      operationId: getBroker
+      tags:
+        - cluster
+      summary: Show a broker
+      description: Returns one entry of the broker list.
+      parameters:
+        - schema:
+            type: string
+            pattern: ^\d{1,5}$
+            description: The id of a broker.
+            example: "1"
+          required: true
+          description: The id of a broker.
+          name: broker
+          in: path
+      responses:
+        "200":
+          description: The broker.
+          headers:
+            Request-Id:
+              schema:
+                type: string
+                description: Identifies this request in the broker’s log.
+              required: true
+              description: Identifies this request in the broker’s log.
+            Synod-Broker:
+              schema:
+                type: string
+                description: The responding broker.
+              required: true
+              description: The responding broker.
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/Broker"
+        "400":
+          description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "403":
+          description: "`origin-not-allowed`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "404":
+          description: "`not-found`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        default:
+          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `draining`, `internal`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+    delete:
+      operationId: removeBroker
+      tags:
+        - operations
+      summary: Remove a broker from the cluster
+      description: "Moves all replicas to other brokers; then the broker shuts down. A permanently lost broker needs `force`: its partitions recover from their other replicas, which requires a live majority of each. If no spare broker exists, they keep fewer replicas."
+      parameters:
+        - schema:
+            type: string
+            pattern: ^\d{1,5}$
+            description: The id of a broker.
+            example: "1"
+          required: true
+          description: The id of a broker.
+          name: broker
+          in: path
+        - schema:
+            type: string
+            enum:
+              - "true"
+              - "false"
+            description: Confirms that the broker is permanently lost.
+          required: false
+          description: Confirms that the broker is permanently lost.
+          name: force
+          in: query
+      responses:
+        "202":
+          description: The operation has started. `Location` shows its progress.
+          headers:
+            Request-Id:
+              schema:
+                type: string
+                description: Identifies this request in the broker’s log.
+              required: true
+              description: Identifies this request in the broker’s log.
+            Synod-Broker:
+              schema:
+                type: string
+                description: The responding broker.
+              required: true
+              description: The responding broker.
+            Location:
+              schema:
+                type: string
+                description: The URL of the operation.
+                example: /v1/operations/op7
+              required: true
+              description: The URL of the operation.
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/Operation"
+        "400":
+          description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "403":
+          description: "`origin-not-allowed`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "404":
+          description: "`not-found`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "409":
+          description: "`reassignment-in-progress`, `would-lose-quorum`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "422":
+          description: "`not-enough-brokers`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "503":
+          description: "`no-leader`, `no-quorum`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "504":
+          description: "`outcome-unknown`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        default:
+          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `draining`, `internal`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+  /livez:
+    get:
+      operationId: getLive
+      summary: Check whether the broker is alive
+      description: The liveness probe. A slow or isolated broker still counts as alive.
+      tags:
+        - management
+      responses:
+        "200":
+          description: The check passed.
+          headers:
+            Request-Id:
+              schema:
+                type: string
+                description: Identifies this request in the broker’s log.
+              required: true
+              description: Identifies this request in the broker’s log.
+            Synod-Broker:
+              schema:
+                type: string
+                description: The responding broker.
+              required: true
+              description: The responding broker.
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/Health"
+        "400":
+          description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "403":
+          description: "`origin-not-allowed`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "503":
+          description: The check failed. See `reason`.
+          headers:
+            Request-Id:
+              schema:
+                type: string
+                description: Identifies this request in the broker’s log.
+              required: true
+              description: Identifies this request in the broker’s log.
+            Synod-Broker:
+              schema:
+                type: string
+                description: The responding broker.
+              required: true
+              description: The responding broker.
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/Health"
+        default:
+          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `draining`, `internal`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+  /readyz:
+    get:
+      operationId: getReady
+      summary: Check whether the broker accepts requests
+      description: The readiness probe. It passes if the broker has recovered, has reached a controller, and is not shutting down. It still passes without a majority, because reads continue.
+      tags:
+        - management
+      responses:
+        "200":
+          description: The check passed.
+          headers:
+            Request-Id:
+              schema:
+                type: string
+                description: Identifies this request in the broker’s log.
+              required: true
+              description: Identifies this request in the broker’s log.
+            Synod-Broker:
+              schema:
+                type: string
+                description: The responding broker.
+              required: true
+              description: The responding broker.
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/Health"
+        "400":
+          description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "403":
+          description: "`origin-not-allowed`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "503":
+          description: The check failed. See `reason`.
+          headers:
+            Request-Id:
+              schema:
+                type: string
+                description: Identifies this request in the broker’s log.
+              required: true
+              description: Identifies this request in the broker’s log.
+            Synod-Broker:
+              schema:
+                type: string
+                description: The responding broker.
+              required: true
+              description: The responding broker.
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/Health"
+        default:
+          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `draining`, `internal`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+  /startupz:
+    get:
+      operationId: getStarted
+      summary: Check whether the broker has started
+      description: The startup probe. It fails while the broker recovers its data from disk, which can take a while.
+      tags:
+        - management
+      responses:
+        "200":
+          description: The check passed.
+          headers:
+            Request-Id:
+              schema:
+                type: string
+                description: Identifies this request in the broker’s log.
+              required: true
+              description: Identifies this request in the broker’s log.
+            Synod-Broker:
+              schema:
+                type: string
+                description: The responding broker.
+              required: true
+              description: The responding broker.
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/Health"
+        "400":
+          description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "403":
+          description: "`origin-not-allowed`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "503":
+          description: The check failed. See `reason`.
+          headers:
+            Request-Id:
+              schema:
+                type: string
+                description: Identifies this request in the broker’s log.
+              required: true
+              description: Identifies this request in the broker’s log.
+            Synod-Broker:
+              schema:
+                type: string
+                description: The responding broker.
+              required: true
+              description: The responding broker.
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/Health"
+        default:
+          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `draining`, `internal`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+  /metrics:
+    get:
+      operationId: getMetrics
+      tags:
+        - management
+      summary: Show metrics in the Prometheus text format
+      description: Returns the counters, gauges and histograms of this broker only.
+      responses:
+        "200":
+          description: The metrics.
+          headers:
+            Request-Id:
+              schema:
+                type: string
+                description: Identifies this request in the broker’s log.
+              required: true
+              description: Identifies this request in the broker’s log.
+            Synod-Broker:
+              schema:
+                type: string
+                description: The responding broker.
+              required: true
+              description: The responding broker.
+          content:
+            text/plain:
+              schema:
+                type: string
+        "400":
+          description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "403":
+          description: "`origin-not-allowed`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        default:
+          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `draining`, `internal`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+  /v1/topics/{topic}/partitions/{partition}/replicas:
+    put:
+      operationId: moveReplicas
+      tags:
+        - operations
+      summary: Move a partition to other brokers
+      description: The new replicas first copy the partition as learners. Then they all become voters in one step, and the old replicas delete their data. Reads and writes continue meanwhile. Listing the same brokers in a different order only changes the preferred leader.
+      parameters:
+        - schema:
+            type: string
+            pattern: ^[A-Za-z0-9][A-Za-z0-9._-]{0,248}$
+            description: The name of a topic.
+            example: orders
+          required: true
+          description: The name of a topic.
+          name: topic
+          in: path
+        - schema:
+            type: integer
+            format: int32
+            minimum: 0
+            maximum: 99999
+            description: The partition number, starting at 0.
+            example: 0
+          required: true
+          description: The partition number, starting at 0.
           name: partition
           in: path
       requestBody:
@@ -4705,27 +5310,27 @@ paths:
               $ref: "#/components/schemas/Replicas"
       responses:
         "202":
-          description: It has begun; look at it there.
+          description: The operation has started. `Location` shows its progress.
           headers:
             Request-Id:
               schema:
                 type: string
-                description: Names this request in the broker’s log.
+                description: Identifies this request in the broker’s log.
               required: true
-              description: Names this request in the broker’s log.
+              description: Identifies this request in the broker’s log.
             Synod-Broker:
               schema:
                 type: string
-                description: The broker that answered.
+                description: The responding broker.
               required: true
-              description: The broker that answered.
+              description: The responding broker.
             Location:
               schema:
                 type: string
-                description: Where the operation is.
+                description: The URL of the operation.
                 example: /v1/operations/op7
               required: true
-              description: Where the operation is.
+              description: The URL of the operation.
           content:
             application/json:
               schema:
@@ -4796,381 +5401,13 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/Problem"
-  /v1/topics/{topic}/partitions/{partition}/trim:
-    post:
-      operationId: trimPartition
-      tags:
-        - topics
-      summary: Let the oldest records of a partition go
-      description: "No reader is shown a record below the offset any more, on any broker; offsets keep their meaning. The offset is rounded down to where a batch begins. The space comes back in the background, as far as the log has been marked: each trim marks its end."
-      parameters:
-        - schema:
-            type: string
-            pattern: ^[A-Za-z0-9][A-Za-z0-9._-]{0,248}$
-            description: The name of a topic.
-            example: orders
-          required: true
-          description: The name of a topic.
-          name: topic
-          in: path
-        - schema:
-            type: integer
-            format: int32
-            minimum: 0
-            maximum: 99999
-            description: The number of a partition.
-            example: 0
-          required: true
-          description: The number of a partition.
-          name: partition
-          in: path
-      requestBody:
-        required: true
-        content:
-          application/json:
-            example:
-              beforeOffset: 17
-            schema:
-              $ref: "#/components/schemas/Trim"
-      responses:
-        "200":
-          description: It is so.
-          headers:
-            Request-Id:
-              schema:
-                type: string
-                description: Names this request in the broker’s log.
-              required: true
-              description: Names this request in the broker’s log.
-            Synod-Broker:
-              schema:
-                type: string
-                description: The broker that answered.
-              required: true
-              description: The broker that answered.
-          content:
-            application/json:
-              schema:
-                $ref: "#/components/schemas/Trimmed"
-        "400":
-          description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`, `malformed-json`, `unknown-field`, `invalid-field`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "403":
-          description: "`origin-not-allowed`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "404":
-          description: "`topic-not-found`, `partition-not-found`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "410":
-          description: "`topic-deleted`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "413":
-          description: "`batch-too-large`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "415":
-          description: "`unsupported-media-type`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "416":
-          description: "`offset-out-of-range`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "503":
-          description: "`not-enough-in-sync`, `overloaded`, `draining`, `replica-damaged`, `no-leader`, `no-quorum`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "504":
-          description: "`outcome-unknown`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        default:
-          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `draining`, `internal`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-  /v1/cluster:
-    get:
-      operationId: getCluster
-      tags:
-        - cluster
-      summary: Show the cluster and who controls it
-      description: As far as the broker that answers knows.
-      responses:
-        "200":
-          description: The cluster.
-          headers:
-            Request-Id:
-              schema:
-                type: string
-                description: Names this request in the broker’s log.
-              required: true
-              description: Names this request in the broker’s log.
-            Synod-Broker:
-              schema:
-                type: string
-                description: The broker that answered.
-              required: true
-              description: The broker that answered.
-          content:
-            application/json:
-              schema:
-                $ref: "#/components/schemas/Cluster"
-        "400":
-          description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "403":
-          description: "`origin-not-allowed`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        default:
-          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `draining`, `internal`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-  /v1/brokers:
-    get:
-      operationId: listBrokers
-      tags:
-        - cluster
-      summary: List the brokers
-      description: Every member, in the order of their ids; one that was removed is none any more.
-      responses:
-        "200":
-          description: The brokers.
-          headers:
-            Request-Id:
-              schema:
-                type: string
-                description: Names this request in the broker’s log.
-              required: true
-              description: Names this request in the broker’s log.
-            Synod-Broker:
-              schema:
-                type: string
-                description: The broker that answered.
-              required: true
-              description: The broker that answered.
-          content:
-            application/json:
-              schema:
-                $ref: "#/components/schemas/BrokerList"
-        "400":
-          description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "403":
-          description: "`origin-not-allowed`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        default:
-          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `draining`, `internal`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-  /v1/brokers/{broker}:
-    get:
-      operationId: getBroker
-      tags:
-        - cluster
-      summary: Show a broker
-      description: One of the list of brokers.
-      parameters:
-        - schema:
-            type: string
-            pattern: ^\d{1,5}$
-            description: The id of a broker.
-            example: "1"
-          required: true
-          description: The id of a broker.
-          name: broker
-          in: path
-      responses:
-        "200":
-          description: The broker.
-          headers:
-            Request-Id:
-              schema:
-                type: string
-                description: Names this request in the broker’s log.
-              required: true
-              description: Names this request in the broker’s log.
-            Synod-Broker:
-              schema:
-                type: string
-                description: The broker that answered.
-              required: true
-              description: The broker that answered.
-          content:
-            application/json:
-              schema:
-                $ref: "#/components/schemas/Broker"
-        "400":
-          description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "403":
-          description: "`origin-not-allowed`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "404":
-          description: "`not-found`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        default:
-          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `draining`, `internal`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-    delete:
-      operationId: removeBroker
-      tags:
-        - operations
-      summary: Remove a broker from the cluster
-      description: "All that it holds moves to others first; then it stops by itself. One that is gone for good needs `force`: partitions then go on from their other replicas, with fewer of them where no other broker is left, and only while a majority of each is alive."
-      parameters:
-        - schema:
-            type: string
-            pattern: ^\d{1,5}$
-            description: The id of a broker.
-            example: "1"
-          required: true
-          description: The id of a broker.
-          name: broker
-          in: path
-        - schema:
-            type: string
-            enum:
-              - "true"
-              - "false"
-            description: The broker is gone for good.
-          required: false
-          description: The broker is gone for good.
-          name: force
-          in: query
-      responses:
-        "202":
-          description: It has begun; look at it there.
-          headers:
-            Request-Id:
-              schema:
-                type: string
-                description: Names this request in the broker’s log.
-              required: true
-              description: Names this request in the broker’s log.
-            Synod-Broker:
-              schema:
-                type: string
-                description: The broker that answered.
-              required: true
-              description: The broker that answered.
-            Location:
-              schema:
-                type: string
-                description: Where the operation is.
-                example: /v1/operations/op7
-              required: true
-              description: Where the operation is.
-          content:
-            application/json:
-              schema:
-                $ref: "#/components/schemas/Operation"
-        "400":
-          description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "403":
-          description: "`origin-not-allowed`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "404":
-          description: "`not-found`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "409":
-          description: "`reassignment-in-progress`, `would-lose-quorum`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "422":
-          description: "`not-enough-brokers`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "503":
-          description: "`no-leader`, `no-quorum`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "504":
-          description: "`outcome-unknown`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        default:
-          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `draining`, `internal`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
   /v1/brokers/{broker}/drain:
     post:
       operationId: drainBroker
       tags:
         - operations
-      summary: Move everything off a broker
-      description: It stays a member, gets no new replicas, and can be stopped for good or taken back. Refused while other brokers could not hold what it holds.
+      summary: Move all replicas off a broker
+      description: The broker remains a member but receives no new replicas. You can then shut it down permanently or return it to service. The request is rejected if the other brokers cannot take its replicas.
       parameters:
         - schema:
             type: string
@@ -5183,27 +5420,27 @@ paths:
           in: path
       responses:
         "202":
-          description: It has begun; look at it there.
+          description: The operation has started. `Location` shows its progress.
           headers:
             Request-Id:
               schema:
                 type: string
-                description: Names this request in the broker’s log.
+                description: Identifies this request in the broker’s log.
               required: true
-              description: Names this request in the broker’s log.
+              description: Identifies this request in the broker’s log.
             Synod-Broker:
               schema:
                 type: string
-                description: The broker that answered.
+                description: The responding broker.
               required: true
-              description: The broker that answered.
+              description: The responding broker.
             Location:
               schema:
                 type: string
-                description: Where the operation is.
+                description: The URL of the operation.
                 example: /v1/operations/op7
               required: true
-              description: Where the operation is.
+              description: The URL of the operation.
           content:
             application/json:
               schema:
@@ -5260,8 +5497,8 @@ paths:
       operationId: undrainBroker
       tags:
         - operations
-      summary: Take a drained broker back
-      description: New replicas may be placed on it again. Does nothing if it is not drained.
+      summary: Return a drained broker to service
+      description: Allows new replicas on the broker again. Does nothing if the broker is not drained.
       parameters:
         - schema:
             type: string
@@ -5274,20 +5511,20 @@ paths:
           in: path
       responses:
         "204":
-          description: It may hold replicas again.
+          description: The broker can hold replicas again.
           headers:
             Request-Id:
               schema:
                 type: string
-                description: Names this request in the broker’s log.
+                description: Identifies this request in the broker’s log.
               required: true
-              description: Names this request in the broker’s log.
+              description: Identifies this request in the broker’s log.
             Synod-Broker:
               schema:
                 type: string
-                description: The broker that answered.
+                description: The responding broker.
               required: true
-              description: The broker that answered.
+              description: The responding broker.
         "400":
           description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`"
           content:
@@ -5335,8 +5572,8 @@ paths:
       operationId: listOperations
       tags:
         - operations
-      summary: List long changes, those that run and the last ones that ended
-      description: The newest first, as far as the broker that answers knows.
+      summary: List running and recent operations
+      description: Operations are long-running changes. Lists those that the responding broker knows, newest first.
       parameters:
         - schema:
             type: integer
@@ -5344,9 +5581,9 @@ paths:
             minimum: 1
             maximum: 2000
             default: 100
-            description: How many at most.
+            description: The maximum number of items.
           required: false
-          description: How many at most.
+          description: The maximum number of items.
           name: limit
           in: query
       responses:
@@ -5356,15 +5593,15 @@ paths:
             Request-Id:
               schema:
                 type: string
-                description: Names this request in the broker’s log.
+                description: Identifies this request in the broker’s log.
               required: true
-              description: Names this request in the broker’s log.
+              description: Identifies this request in the broker’s log.
             Synod-Broker:
               schema:
                 type: string
-                description: The broker that answered.
+                description: The responding broker.
               required: true
-              description: The broker that answered.
+              description: The responding broker.
           content:
             application/json:
               schema:
@@ -5392,8 +5629,8 @@ paths:
       operationId: getOperation
       tags:
         - operations
-      summary: Show how far a long change is
-      description: The last thousand that ended are remembered.
+      summary: Show the progress of an operation
+      description: The cluster keeps the last 1,000 finished operations.
       parameters:
         - schema:
             type: string
@@ -5411,15 +5648,15 @@ paths:
             Request-Id:
               schema:
                 type: string
-                description: Names this request in the broker’s log.
+                description: Identifies this request in the broker’s log.
               required: true
-              description: Names this request in the broker’s log.
+              description: Identifies this request in the broker’s log.
             Synod-Broker:
               schema:
                 type: string
-                description: The broker that answered.
+                description: The responding broker.
               required: true
-              description: The broker that answered.
+              description: The responding broker.
           content:
             application/json:
               schema:
@@ -5465,8 +5702,8 @@ paths:
       operationId: cancelOperation
       tags:
         - operations
-      summary: Call a long change off
-      description: "What has moved stays where it is. The move of a partition whose new replicas are about to vote is turned round: it is cancelled when the replicas of before vote again. A broker that was drained or removed may get replicas again."
+      summary: Cancel an operation
+      description: Replicas that have already moved stay where they are. A move whose new replicas are about to vote is reverted, and counts as cancelled once the previous replicas vote again. A broker that was being drained or removed can receive replicas again.
       parameters:
         - schema:
             type: string
@@ -5479,20 +5716,20 @@ paths:
           in: path
       responses:
         "200":
-          description: As it is now.
+          description: The current state of the operation.
           headers:
             Request-Id:
               schema:
                 type: string
-                description: Names this request in the broker’s log.
+                description: Identifies this request in the broker’s log.
               required: true
-              description: Names this request in the broker’s log.
+              description: Identifies this request in the broker’s log.
             Synod-Broker:
               schema:
                 type: string
-                description: The broker that answered.
+                description: The responding broker.
               required: true
-              description: The broker that answered.
+              description: The responding broker.
           content:
             application/json:
               schema:
@@ -5539,243 +5776,6 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/Problem"
-  /livez:
-    get:
-      operationId: getLive
-      tags:
-        - management
-      summary: Whether the broker is alive
-      description: "For whoever restarts what is dead: a broker that is slow or alone is alive."
-      responses:
-        "200":
-          description: Yes.
-          headers:
-            Request-Id:
-              schema:
-                type: string
-                description: Names this request in the broker’s log.
-              required: true
-              description: Names this request in the broker’s log.
-            Synod-Broker:
-              schema:
-                type: string
-                description: The broker that answered.
-              required: true
-              description: The broker that answered.
-          content:
-            application/json:
-              schema:
-                $ref: "#/components/schemas/Health"
-        "400":
-          description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "403":
-          description: "`origin-not-allowed`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "503":
-          description: No; the reason says why.
-          headers:
-            Request-Id:
-              schema:
-                type: string
-                description: Names this request in the broker’s log.
-              required: true
-              description: Names this request in the broker’s log.
-            Synod-Broker:
-              schema:
-                type: string
-                description: The broker that answered.
-              required: true
-              description: The broker that answered.
-          content:
-            application/json:
-              schema:
-                $ref: "#/components/schemas/Health"
-        default:
-          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `draining`, `internal`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-  /readyz:
-    get:
-      operationId: getReady
-      tags:
-        - management
-      summary: Whether the broker takes requests
-      description: "It has recovered and heard from a controller, and it is not about to stop. Losing the majority does not count: reads go on."
-      responses:
-        "200":
-          description: Yes.
-          headers:
-            Request-Id:
-              schema:
-                type: string
-                description: Names this request in the broker’s log.
-              required: true
-              description: Names this request in the broker’s log.
-            Synod-Broker:
-              schema:
-                type: string
-                description: The broker that answered.
-              required: true
-              description: The broker that answered.
-          content:
-            application/json:
-              schema:
-                $ref: "#/components/schemas/Health"
-        "400":
-          description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "403":
-          description: "`origin-not-allowed`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "503":
-          description: No; the reason says why.
-          headers:
-            Request-Id:
-              schema:
-                type: string
-                description: Names this request in the broker’s log.
-              required: true
-              description: Names this request in the broker’s log.
-            Synod-Broker:
-              schema:
-                type: string
-                description: The broker that answered.
-              required: true
-              description: The broker that answered.
-          content:
-            application/json:
-              schema:
-                $ref: "#/components/schemas/Health"
-        default:
-          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `draining`, `internal`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-  /startupz:
-    get:
-      operationId: getStarted
-      tags:
-        - management
-      summary: Whether the broker has started
-      description: Until then it recovers what is on its disk, which may take a while.
-      responses:
-        "200":
-          description: Yes.
-          headers:
-            Request-Id:
-              schema:
-                type: string
-                description: Names this request in the broker’s log.
-              required: true
-              description: Names this request in the broker’s log.
-            Synod-Broker:
-              schema:
-                type: string
-                description: The broker that answered.
-              required: true
-              description: The broker that answered.
-          content:
-            application/json:
-              schema:
-                $ref: "#/components/schemas/Health"
-        "400":
-          description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "403":
-          description: "`origin-not-allowed`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "503":
-          description: No; the reason says why.
-          headers:
-            Request-Id:
-              schema:
-                type: string
-                description: Names this request in the broker’s log.
-              required: true
-              description: Names this request in the broker’s log.
-            Synod-Broker:
-              schema:
-                type: string
-                description: The broker that answered.
-              required: true
-              description: The broker that answered.
-          content:
-            application/json:
-              schema:
-                $ref: "#/components/schemas/Health"
-        default:
-          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `draining`, `internal`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-  /metrics:
-    get:
-      operationId: getMetrics
-      tags:
-        - management
-      summary: Show metrics in the text format of Prometheus
-      description: Counters, gauges and histograms of this broker alone.
-      responses:
-        "200":
-          description: The metrics.
-          headers:
-            Request-Id:
-              schema:
-                type: string
-                description: Names this request in the broker’s log.
-              required: true
-              description: Names this request in the broker’s log.
-            Synod-Broker:
-              schema:
-                type: string
-                description: The broker that answered.
-              required: true
-              description: The broker that answered.
-          content:
-            text/plain:
-              schema:
-                type: string
-        "400":
-          description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        "403":
-          description: "`origin-not-allowed`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
-        default:
-          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `draining`, `internal`"
-          content:
-            application/problem+json:
-              schema:
-                $ref: "#/components/schemas/Problem"
   /openapi.json:
     get:
       operationId: getOpenapiJson
@@ -5790,15 +5790,15 @@ paths:
             Request-Id:
               schema:
                 type: string
-                description: Names this request in the broker’s log.
+                description: Identifies this request in the broker’s log.
               required: true
-              description: Names this request in the broker’s log.
+              description: Identifies this request in the broker’s log.
             Synod-Broker:
               schema:
                 type: string
-                description: The broker that answered.
+                description: The responding broker.
               required: true
-              description: The broker that answered.
+              description: The responding broker.
           content:
             application/json:
               schema:
@@ -5836,15 +5836,15 @@ paths:
             Request-Id:
               schema:
                 type: string
-                description: Names this request in the broker’s log.
+                description: Identifies this request in the broker’s log.
               required: true
-              description: Names this request in the broker’s log.
+              description: Identifies this request in the broker’s log.
             Synod-Broker:
               schema:
                 type: string
-                description: The broker that answered.
+                description: The responding broker.
               required: true
-              description: The broker that answered.
+              description: The responding broker.
           content:
             application/yaml:
               schema:
@@ -5873,7 +5873,7 @@ paths:
       tags:
         - management
       summary: Show the AsyncAPI document of WebSocket sessions
-      description: The frames of `/v1/ws`.
+      description: Describes the frames of `/v1/ws`.
       responses:
         "200":
           description: The document.
@@ -5881,15 +5881,15 @@ paths:
             Request-Id:
               schema:
                 type: string
-                description: Names this request in the broker’s log.
+                description: Identifies this request in the broker’s log.
               required: true
-              description: Names this request in the broker’s log.
+              description: Identifies this request in the broker’s log.
             Synod-Broker:
               schema:
                 type: string
-                description: The broker that answered.
+                description: The responding broker.
               required: true
-              description: The broker that answered.
+              description: The responding broker.
           content:
             application/json:
               schema:

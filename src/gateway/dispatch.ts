@@ -1,85 +1,40 @@
 import { randomBytes } from 'node:crypto'
 import type { IncomingMessage, ServerResponse } from 'node:http'
+import { z } from '@hono/zod-openapi'
 
 import { SynodError } from '../errors.ts'
-import { callAdmin, checkJsonType } from './admin/admin-call.ts'
-import { createAdmin } from './admin/admin.ts'
-import { OPERATIONS } from './api/all.ts'
-import { isPage, PAGE_METHODS, sendPage } from './docs/pages.ts'
+import { invariant } from '../types/invariant.ts'
+import type { BodyKind, Endpoint, Route } from './api/endpoint.ts'
+import { ENDPOINTS } from './docs/endpoints.ts'
 import { toProblem } from './problem.ts'
-import { handleIngest } from './produce/ingest/ingest.ts'
-import { produceBatch } from './produce/produce-batch.ts'
-import { produceRecord } from './produce/produce-record.ts'
-import { handleEvents } from './read/events.ts'
-import { readPage } from './read/read-page.ts'
-import { readRecord } from './read/read-record.ts'
-import { readTopic } from './read/read-topic.ts'
-import { handleStream } from './read/stream.ts'
-import type { ProduceInput, ProduceParts } from './records/append.ts'
+import type { ProduceParts } from './records/append.ts'
 import { PartitionTurns } from './records/partition-choice.ts'
+import { namedContentType } from './records/record-draft.ts'
 import { TopicCreator } from './records/topic-lookup.ts'
 import { Admission } from './server/byte-budget.ts'
 import type { GatewayContext, RequestContext } from './server/context.ts'
 import { sendOptions, type OriginGuard } from './server/cors.ts'
-import {
-  checkEncoding,
-  ClientGone,
-  hasBody,
-  parseQuery,
-  type Body,
-  type BodyReader,
-  type Query,
-} from './server/request.ts'
+import { checkEncoding, ClientGone, parseQuery, type Body, type BodyReader } from './server/request.ts'
 import { sendProblem, setCommonHeaders } from './server/response.ts'
-import { RouteTable, type Match } from './server/route-table.ts'
 
 export const REQUEST_HEADERS_MAX = 64
 const REQUEST_ID_PREFIX = randomBytes(6).toString('base64url')
 
+/** Each route documents one of these types and accepts both. */
+const JSON_TYPES = ['application/json', 'application/merge-patch+json']
 const NO_PARAMS: readonly string[] = []
 
 /** A request whose path is not understood yet. */
 type Matching = Omit<RequestContext, 'params'> & { params: readonly string[] }
-
-type Produce = (
-  request: IncomingMessage,
-  response: ServerResponse,
-  context: RequestContext,
-  input: ProduceInput,
-) => Promise<void>
-type Read = (
-  request: IncomingMessage,
-  response: ServerResponse,
-  context: RequestContext,
-  input: { readonly query: Query },
-) => Promise<void>
-
-/** Operations that bypass the framework: what is produced and read in bulk, where it costs more than the work itself. */
-const PRODUCE: ReadonlyMap<string, Produce> = new Map([
-  ['produceRecord', produceRecord],
-  ['produceBatch', produceBatch],
-])
-const READ: ReadonlyMap<string, Read> = new Map<string, Read>([
-  ['readPage', readPage],
-  ['readRecord', readRecord],
-  ['readTopic', readTopic],
-  [
-    'followEvents',
-    (request, response, context, { query }) => handleEvents(request, response, { context, query }),
-  ],
-  ['streamTopic', (request, response, context) => handleStream(request, response, context)],
-  ['subscribeTopic', refuseWithoutUpgrade],
-  ['openSession', refuseWithoutUpgrade],
-])
 
 /** Takes each request from its head to its answer. The one place that catches, so the one that shapes problems. */
 export class Dispatcher {
   readonly #gateway: GatewayContext
   readonly #bodies: BodyReader
   readonly #origins: OriginGuard
-  readonly #table = new RouteTable(OPERATIONS)
-  readonly #admin = createAdmin()
-  readonly #parts: ProduceParts
+  readonly #table = new RouteTable(ENDPOINTS)
+  /** Shared with WebSocket sessions, which also produce. */
+  readonly produceParts: ProduceParts
   #requestCount = 0
 
   constructor(gateway: GatewayContext, bodies: BodyReader, origins: OriginGuard) {
@@ -87,7 +42,7 @@ export class Dispatcher {
     this.#gateway = gateway
     this.#bodies = bodies
     const admission = new Admission(gateway.options.storingBytesMax)
-    this.#parts = {
+    this.produceParts = {
       creator: new TopicCreator(gateway),
       turns: new PartitionTurns(() => admission.isCalm),
       admission,
@@ -96,11 +51,6 @@ export class Dispatcher {
 
   newRequestId(): string {
     return `${REQUEST_ID_PREFIX}-${(++this.#requestCount).toString(36)}`
-  }
-
-  /** For those who produce without a request. */
-  get produceParts(): ProduceParts {
-    return this.#parts
   }
 
   /** `awaitsContinue`: the client wants to hear `100 Continue` before it sends its body. Never throws. */
@@ -124,7 +74,7 @@ export class Dispatcher {
     }
     if (this.#gateway.closing.aborted) response.shouldKeepAlive = false
     this.#handle(request, response, { context, awaitsContinue }).catch((error: unknown) => {
-      this.fail(request, response, context, error)
+      this.#fail(request, response, context, error)
     })
   }
 
@@ -144,92 +94,51 @@ export class Dispatcher {
     const method = request.method ?? 'GET'
     this.#origins.admit(request, response)
     if (method === 'OPTIONS') {
-      const methods = isPage(context.path) ? PAGE_METHODS : this.#table.methods(context.path)
+      const methods = this.#table.methods(context.path)
       if (methods.length > 0) {
         setCommonHeaders(response, context)
         return sendOptions(request, response, methods)
       }
     }
-    if (isPage(context.path)) {
-      setCommonHeaders(response, context)
-      return sendPage(request, response, context)
-    }
-    const match = this.#table.match(method, context.path)
-    const isProduce = PRODUCE.has(match.route.operationId)
+    const { endpoint, queryNames, params } = this.#table.match(method, context.path)
+    // Produce handlers write all headers at once, which is faster.
+    const isProduce = endpoint.body === 'record' || endpoint.body === 'batch'
     if (!isProduce) setCommonHeaders(response, context)
-    const query = parseQuery(context.search, match.route.queryNames)
-    context.params = match.params
-    const read = READ.get(match.route.operationId)
-    if (read !== undefined) return read(request, response, context, { query })
-    if (match.route.operation.request?.body !== undefined) checkEncoding(request)
-    // Its body has no end, so it is not read before it is answered.
-    if (match.route.operationId === 'ingestRecords')
-      return handleIngest(request, response, context, { query, parts: this.#parts, awaitsContinue })
-    const { admission } = this.#parts
-    if (isProduce) admission.check(Number(request.headers['content-length'] ?? 0))
-    const body = await this.#bodyOf(request, response, match, awaitsContinue)
+    const query = parseQuery(context.search, queryNames)
+    context.params = params
+    const parts = this.produceParts
+    if (endpoint.route.request?.body !== undefined) checkEncoding(request)
+    if (endpoint.body === undefined)
+      return endpoint.handle(request, response, context, { query, parts, awaitsContinue })
+
+    if (isProduce) parts.admission.check(Number(request.headers['content-length'] ?? 0))
+    const body = await this.#readBody(request, response, endpoint.body, awaitsContinue)
     let leave: (() => void) | undefined
     try {
-      if (isProduce) leave = admission.enter(body?.bytes.length ?? 0)
-      await this.#answer(request, response, { context, match, query, body: body?.bytes })
+      if (isProduce) leave = parts.admission.enter(body.bytes.length)
+      if (endpoint.body !== 'record') checkJsonType(request, endpoint.route, body.bytes)
+      await endpoint.handle(request, response, context, { query, parts, awaitsContinue, body: body.bytes })
     } finally {
       leave?.()
-      body?.release()
+      body.release()
     }
   }
 
-  #answer(
+  #readBody(
     request: IncomingMessage,
     response: ServerResponse,
-    call: {
-      readonly context: RequestContext
-      readonly match: Match
-      readonly query: Query
-      readonly body: Buffer | undefined
-    },
-  ): Promise<void> {
-    const { context, query, body } = call
-    const { route } = call.match
-    const produce = PRODUCE.get(route.operationId)
-    if (produce === undefined) return callAdmin(this.#admin, request, response, { context, route, body })
-    if (route.operationId === 'produceBatch')
-      checkJsonType(request.headers['content-type'], 'application/json')
-    return produce(request, response, context, { query, body: body ?? Buffer.alloc(0), parts: this.#parts })
-  }
-
-  /** Undefined when the operation takes none: what comes all the same is not looked at. */
-  async #bodyOf(
-    request: IncomingMessage,
-    response: ServerResponse,
-    { route }: Match,
+    kind: BodyKind,
     awaitsContinue: boolean,
-  ): Promise<Body | undefined> {
-    if (route.operation.request?.body === undefined) return undefined
-    if (!hasBody(request)) return { bytes: Buffer.alloc(0), release: () => undefined }
-    const { options } = this.#gateway
-    const isRecord = route.operationId === 'produceRecord'
-    const isProduce = PRODUCE.has(route.operationId)
-    const bytesMax = isRecord
-      ? Math.min(options.recordBytesMax, options.requestBytesMax)
-      : isProduce
-        ? options.requestBytesMax
-        : options.adminBytesMax
-    const tooLarge = () =>
-      new SynodError(
-        isRecord ? 'record-too-large' : 'batch-too-large',
-        `The body has more than ${bytesMax} bytes.`,
-        {
-          hint: isRecord
-            ? 'Split the value, or keep it elsewhere and produce its address.'
-            : 'Send fewer records in a request.',
-          facts: { bytesMax },
-        },
-      )
-    return this.#bodies.read(request, response, { bytesMax, tooLarge, awaitsContinue })
+  ): Promise<Body> {
+    const { recordBytesMax, requestBytesMax, adminBytesMax } = this.#gateway.options
+    const bodyBytesMax = kind === 'admin' ? adminBytesMax : requestBytesMax
+    const bytesMax = kind === 'record' ? Math.min(recordBytesMax, bodyBytesMax) : bodyBytesMax
+    const code = kind === 'record' ? 'record-too-large' : 'batch-too-large'
+    return this.#bodies.read(request, response, { bytesMax, code, awaitsContinue })
   }
 
   /** Answers with the problem, unless the client is gone or an answer has begun. */
-  fail(request: IncomingMessage, response: ServerResponse, context: RequestContext, error: unknown): void {
+  #fail(request: IncomingMessage, response: ServerResponse, context: RequestContext, error: unknown): void {
     if (error instanceof ClientGone || response.destroyed) return
     if (!(error instanceof SynodError))
       this.#gateway.options.log.error(
@@ -247,23 +156,113 @@ export class Dispatcher {
   }
 }
 
-function refuseWithoutUpgrade(
-  _request: IncomingMessage,
-  _response: ServerResponse,
-  context: RequestContext,
-): Promise<void> {
-  const url = `ws://${context.host}${context.path}`
-  return Promise.reject(
-    new SynodError('upgrade-required', 'This address speaks WebSocket; the request did not ask for it.', {
-      hint: `wscat -c '${url}${context.params.length === 0 ? '' : '?from=earliest'}'`,
-    }),
-  )
-}
-
 /** Path and query of a request target, which may also be a whole address. */
 function splitTarget(target: string): [path: string, search: string] {
   const local = target.startsWith('/') ? target : target.replace(/^https?:\/\/[^/?#]*/i, '')
   const mark = local.indexOf('?')
   if (mark === -1) return [local === '' ? '/' : local, '']
   return [mark === 0 ? '/' : local.slice(0, mark), local.slice(mark + 1)]
+}
+
+/** A body without a content type, or with curl's default type, counts as JSON. */
+function checkJsonType(request: IncomingMessage, route: Route, body: Buffer): void {
+  const type = namedContentType(request.headers['content-type'])
+  if (type === undefined || (body.length === 0 && route.request?.body?.required !== true)) return
+  if (JSON_TYPES.includes((type.split(';', 1)[0] ?? '').trim().toLowerCase())) return
+  const [documented] = Object.keys(route.request?.body?.content ?? {})
+  throw new SynodError(
+    'unsupported-media-type',
+    `The content type '${type.slice(0, 100)}' is not supported.`,
+    {
+      hint: `Send JSON with Content-Type: ${documented}.`,
+    },
+  )
+}
+
+interface Match {
+  readonly endpoint: Endpoint
+  readonly queryNames: readonly string[]
+  readonly params: readonly string[]
+}
+
+interface PathEntry {
+  /** Undefined stands for a placeholder. */
+  readonly segments: readonly (string | undefined)[]
+  readonly routes: Map<string, Omit<Match, 'params'>>
+}
+
+/** Which operation a request is for, from the very declarations that make the document. */
+export class RouteTable {
+  readonly #byLength = new Map<number, PathEntry[]>()
+
+  constructor(endpoints: readonly Endpoint[]) {
+    for (const endpoint of endpoints) this.#add(endpoint)
+  }
+
+  /** Errors: 'not-found', 'method-not-allowed' with `allow`, 'malformed-request'. */
+  match(method: string, path: string): Match {
+    const segments = path.split('/')
+    const entry = this.#find(segments)
+    if (entry === undefined) throw new SynodError('not-found', `There is nothing at '${path.slice(0, 300)}'.`)
+    const route = entry.routes.get(method === 'HEAD' ? 'GET' : method)
+    if (route === undefined) {
+      const allow = allowOf(entry)
+      const detail = `'${path.slice(0, 300)}' does not support ${method.slice(0, 20)}.`
+      throw new SynodError('method-not-allowed', detail, {
+        hint: `Use one of: ${allow.join(', ')}.`,
+        facts: { allow },
+      })
+    }
+    const params: string[] = []
+    for (let index = 0; index < segments.length; index++)
+      if (entry.segments[index] === undefined) params.push(decode(segments[index]!))
+    return { endpoint: route.endpoint, queryNames: route.queryNames, params }
+  }
+
+  /** The methods of a path; none when there is nothing at it. */
+  methods(path: string): readonly string[] {
+    const entry = this.#find(path.split('/'))
+    return entry === undefined ? [] : allowOf(entry)
+  }
+
+  #find(segments: readonly string[]): PathEntry | undefined {
+    return this.#byLength.get(segments.length)?.find((entry) => isAt(entry, segments))
+  }
+
+  #add(endpoint: Endpoint): void {
+    const { path, method, request } = endpoint.route
+    const segments = path.split('/').map((segment) => (segment.startsWith('{') ? undefined : segment))
+    const entries = this.#byLength.get(segments.length) ?? []
+    this.#byLength.set(segments.length, entries)
+    const shape = segments.map((segment) => segment ?? '{}').join('/')
+    let entry = entries.find((known) => known.segments.map((segment) => segment ?? '{}').join('/') === shape)
+    if (entry === undefined) entries.push((entry = { segments, routes: new Map() }))
+    const queryNames = request?.query instanceof z.ZodObject ? Object.keys(request.query.shape) : []
+    invariant(!entry.routes.has(method.toUpperCase()), 'Two endpoints have the same method and path.')
+    entry.routes.set(method.toUpperCase(), { endpoint, queryNames })
+  }
+}
+
+function isAt(entry: PathEntry, segments: readonly string[]): boolean {
+  for (let index = 0; index < segments.length; index++) {
+    const segment = entry.segments[index]
+    if (segment === undefined ? segments[index] === '' : segment !== segments[index]) return false
+  }
+  return true
+}
+
+function allowOf(entry: PathEntry): string[] {
+  const methods = [...entry.routes.keys()]
+  return [...methods, ...(methods.includes('GET') ? ['HEAD'] : []), 'OPTIONS']
+}
+
+function decode(segment: string): string {
+  if (!segment.includes('%')) return segment
+  try {
+    return decodeURIComponent(segment)
+  } catch {
+    throw new SynodError('malformed-request', `'${segment.slice(0, 200)}' is not percent-encoded UTF-8.`, {
+      hint: 'Write a plain percent sign as %25.',
+    })
+  }
 }

@@ -4,10 +4,9 @@ import { test } from 'node:test'
 import { parse } from 'yaml'
 
 import { ERROR_CODES } from '../../src/errors.ts'
-import { createAdmin } from '../../src/gateway/admin/admin.ts'
-import { openapiYaml } from '../../src/gateway/docs/document.ts'
-import { OPERATIONS } from '../../src/gateway/api/all.ts'
-import { asyncapiDocument, asyncapiYaml } from '../../src/gateway/docs/asyncapi.ts'
+import { ENDPOINTS } from '../../src/gateway/docs/endpoints.ts'
+import { openapiDocument, toYaml } from '../../src/gateway/docs/document.ts'
+import { asyncapiDocument } from '../../src/gateway/docs/asyncapi.ts'
 import { BINARY_FRAMES, CLIENT_FRAMES, SERVER_FRAMES } from '../../src/gateway/ws/session/session-frames.ts'
 import { openGateway } from '../gateway/support/open-gateway.ts'
 
@@ -35,12 +34,16 @@ const operations = Object.entries(document.paths).flatMap(([path, methods]) =>
 )
 
 test('the document that is checked in is the one that the code emits', () => {
-  assert.equal(checkedIn, openapiYaml(), 'Run `npm run openapi` and look at the difference.')
+  assert.equal(
+    checkedIn,
+    toYaml(openapiDocument(ENDPOINTS)),
+    'Run `npm run openapi` and look at the difference.',
+  )
 })
 
 test('the frames that are checked in are those that the code emits', () => {
   const frames = readFileSync('openapi/asyncapi.yaml', 'utf8')
-  assert.equal(frames, asyncapiYaml(), 'Run `npm run openapi` and look at the difference.')
+  assert.equal(frames, toYaml(asyncapiDocument()), 'Run `npm run openapi` and look at the difference.')
 })
 
 test('every frame is a message of the one document and a schema of both', () => {
@@ -59,12 +62,10 @@ test('the codes in the document are the codes in the program', () => {
 })
 
 test('every operation in the document is one of the server’s, and the other way round', () => {
-  const declared = OPERATIONS.map(({ method, path }) => `${method.toUpperCase()} ${path}`)
-  assert.deepEqual(operations.map(({ method, path }) => `${method} ${path}`).sort(), [...declared].sort())
-  const inFramework = createAdmin().routes.map(
-    ({ method, path }) => `${method} ${path.replaceAll(/:(\w+)/g, '{$1}')}`,
+  const declared = ENDPOINTS.filter(({ route }) => route.hide !== true).map(
+    ({ route: { method, path } }) => `${method.toUpperCase()} ${path}`,
   )
-  for (const route of inFramework) assert.ok(declared.includes(route), `${route} is in the document.`)
+  assert.deepEqual(operations.map(({ method, path }) => `${method} ${path}`).sort(), [...declared].sort())
 })
 
 test('the server answers every operation of the document, and no method that is not there', async (t) => {

@@ -1,75 +1,71 @@
-import type { z } from '@hono/zod-openapi'
+import { z } from '@hono/zod-openapi'
 
-import { SynodError, type ErrorCode } from '../../errors.ts'
-import { suggestName, unknownNameHint } from '../../types/did-you-mean.ts'
-import { TOPIC_FIELDS } from '../api/schemas.ts'
-import type { RequestContext } from '../server/context.ts'
+import { SynodError } from '../../errors.ts'
+import { unknownNameHint } from '../../types/did-you-mean.ts'
+import { parseJson, withoutBom } from '../records/json-slices.ts'
+import { withoutUnsetFields } from '../records/unset-fields.ts'
 
-interface Fault {
+/** Errors in the structure of a body are reported before errors in its values. */
+const PRIORITY = ['unknown-field', 'invalid-field', 'invalid-config'] as const
+const SEE_DOCS = 'See /docs for the valid values.'
+
+interface FieldError {
   readonly pointer: string
-  readonly code: ErrorCode
+  readonly code: (typeof PRIORITY)[number]
   readonly detail: string
 }
 
-/** Of the bodies that ask for a change; each has one. */
-const CHANGE_FIELDS = ['beforeOffset', 'broker', 'brokers']
-/** Settings that are of the right type and out of bounds do not fit; anything else is not understood. */
-const BOUNDS = new Set(['too_small', 'too_big'])
-/** What is wrong with the form comes before what is wrong with a value. */
-const ORDER: readonly ErrorCode[] = ['unknown-field', 'invalid-field', 'invalid-config']
-
-/** What zod found, as one error: the first fault gives the code and the words, `errors` lists all. */
-export function validationError(target: string, error: z.ZodError, isTopicBody: boolean): SynodError {
-  const faults = error.issues.flatMap((issue) => faultsOf(target, issue, isTopicBody))
-  const [first] = [...faults].sort((left, right) => ORDER.indexOf(left.code) - ORDER.indexOf(right.code))
-  if (first === undefined) return new SynodError('malformed-request', 'The request is not understood.')
-  return new SynodError(first.code, first.detail, {
-    hint: hintOf(first, isTopicBody),
-    ...(target === 'json' ? { facts: { errors: faults } } : {}),
-  })
+export function parameterError({ issues: [issue] }: z.ZodError): SynodError {
+  return new SynodError('invalid-parameter', `'${issue?.path.join('.')}' is invalid: ${issue?.message}.`)
 }
 
-function faultsOf(target: string, issue: z.core.$ZodIssue, isTopicBody: boolean): Fault[] {
+/** Parses and validates a JSON body. The most important error sets the code, and the fact `errors` lists them all. */
+export function validateBody(schema: z.ZodObject, body: Buffer, isRequired: boolean): object {
+  if (body.byteLength === 0 && !isRequired) return {}
+  const result = schema.safeParse(withoutUnsetFields(schema, parseJson(withoutBom(body))))
+  if (result.success) return result.data
+  const errors = result.error.issues.flatMap((issue) => fieldErrors(issue, 'config' in schema.shape))
+  const first = errors.reduce((a, b) => (PRIORITY.indexOf(b.code) < PRIORITY.indexOf(a.code) ? b : a))
+  const hint = first.code === 'unknown-field' ? unknownFieldHint(schema, first.pointer) : SEE_DOCS
+  throw new SynodError(first.code, first.detail, { hint, facts: { errors } })
+}
+
+function fieldErrors(issue: z.core.$ZodIssue, isTopicBody: boolean): FieldError[] {
   const path = issue.path.map(String)
-  if (target !== 'json') {
-    const name = path.join('.')
-    return [
-      {
-        pointer: '',
-        code: 'invalid-parameter',
-        detail: `'${name}' has a value that does not fit: ${issue.message}.`,
-      },
-    ]
-  }
   if (issue.code === 'unrecognized_keys')
     return issue.keys.map((key) => {
-      const shown = key.slice(0, 128)
+      const name = key.slice(0, 128)
       return {
-        pointer: pointer([...path, shown]),
+        pointer: pointer([...path, name]),
         code: 'unknown-field',
-        detail: `There is no field '${shown}' here.`,
+        detail: `There is no field '${name}' here.`,
       }
     })
-  const code = isTopicBody && BOUNDS.has(issue.code) ? 'invalid-config' : 'invalid-field'
-  const place = path.length === 0 ? 'The body' : `'${path.join('.')}'`
-  return [{ pointer: pointer(path), code, detail: `${place} does not fit: ${issue.message}.` }]
+  // A number such as 1e999 parses as Infinity, which zod reports as a wrong type.
+  const isInfinite = 'received' in issue && String(issue.received).endsWith('Infinity')
+  const isOutOfRange = issue.code === 'too_small' || issue.code === 'too_big' || isInfinite
+  const code = isTopicBody && isOutOfRange ? 'invalid-config' : 'invalid-field'
+  const subject = path.length === 0 ? 'The body' : `'${path.join('.')}'`
+  return [{ pointer: pointer(path), code, detail: `${subject} is invalid: ${issue.message}.` }]
 }
 
-function hintOf(fault: Fault, isTopicBody: boolean): string {
-  if (fault.code === 'unknown-field') {
-    const field = fault.pointer.split('/').at(-1) ?? ''
-    if (isTopicBody) return unknownNameHint(field, TOPIC_FIELDS)
-    const near = suggestName(field, CHANGE_FIELDS)
-    return near === undefined ? 'The fields of each body are in /openapi.yaml.' : `Did you mean '${near}'?`
-  }
-  return 'The bounds of each value are in /openapi.yaml.'
+function unknownFieldHint(schema: z.ZodObject, at: string): string {
+  const name = at.slice(at.lastIndexOf('/') + 1)
+  const fields = new Map(fieldPaths(schema))
+  const path = fields.get(name)
+  return path === undefined ? unknownNameHint(name, [...fields.keys()]) : `Move the field to ${path}.`
+}
+
+/** The name and JSON pointer of every field, including nested fields. */
+function fieldPaths(schema: unknown, parent = ''): [name: string, path: string][] {
+  if (schema instanceof z.ZodOptional) return fieldPaths(schema.unwrap(), parent)
+  if (!(schema instanceof z.ZodObject)) return []
+  return Object.entries(schema.shape).flatMap(([name, field]) => [
+    [name, `${parent}/${name}`],
+    ...fieldPaths(field, `${parent}/${name}`),
+  ])
 }
 
 function pointer(path: readonly string[]): string {
   return path.map((part) => `/${part.replaceAll('~', '~0').replaceAll('/', '~1')}`).join('')
-}
-
-/** The request's context comes with it. */
-export interface AdminEnv {
-  readonly Bindings: { readonly context: RequestContext }
 }

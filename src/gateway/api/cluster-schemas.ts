@@ -1,13 +1,13 @@
 import { z } from '@hono/zod-openapi'
 
-import { brokerText, count, partitionNumber, topicNameSchema } from './schemas.ts'
+import { bounded, brokerIdSchema, count, partitionNumber, time, topicNameSchema } from './schemas.ts'
 
 const replicaSchema = z
   .object({
-    broker: brokerText('The broker that holds it.'),
-    acceptedSlot: count('The last slot that it accepted.'),
-    lagMs: count('How far it is behind.'),
-    lagSlots: count('The same in entries.'),
+    broker: brokerIdSchema('The broker that holds the replica.'),
+    acceptedSlot: count('The last slot that the replica accepted.'),
+    lagMs: count('The lag behind the leader, in milliseconds.'),
+    lagSlots: count('The lag behind the leader, in log entries.'),
     inSync: z.boolean(),
     state: z.enum(['leader', 'synced', 'preparing', 'syncing', 'learner', 'unreachable']),
   })
@@ -17,12 +17,12 @@ export const paxosSchema = z
   .object({
     topic: topicNameSchema,
     partition: partitionNumber,
-    answeredBy: brokerText('The broker whose view this is.'),
-    ballot: z.string().openapi({ description: 'The ballot in force.' }),
-    leader: brokerText('Left out while there is none.').optional(),
+    answeredBy: brokerIdSchema('The broker that reported this state.'),
+    ballot: z.string().describe('The current ballot.'),
+    leader: brokerIdSchema('Omitted while there is no leader.').optional(),
     role: z.enum(['leader', 'candidate', 'follower', 'retired']),
-    promised: z.string().openapi({ description: 'The highest ballot promised.' }),
-    accepted: z.string().openapi({ description: 'The ballot of the last accepted entry.' }),
+    promised: z.string().describe('The highest ballot promised.'),
+    accepted: z.string().describe('The ballot of the last accepted entry.'),
     acceptedSlot: count('The last slot accepted.'),
     chosen: count('The highest slot known to be chosen.'),
     highWatermark: count('The first offset that is not yet readable.'),
@@ -32,36 +32,35 @@ export const paxosSchema = z
 
 export const brokerSchema = z
   .object({
-    id: brokerText('The broker’s id.'),
-    url: z.string().openapi({ description: 'Where clients reach it.' }),
-    state: z.enum(['alive', 'draining', 'dead', 'fenced']).openapi({
-      description:
-        '`fenced`: reachable, but excluded from voting because its store lost data or was replaced.',
-    }),
-    reason: z.string().optional().openapi({ description: 'Why it is fenced.' }),
+    id: brokerIdSchema('The broker’s id.'),
+    url: z.string().describe('The broker’s URL for clients.'),
+    state: z
+      .enum(['alive', 'draining', 'dead', 'fenced'])
+      .describe('`fenced`: reachable, but excluded from voting because its store lost data or was replaced.'),
+    reason: z.string().optional().describe('Why the broker is fenced.'),
     pendingStore: z
       .string()
       .optional()
-      .openapi({ description: 'The store that waits to take over the votes of the lost one.' }),
-    membership: z
-      .enum(['active', 'draining'])
-      .openapi({ description: 'A broker that is drained gets no new replicas.' }),
+      .describe('The new store that is waiting to replace the broker’s lost store.'),
+    membership: z.enum(['active', 'draining']).describe('A draining broker receives no new replicas.'),
     version: z.string(),
-    failureDomain: z.string().openapi({ description: 'Replicas of one partition avoid the same one.' }),
-    leaderCount: count('Partitions that it leads.'),
-    replicaCount: count('Partitions that it holds.'),
-    diskFreeBytes: count('Only known of the broker that answers.').optional(),
+    failureDomain: z
+      .string()
+      .describe('A rack or zone. The replicas of a partition are spread across failure domains.'),
+    leaderCount: count('The number of partitions that the broker leads.'),
+    replicaCount: count('The number of replicas that the broker holds.'),
+    diskFreeBytes: count('Reported only for the responding broker.').optional(),
     disk: z
       .enum(['ok', 'full', 'stalled'])
       .optional()
-      .openapi({ description: 'Whether its disk accepts writes. Left out for a dead broker.' }),
+      .describe('Whether the broker’s disk accepts writes. Omitted for a dead broker.'),
     lag: z
-      .object({ slots: count('In entries of a log.'), ms: count('In time.') })
+      .object({ slots: count('In log entries.'), ms: count('In milliseconds.') })
       .optional()
-      .openapi({
-        description:
-          'How far its replica that is furthest behind is behind, of the partitions that the broker that answers leads. Left out when it leads none that this one holds.',
-      }),
+      .describe(
+        'The lag of this broker’s slowest replica, among the partitions that the responding broker leads. Omitted ' +
+          'if there are no such replicas.',
+      ),
   })
   .openapi('Broker')
 
@@ -69,26 +68,83 @@ export const brokerListSchema = z.object({ items: z.array(brokerSchema) }).opena
 
 export const clusterSchema = z
   .object({
-    id: z.string().openapi({ description: 'The cluster’s id.' }),
-    controller: brokerText('Who leads the metadata; left out while nobody does.').optional(),
-    broker: brokerText('Who answers.'),
-    version: z.string().openapi({ description: 'The version of who answers.' }),
-    brokerCount: count('Brokers of the cluster.'),
-    aliveCount: count('Those that are alive.'),
-    fencedBrokers: z.array(brokerText('A broker.')).openapi({
-      description:
-        'Brokers that are reachable but excluded from voting. `GET /v1/brokers` gives the reasons.',
-    }),
+    id: z.string().describe('The cluster’s id.'),
+    controller: brokerIdSchema('The leader of the metadata group. Omitted while there is none.').optional(),
+    broker: brokerIdSchema('The responding broker.'),
+    version: z.string().describe('The version of the responding broker.'),
+    brokerCount: count('The number of brokers.'),
+    aliveCount: count('The number of live brokers.'),
+    fencedBrokers: z
+      .array(brokerIdSchema('A broker.'))
+      .describe('Brokers that are reachable but excluded from voting. `GET /v1/brokers` gives the reasons.'),
   })
   .openapi('Cluster')
 
 export const healthSchema = z
   .object({
     status: z.enum(['ok', 'unavailable']),
-    reason: z.string().optional().openapi({ description: 'Why not.' }),
+    reason: z.string().optional().describe('Why the broker is unavailable.'),
     clockWarning: z
       .string()
       .optional()
-      .openapi({ description: 'From `/readyz`: what is, or recently was, wrong with the broker’s clock.' }),
+      .describe('Only from `/readyz`: a current or recent problem with the broker’s clock.'),
   })
   .openapi('Health')
+
+export const operationSchema = z
+  .object({
+    id: z.string().openapi({ description: 'The operation’s id.', example: 'op7' }),
+    kind: z
+      .enum([
+        'move-replicas',
+        'drain-broker',
+        'remove-broker',
+        'repair-broker',
+        'replace-store',
+        'unsafe-recover',
+      ])
+      .describe('The kind of change.'),
+    state: z.enum(['running', 'done', 'failed', 'cancelled']),
+    topic: topicNameSchema.optional(),
+    partition: partitionNumber.optional(),
+    replicas: z
+      .array(brokerIdSchema('A broker.'))
+      .optional()
+      .describe('The target replicas, preferred leader first.'),
+    broker: brokerIdSchema(
+      'The broker whose replicas are moved, whose store is replaced, or that continues alone.',
+    ).optional(),
+    store: z.string().optional().describe('The store that replaces the lost store, or that continues alone.'),
+    stepsDone: count('The number of completed steps.'),
+    stepsTotal: count('The total number of steps: the replicas of a broker, or the phases of a move.'),
+    startedAt: time('When the operation was requested.'),
+    endedAt: time('Omitted while the operation is running.').optional(),
+    problem: z
+      .string()
+      .optional()
+      .describe(
+        'Why the operation failed, was cancelled or is waiting. For `unsafe-recover`: the operator, and the data ' +
+          'that may be lost.',
+      ),
+  })
+  .openapi('Operation')
+
+export const operationListSchema = z
+  .object({ items: z.array(operationSchema).describe('Newest first.') })
+  .openapi('OperationList')
+
+export const replicasSchema = z
+  .strictObject({
+    brokers: bounded(
+      z
+        .array(
+          z
+            .string()
+            .regex(/^\d{1,5}$/)
+            .openapi({ description: 'The id of a broker.', example: '1' }),
+        )
+        .min(1)
+        .max(7),
+    ).describe('The brokers that should hold the partition, preferred leader first.'),
+  })
+  .openapi('Replicas')

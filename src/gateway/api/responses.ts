@@ -2,7 +2,7 @@ import { z } from '@hono/zod-openapi'
 
 import type { ErrorCode } from '../../errors.ts'
 import { PROBLEMS } from '../problem.ts'
-import { problemSchema, topicNameSchema } from './schemas.ts'
+import { problemSchema } from './schemas.ts'
 
 /** What any request may be answered, told with a status of its own in every operation … */
 const ALWAYS_CODES = [
@@ -28,7 +28,7 @@ interface ProblemResponse {
  */
 export function problems(...codes: readonly ErrorCode[]): { readonly default: ProblemResponse } {
   const byStatus = new Map<number, string[]>()
-  for (const code of [...ALWAYS_CODES, ...codes])
+  for (const code of new Set([...ALWAYS_CODES, ...codes]))
     byStatus.set(PROBLEMS[code].status, [...(byStatus.get(PROBLEMS[code].status) ?? []), code])
   const responses: Record<string, ProblemResponse> = {}
   for (const [status, named] of [...byStatus].sort(([left], [right]) => left - right))
@@ -40,83 +40,52 @@ export function problems(...codes: readonly ErrorCode[]): { readonly default: Pr
   return { ...responses, default: { description: `Any other problem: ${common}`, content: problemContent } }
 }
 
+export const INVALID_BODY = [
+  'malformed-json',
+  'unknown-field',
+  'invalid-field',
+  'batch-too-large',
+  'unsupported-media-type',
+] as const
+export const UNREACHABLE = ['no-leader', 'no-quorum', 'outcome-unknown'] as const
 export const TOPIC_MISSING = ['topic-not-found', 'topic-deleted'] as const
 export const PARTITION_MISSING = [...TOPIC_MISSING, 'partition-not-found'] as const
 
-const partitionParameter = z
-  .string()
-  .regex(/^\d{1,5}$/)
-  .openapi({
-    type: 'integer',
-    format: 'int32',
-    minimum: 0,
-    maximum: 99_999,
-    description: 'The number of a partition.',
-    example: 0,
-  })
+export const READ_CODES = [
+  'invalid-offset',
+  'invalid-cursor',
+  'offset-trimmed',
+  'offset-out-of-range',
+  'no-leader',
+  'no-quorum',
+  'replica-behind',
+  'replica-damaged',
+] as const
 
-export const brokerParams = z.object({
-  broker: z
-    .string()
-    .regex(/^\d{1,5}$/)
-    .openapi({ description: 'The id of a broker.', example: '1' }),
-})
-export const topicParams = z.object({ topic: topicNameSchema })
-export const partitionParams = z.object({ topic: topicNameSchema, partition: partitionParameter })
-export const recordParams = partitionParams.extend({
-  offset: z
-    .string()
-    .regex(/^\d{1,16}$/)
-    .openapi({
-      type: 'integer',
-      format: 'int64',
-      minimum: 0,
-      maximum: Number.MAX_SAFE_INTEGER,
-      description: 'The number of a record.',
-      example: 0,
-    }),
+export const responseHeaders = z.object({
+  'Request-Id': z.string().describe('Identifies this request in the broker’s log.'),
+  'Synod-Broker': z.string().describe('The responding broker.'),
 })
 
-/** A whole number in the query. The document calls it an integer; on the wire it is a text like every parameter. */
-export function integerParameter(
-  description: string,
-  bounds: { readonly min: number; readonly max: number; readonly default: number },
-) {
-  return z
-    .string()
-    .regex(/^\d{1,16}$/)
-    .transform(Number)
-    .refine(
-      (value) => value >= bounds.min && value <= bounds.max,
-      `It is a whole number from ${bounds.min} to ${bounds.max}.`,
-    )
-    .optional()
-    .openapi({
-      type: 'integer',
-      format: 'int64',
-      minimum: bounds.min,
-      maximum: bounds.max,
-      default: bounds.default,
-      description,
-    })
-}
-
-export const answerHeaders = z.object({
-  'Request-Id': z.string().openapi({ description: 'Names this request in the broker’s log.' }),
-  'Synod-Broker': z.string().openapi({ description: 'The broker that answered.' }),
-})
-
-export const redirect = z.enum(['true', 'false']).optional().openapi({
-  description:
-    'true: answer 307 with the address of the broker that leads all that the request is about, if there is one.',
-  default: 'false',
-})
-export const seeLeader = {
-  description: 'Another broker leads all that the request is about.',
-  headers: answerHeaders.extend({ Location: z.string().openapi({ description: 'The same request there.' }) }),
+export const redirectResponse = {
+  description: 'Another broker leads all partitions of the request.',
+  headers: responseHeaders.extend({ Location: z.string().describe('The same URL on that broker.') }),
 }
 
 /** `example` is a whole body; test/conformance/examples.test.ts sends it. */
 export function json<Schema extends z.ZodType>(schema: Schema, example?: unknown) {
   return { 'application/json': example === undefined ? { schema } : { schema, example } }
+}
+
+export function jsonResponse<Schema extends z.ZodType>(
+  description: string,
+  schema: Schema,
+  headers: z.ZodObject = responseHeaders,
+) {
+  return { description, content: json(schema), headers }
+}
+
+export function textResponse<Type extends string>(description: string, type: Type) {
+  const content = { [type]: { schema: z.string() } } as Record<Type, { schema: z.ZodString }>
+  return { description, content, headers: responseHeaders }
 }

@@ -32,46 +32,43 @@ export function count(description: string, bounds: { readonly min?: number; read
     .openapi({ description, format: 'int64' })
 }
 
-const time = (description: string) =>
+export const time = (description: string) =>
   z.string().openapi({ description, format: 'date-time', example: '2026-01-31T12:00:00.000Z' })
 
 /** Ids are texts, brokers' too. */
-export const brokerText = (description: string) => z.string().openapi({ description, example: '1' })
+export const brokerIdSchema = (description: string) => z.string().openapi({ description, example: '1' })
 
 export const topicNameSchema = z
   .string()
   .regex(TOPIC_NAME)
   .openapi({ description: 'The name of a topic.', example: 'orders' })
 
-export const partitionNumber = count('The number of a partition, from 0.', { max: 99_999 })
-const offsetNumber = count('The number of a record in its partition, from 0, without gaps.')
+export const partitionNumber = count('The partition number, starting at 0.', { max: 99_999 })
+const offsetNumber = count('The position of a record in its partition. Offsets start at 0 and have no gaps.')
 
 export const problemSchema = z
   .looseObject({
-    type: z
-      .string()
-      .openapi({ description: 'An address that stands for the code.', example: '/problems/topic-not-found' }),
-    title: z.string().openapi({ description: 'What the code means.' }),
-    status: z.number().int().min(400).max(599).openapi({ description: 'The HTTP status.' }),
-    detail: z.string().openapi({ description: 'What went wrong this time; names the offending value.' }),
-    instance: z.string().openapi({ description: 'The path of the request.' }),
-    code: z.enum(ERROR_CODES).openapi('ErrorCode', { description: 'What went wrong, for programs.' }),
-    retryable: z
-      .boolean()
-      .openapi({ description: 'Sending the same request again may succeed and does no harm.' }),
-    sideEffects: z
-      .enum(['none', 'possible'])
-      .openapi({ description: 'Whether something may have been stored or changed.' }),
-    hint: z.string().openapi({ description: 'What to try next.' }),
-    requestId: z.string().openapi({ description: 'The same as in the header Request-Id.' }),
-    retryAfterMs: count('When trying again may help.').optional(),
+    type: z.string().openapi({
+      description: 'The URL of the page that explains the code.',
+      example: '/problems/topic-not-found',
+    }),
+    title: z.string().describe('What the code means.'),
+    status: z.number().int().min(400).max(599).describe('The HTTP status.'),
+    detail: z.string().describe('What went wrong in this request, including the offending value.'),
+    instance: z.string().describe('The path of the request.'),
+    code: z.enum(ERROR_CODES).openapi('ErrorCode', { description: 'The machine-readable error code.' }),
+    retryable: z.boolean().describe('Whether retrying the same request is safe and may succeed.'),
+    sideEffects: z.enum(['none', 'possible']).describe('Whether something may have been stored or changed.'),
+    hint: z.string().describe('What to try next.'),
+    requestId: z.string().describe('The value of the Request-Id header.'),
+    retryAfterMs: count('How long to wait before retrying.').optional(),
     errors: z
       .array(z.object({ pointer: z.string(), code: z.string(), detail: z.string() }))
       .optional()
-      .openapi({ description: 'Each fault of a body, with a JSON pointer to its place.' }),
+      .describe('All errors in the request body, each with a JSON pointer.'),
   })
   .openapi('Problem', {
-    description: 'What went wrong (RFC 9457). Further members give facts, such as `highWatermark`.',
+    description: 'An error (RFC 9457). Some codes add fields, such as `highWatermark`.',
   })
 
 const configShape = mapSettings<{ [Name in SettingName]: z.ZodType<TopicConfig[Name]> }>((setting) => {
@@ -82,29 +79,18 @@ const configShape = mapSettings<{ [Name in SettingName]: z.ZodType<TopicConfig[N
   return setting.nullMeans === undefined ? number : number.nullable()
 })
 
-/** Names of all fields that bodies of the topic calls have, for suggestions. */
-export const TOPIC_FIELDS: readonly string[] = [
-  'partitions',
-  'replicationFactor',
-  'config',
-  ...Object.keys(configShape),
-]
-
 const topicConfigSchema = z.object(configShape).openapi('TopicConfig')
 const topicConfigChangeSchema = z.strictObject(configShape).partial().openapi('TopicConfigChange', {
-  description: 'The settings to set; what is left out stays as it is, or has its default in a new topic.',
+  description: 'Omitted settings keep their values, or get their defaults in a new topic.',
 })
 
 export const topicSpecSchema = z
   .strictObject({
-    partitions: count('How many partitions; 1 if left out.', { min: 1, max: 1_000 }).optional(),
-    replicationFactor: count(
-      'How many brokers hold each partition; 3 if left out, or all brokers if fewer.',
-      {
-        min: 1,
-        max: 7,
-      },
-    ).optional(),
+    partitions: count('The number of partitions. Default: 1.', { min: 1, max: 1_000 }).optional(),
+    replicationFactor: count('Replicas per partition. Default: 3, or all brokers if there are fewer.', {
+      min: 1,
+      max: 7,
+    }).optional(),
     config: topicConfigChangeSchema.optional(),
   })
   .openapi('TopicSpec')
@@ -112,11 +98,9 @@ export const topicSpecSchema = z
 export const topicChangeSchema = z
   .strictObject({
     partitions: count(
-      'The new number of partitions, never fewer than now. Keys move, and retries from before are not recognised.',
-      {
-        min: 1,
-        max: 1_000,
-      },
+      'The new number of partitions, which can only grow. Keys then map to different partitions, and retries of ' +
+        'earlier requests are not deduplicated.',
+      { min: 1, max: 1_000 },
     ).optional(),
     config: topicConfigChangeSchema.optional(),
   })
@@ -127,13 +111,13 @@ export const leaderMoveSchema = z
     broker: z
       .string()
       .regex(/^[1-9]\d{0,4}$/)
-      .openapi({ description: 'The broker that is to lead; it holds a replica.', example: '2' }),
+      .openapi({ description: 'The new leader. It must hold a replica.', example: '2' }),
   })
   .openapi('LeaderMove')
 
 export const trimSchema = z
   .strictObject({
-    beforeOffset: count('The first offset that is still to be shown; at most the high watermark.'),
+    beforeOffset: count('The first offset to keep. At most the high watermark.'),
   })
   .openapi('Trim')
 
@@ -141,20 +125,20 @@ export const trimmedSchema = z
   .object({
     topic: topicNameSchema,
     partition: partitionNumber,
-    logStart: count('The first offset that is still there.'),
+    logStart: count('The first retained offset.'),
   })
   .openapi('Trimmed')
 
 export const partitionSchema = z
   .object({
     partition: partitionNumber,
-    leader: brokerText('The broker that leads; left out while there is none.').optional(),
-    replicas: z.array(z.string()).openapi({ description: 'The brokers that hold the partition.' }),
+    leader: brokerIdSchema('Omitted while there is no leader.').optional(),
+    replicas: z.array(z.string()).describe('The brokers that hold the partition.'),
     inSync: z
       .array(z.string())
       .optional()
-      .openapi({ description: 'Those that are within MaxLag; left out when not known.' }),
-    logStart: count('The first offset that is still there.').optional(),
+      .describe('The replicas that lag by at most `maxLagMs`. Omitted if unknown.'),
+    logStart: count('The first retained offset.').optional(),
     highWatermark: count('The first offset that is not yet readable.').optional(),
     sizeBytes: count('Bytes on the leader’s disk.').optional(),
   })
@@ -163,7 +147,7 @@ export const partitionSchema = z
 export const topicSchema = z
   .object({
     name: topicNameSchema,
-    id: z.string().openapi({ description: 'A topic that is deleted and made anew has another id.' }),
+    id: z.string().describe('Changes if the topic is deleted and created again.'),
     partitions: z.array(partitionSchema),
     config: topicConfigSchema,
     createdAt: time('When the topic was created.'),
@@ -174,8 +158,8 @@ export const topicSummarySchema = z
   .object({
     name: topicNameSchema,
     id: z.string(),
-    partitionCount: count('How many partitions it has.', { min: 1 }),
-    replicationFactor: count('How many brokers hold each partition.', { min: 1 }),
+    partitionCount: count('The number of partitions.', { min: 1 }),
+    replicationFactor: count('Replicas per partition.', { min: 1 }),
     config: topicConfigSchema,
     createdAt: time('When the topic was created.'),
   })
@@ -187,7 +171,7 @@ export const topicListSchema = z
     nextPageToken: z
       .string()
       .optional()
-      .openapi({ description: 'Send it as pageToken for the next page; left out on the last.' }),
+      .describe('The `pageToken` for the next page. Omitted on the last page.'),
   })
   .openapi('TopicList')
 
@@ -195,11 +179,11 @@ export const receiptSchema = z
   .object({
     topic: topicNameSchema,
     partition: partitionNumber,
-    offset: offsetNumber.optional().openapi({
-      description: 'Left out for a duplicate so old that its place is no longer remembered.',
-    }),
-    timestamp: time('The time that readers see.'),
-    duplicate: z.boolean().openapi({ description: 'Stored already by an earlier try.' }),
+    offset: offsetNumber
+      .optional()
+      .describe('Omitted for a duplicate whose offset the broker no longer remembers.'),
+    timestamp: time('The timestamp that readers see.'),
+    duplicate: z.boolean().describe('An earlier attempt was already stored.'),
   })
   .openapi('Receipt')
 
@@ -211,17 +195,18 @@ const headersSchema = z
 
 export const recordInputSchema = z
   .strictObject({
-    key: z.string().optional().openapi({ description: 'Records of one key are in one partition, in order.' }),
-    value: z.unknown().optional().openapi({ description: 'Any JSON; kept byte for byte.' }),
-    text: z.string().optional().openapi({ description: 'Instead of `value`: a text.' }),
-    base64: z.string().optional().openapi({ description: 'Instead of `value`: any bytes, in base64.' }),
+    key: z.string().optional().describe('Records with the same key stay in one partition, in order.'),
+    value: z.unknown().optional().describe('Any JSON; kept byte for byte.'),
+    text: z.string().optional().describe('Instead of `value`: a string.'),
+    base64: z.string().optional().describe('Instead of `value`: any bytes, in base64.'),
     headers: headersSchema.optional(),
     partition: partitionNumber.optional(),
-    timestamp: time('The producer’s own time; only shown.').optional(),
+    timestamp: time('The producer’s timestamp. Readers see it, but the broker does not use it.').optional(),
   })
   .openapi('RecordInput', {
     description:
-      'At most one of value, text and base64; with none of them it is a tombstone. A field that is null counts as left out, except for `value` when neither text nor base64 is given.',
+      'Set at most one of `value`, `text` and `base64`. A record with none of them is a tombstone. A null field ' +
+      'counts as omitted, except for `value` when neither `text` nor `base64` is set.',
   })
 
 export const batchSchema = z
@@ -233,31 +218,29 @@ export const recordSchema = z
     topic: topicNameSchema,
     partition: partitionNumber,
     offset: offsetNumber,
-    timestamp: time('The producer’s own time if it gave one, else when the record was appended.'),
+    timestamp: time('The producer’s timestamp, or else the time of the append.'),
     key: z.string().optional(),
-    value: z.unknown().optional().openapi({ description: 'The value, if it was produced as JSON.' }),
-    text: z.string().optional().openapi({ description: 'The value, if it is a text.' }),
-    base64: z.string().optional().openapi({ description: 'The value, if it is neither.' }),
-    contentType: z.string().optional().openapi({ description: 'As the producer named it.' }),
+    value: z.unknown().optional().describe('The value, if it was produced as JSON.'),
+    text: z.string().optional().describe('The value, if it is text.'),
+    base64: z.string().optional().describe('The value, if it is binary.'),
+    contentType: z.string().optional().describe('The content type that the producer sent.'),
     headers: headersSchema.optional(),
   })
   .openapi('Record', { description: 'A tombstone has none of value, text and base64.' })
 
 export const cursorText = z
   .string()
-  .openapi({ description: 'The place where this read ended: go on with `from=cursor:…`. At most 8 KiB.' })
+  .describe('The position after this read. Continue with `from=cursor:…`. At most 8 KiB.')
 
 export const pageSchema = z
   .object({
     records: z.array(recordSchema),
     nextOffset: count('Where the next page begins.'),
     highWatermark: count(
-      'The first offset that is not yet readable; left out of a page that never changes.',
+      'The first offset that is not yet readable. Omitted if the page has an ETag.',
     ).optional(),
-    logStart: count(
-      'The first offset that is still there; left out of a page that never changes.',
-    ).optional(),
-    upToDate: z.boolean().openapi({ description: 'There was nothing more to read.' }),
+    logStart: count('The first retained offset. Omitted if the page has an ETag.').optional(),
+    upToDate: z.boolean().describe('There was nothing more to read.'),
     cursor: cursorText,
   })
   .openapi('Page')
@@ -265,7 +248,7 @@ export const pageSchema = z
 export const topicPageSchema = z
   .object({
     records: z.array(recordSchema),
-    upToDate: z.boolean().openapi({ description: 'There was nothing more to read in any partition.' }),
+    upToDate: z.boolean().describe('There was nothing more to read in any partition.'),
     cursor: cursorText,
   })
   .openapi('TopicPage')
@@ -274,8 +257,8 @@ export const offsetsSchema = z
   .object({
     topic: topicNameSchema,
     partition: partitionNumber,
-    earliest: count('The first offset that is still there.'),
+    earliest: count('The first retained offset.'),
     latest: count('The offset that the next record gets.'),
-    offset: count('The offset that `at` means; left out without `at`.').optional(),
+    offset: count('The offset that `at` resolves to. Omitted without `at`.').optional(),
   })
   .openapi('Offsets')

@@ -1,12 +1,9 @@
-import { stringify } from 'yaml'
-
-import { openapiDocument } from './document.ts'
+import { VERSION } from '../../version.ts'
 import { CLOSE_CODE, CLOSE_REASONS } from '../ws/close-code.ts'
 import { SERVER_FRAME_BYTES_MAX } from '../ws/frame-size.ts'
 import { CLIENT_FRAMES, frameSchemaName, SERVER_FRAMES } from '../ws/session/session-frames.ts'
+import { openapiDocument } from './document.ts'
 
-/** Changes when the frames do, not with every release of the broker. */
-const ASYNCAPI_VERSION = '1.0.0'
 const REFERENCE = '#/components/schemas/'
 
 const CLIENT_MESSAGES = [...Object.keys(CLIENT_FRAMES), 'binaryProduce']
@@ -40,7 +37,7 @@ export function asyncapiDocument(): object {
     asyncapi: '3.0.0',
     info: {
       title: 'Synod sessions',
-      version: ASYNCAPI_VERSION,
+      version: VERSION,
       description:
         'Many subscriptions and produces on one WebSocket. The first frame is `welcome`. Each frame is an object whose ' +
         '`type` is its name. In synod.v1.json it is one text message. In synod.v1.bin it is one binary message: the length of ' +
@@ -88,10 +85,6 @@ export function asyncapiDocument(): object {
   }
 }
 
-export function asyncapiYaml(): string {
-  return stringify(asyncapiDocument(), { lineWidth: 0, aliasDuplicateObjects: false })
-}
-
 function closeCodesText(): string {
   const names = Object.keys(CLOSE_CODE) as (keyof typeof CLOSE_CODE)[]
   const lines = names.map((name) => `- ${CLOSE_CODE[name]}: ${CLOSE_REASONS[name]}`)
@@ -112,7 +105,7 @@ function operation(action: 'send' | 'receive', description: string, names: reado
 
 /** These schemas of the OpenAPI document, with all that they refer to. */
 function schemasOf(roots: readonly string[]): Record<string, unknown> {
-  const { components } = openapiDocument() as { components: { schemas: Record<string, unknown> } }
+  const { components } = openapiDocument([]) as { components: { schemas: Record<string, unknown> } }
   const found = new Map<string, unknown>()
   const waiting = [...roots]
   for (let name = waiting.pop(); name !== undefined; name = waiting.pop()) {

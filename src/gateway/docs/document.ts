@@ -1,17 +1,15 @@
 import { OpenAPIHono } from '@hono/zod-openapi'
 import { stringify } from 'yaml'
 
+import { VERSION } from '../../version.ts'
+import type { Endpoint } from '../api/endpoint.ts'
 import { BINARY_FRAMES, CLIENT_FRAMES, frameSchemaName, SERVER_FRAMES } from '../ws/session/session-frames.ts'
-import { OPERATIONS } from '../api/all.ts'
-
-/** Changes when the API does, not with every release of the broker. */
-const API_VERSION = '1.0.0'
 
 const INFO = {
   openapi: '3.1.0',
   info: {
     title: 'Synod',
-    version: API_VERSION,
+    version: VERSION,
     description:
       'A replicated, durable message log. Produce with POST, read with GET or subscribe over WebSocket. Any broker takes ' +
       'any request. Failures are `application/problem+json`; `code` says what went wrong, `hint` what to try next, and ' +
@@ -32,15 +30,15 @@ const INFO = {
 }
 
 /** The OpenAPI document, from the same declarations that the server validates with. */
-export function openapiDocument(): object {
+export function openapiDocument(endpoints: readonly Endpoint[]): object {
   const app = new OpenAPIHono()
-  for (const operation of OPERATIONS) app.openAPIRegistry.registerPath(operation)
+  for (const { route } of endpoints) if (route.hide !== true) app.openAPIRegistry.registerPath(route)
   // Frames stand in no operation, but generators of clients are to have their types.
   for (const [name, frame] of Object.entries({ ...CLIENT_FRAMES, ...SERVER_FRAMES, ...BINARY_FRAMES }))
     app.openAPIRegistry.register(frameSchemaName(name), frame)
   return app.getOpenAPI31Document(INFO)
 }
 
-export function openapiYaml(): string {
-  return stringify(openapiDocument(), { lineWidth: 0, aliasDuplicateObjects: false })
+export function toYaml(document: object): string {
+  return stringify(document, { lineWidth: 0, aliasDuplicateObjects: false })
 }

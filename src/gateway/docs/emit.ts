@@ -1,14 +1,15 @@
 import { writeFileSync } from 'node:fs'
 import { resolve } from 'node:path'
 
-import { asyncapiYaml } from './asyncapi.ts'
-import { openapiYaml } from './document.ts'
+import { asyncapiDocument } from './asyncapi.ts'
+import { openapiDocument, toYaml } from './document.ts'
+import { ENDPOINTS } from './endpoints.ts'
 
 /** `npm run openapi`: writes the documents that are checked in. The argument is the folder, else openapi. */
 const folder = process.argv[2] ?? 'openapi'
 for (const [name, text] of [
-  ['openapi.yaml', openapiYaml()],
-  ['asyncapi.yaml', asyncapiYaml()],
+  ['openapi.yaml', toYaml(openapiDocument(ENDPOINTS))],
+  ['asyncapi.yaml', toYaml(asyncapiDocument())],
 ] as const) {
   const file = resolve(folder, name)
   writeFileSync(file, text)

@@ -1,13 +1,10 @@
-import { ERROR_CODES, SynodError } from '../../errors.ts'
-import type { ErrorCode } from '../../errors.ts'
-import { PROBLEMS, toProblem } from '../problem.ts'
-import type { ProblemKind } from '../problem.ts'
-import { html, page, prose } from './html.ts'
-import type { Html } from './html.ts'
+import { ERROR_CODES, SynodError, type ErrorCode } from '../../errors.ts'
+import { PROBLEMS, toProblem, type ProblemKind } from '../problem.ts'
+import { html, page, prose, type Html } from './html.ts'
 import { PROBLEM_TEXTS } from './problem-texts.ts'
 
 /** A page in each form that it has. */
-export interface Forms {
+export interface PageFormats {
   readonly html: string
   readonly markdown: string
   readonly json: string
@@ -18,7 +15,7 @@ export function isErrorCode(text: string): text is ErrorCode {
 }
 
 /** The page of one code: what happened, what to do, whether it is safe to retry, an example. */
-export function problemPage(code: ErrorCode): Forms {
+export function problemPage(code: ErrorCode): PageFormats {
   const kind: ProblemKind = PROBLEMS[code]
   const { happened, todo, example } = PROBLEM_TEXTS[code]
   const { request, instance, detail, facts } = example
@@ -68,7 +65,7 @@ export function problemPage(code: ErrorCode): Forms {
 }
 
 /** All codes with their titles. */
-export function problemIndex(): Forms {
+export function problemIndex(): PageFormats {
   const rows = ERROR_CODES.map((code) => ({ code, ...kindOf(code) })).toSorted(
     (left, right) => left.status - right.status || left.code.localeCompare(right.code),
   )

@@ -1,5 +1,6 @@
+import type { RequestContext } from '../server/context.ts'
 import { html, page } from './html.ts'
-import type { Forms } from './problem-pages.ts'
+import type { PageFormats } from './problem-pages.ts'
 
 const ADDRESSES = [
   ['/docs', 'the whole API, to read'],
@@ -14,15 +15,10 @@ const ADDRESSES = [
  * What a person or a program finds at the address of a broker alone: lines to try, as this client would send them, and
  * where to read on. `makesTopics`: producing to an unknown topic creates it.
  */
-export function startPage(options: {
-  readonly host: string
-  readonly version: string
-  readonly makesTopics: boolean
-}): Forms {
-  const { host, version, makesTopics } = options
+export function startPage({ host, options: { version, autoCreateTopics } }: RequestContext): PageFormats {
   const topic = `//${host}/v1/topics/greetings`
   const steps: readonly (readonly [about: string, line: string])[] = [
-    ...(makesTopics ? [] : [['Create a topic:', `curl -X PUT http:${topic}`] as const]),
+    ...(autoCreateTopics ? [] : [['Create a topic:', `curl -X PUT http:${topic}`] as const]),
     ['Store a record:', `curl -d hello http:${topic}/records`],
     ['Read it, then wait for more:', `curl -N 'http:${topic}/stream?from=earliest'`],
     [

@@ -1,6 +1,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 
 import { SynodError, type ErrorCode } from '../../errors.ts'
+import { SYSTEM_CLOCK } from '../../time/clock.ts'
 import { jsonLine } from '../../types/json-line.ts'
 import { encodeCursor } from '../follow/cursor.ts'
 import { TopicFollower, type Chunk } from '../follow/follow.ts'
@@ -13,9 +14,8 @@ import type { RequestContext } from '../server/context.ts'
 import { leaving } from '../server/http-connection.ts'
 import type { Query } from '../server/request.ts'
 import { redirected, streamHeaders } from '../server/response.ts'
-import { SYSTEM_CLOCK, type Timers } from '../../time/clock.ts'
 import { findEventsStart, type EventsStart } from './events-start.ts'
-import { streamRecords } from './stream-records.ts'
+import { streamRecords, type StreamInput } from './stream-records.ts'
 
 /** With an id of up to 8 KiB a record, a chunk is to stay small. */
 const CHUNK_BYTES_MAX = 64 * 1024
@@ -33,12 +33,13 @@ const OUTLASTED: readonly ErrorCode[] = ['topic-not-found', 'topic-deleted', 'in
 export async function handleEvents(
   request: IncomingMessage,
   response: ServerResponse,
-  call: EventsCall,
+  context: RequestContext,
+  input: StreamInput,
 ): Promise<void> {
   try {
-    await follow(request, response, call)
+    await follow(request, response, context, input)
   } catch (error) {
-    const { requestId, path, options } = call.context
+    const { requestId, path, options } = context
     const problem = toProblem(error, requestId, path)
     if (!response.headersSent) {
       const isEventSource = request.headers.accept?.includes('text/event-stream') === true
@@ -63,7 +64,8 @@ function fromOf({ headers }: IncomingMessage, query: Query): string | undefined 
 async function follow(
   request: IncomingMessage,
   response: ServerResponse,
-  { context, query, timers = SYSTEM_CLOCK }: EventsCall,
+  context: RequestContext,
+  { query, timers = SYSTEM_CLOCK }: StreamInput,
 ): Promise<void> {
   const { ports, host } = context
   const parts = { ports, timers, freshnessOf: freshnessOf(request, query) }
@@ -107,12 +109,6 @@ function firstEvent({ reset, starts }: EventsStart, cursor: string): string {
   if (reset === undefined) return `id: ${cursor}\n\n`
   const resumeFrom = [...starts].map(([partition, nextOffset]) => ({ partition, nextOffset }))
   return `id: ${cursor}\nevent: reset\ndata: ${jsonLine({ ...reset, resumeFrom, cursor })}\n`
-}
-
-export interface EventsCall {
-  readonly context: RequestContext
-  readonly query: Query
-  readonly timers?: Timers
 }
 
 /** Records as events, with the place after each of them. */

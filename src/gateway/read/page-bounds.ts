@@ -1,7 +1,7 @@
 import { duration, wholeNumber, type Query } from '../server/request.ts'
 
-const LIMIT = { standard: 100, max: 1_000 }
-const PAGE_BYTES = { standard: 1024 * 1024, max: 4 * 1024 * 1024 }
+export const PAGE_RECORDS = { min: 1, default: 100, max: 1_000 }
+export const PAGE_BYTES = { min: 1, default: 1024 * 1024, max: 4 * 1024 * 1024 }
 const WAIT_MS_MAX = 60_000
 
 export interface PageBounds {
@@ -12,8 +12,8 @@ export interface PageBounds {
 /** How large a page may be. Errors: 'invalid-parameter'. */
 export function pageBounds(query: Query): PageBounds {
   return {
-    recordsMax: wholeNumber(query, 'limit', { min: 1, max: LIMIT.max }) ?? LIMIT.standard,
-    bytesMax: wholeNumber(query, 'maxBytes', { min: 1, max: PAGE_BYTES.max }) ?? PAGE_BYTES.standard,
+    recordsMax: wholeNumber(query, 'limit', PAGE_RECORDS) ?? PAGE_RECORDS.default,
+    bytesMax: wholeNumber(query, 'maxBytes', PAGE_BYTES) ?? PAGE_BYTES.default,
   }
 }
 

@@ -1,17 +1,23 @@
 import type { ServerResponse } from 'node:http'
 
 import { SynodError } from '../../errors.ts'
+import type { Timers } from '../../time/clock.ts'
 import { Ticker } from '../../time/ticker.ts'
 import { READER_TURNS } from '../follow/fair-scheduler.ts'
 import type { Chunk, TopicFollower } from '../follow/follow.ts'
 import { draining, toProblem, type Problem } from '../problem.ts'
 import type { RequestContext } from '../server/context.ts'
 import { drained } from '../server/drain-monitor.ts'
-import type { Timers } from '../../time/clock.ts'
+import type { Query } from '../server/request.ts'
 
 /** Pieces of a chunk that wait to be written; beyond it the rest is not even encoded. */
 const WAITING_BYTES_MAX = 1024 * 1024
 const HEARTBEAT_MS = 15_000
+
+export interface StreamInput {
+  readonly query: Query
+  readonly timers?: Timers
+}
 
 export interface StreamOptions {
   readonly context: RequestContext

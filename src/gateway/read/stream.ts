@@ -1,5 +1,6 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 
+import { SYSTEM_CLOCK, type Timers } from '../../time/clock.ts'
 import { ndjsonFrom } from '../follow/encoded-batch.ts'
 import { TopicFollower, type Chunk } from '../follow/follow.ts'
 import { freshnessOf, type FreshnessOf } from '../follow/read-level.ts'
@@ -9,12 +10,10 @@ import type { Log } from '../ports.ts'
 import { draining } from '../problem.ts'
 import type { RequestContext } from '../server/context.ts'
 import { leaving } from '../server/http-connection.ts'
-import { choice, parseQuery } from '../server/request.ts'
+import { choice } from '../server/request.ts'
 import { abortWithProblem, redirected, streamHeaders } from '../server/response.ts'
-import { SYSTEM_CLOCK, type Timers } from '../../time/clock.ts'
-import { streamRecords } from './stream-records.ts'
+import { streamRecords, type StreamInput } from './stream-records.ts'
 
-const PARAMETERS = ['from', 'follow', 'partition', 'consistency', 'redirect']
 const CHUNK_BYTES_MAX = 256 * 1024
 
 /**
@@ -27,10 +26,9 @@ export async function handleStream(
   request: IncomingMessage,
   response: ServerResponse,
   context: RequestContext,
-  timers: Timers = SYSTEM_CLOCK,
+  { query, timers = SYSTEM_CLOCK }: StreamInput,
 ): Promise<void> {
   const { log, topics } = context.ports
-  const query = parseQuery(context.search, PARAMETERS)
   const follows = choice(query, 'follow', ['true', 'false']) !== 'false'
   const target = await findTarget(topics, {
     topicName: context.params[0] ?? '',

@@ -123,8 +123,8 @@ export interface BodyLimits {
 
 export interface BodyBounds {
   readonly bytesMax: number
-  /** What to say of a body that is larger. */
-  readonly tooLarge: () => SynodError
+  /** The error code for a larger body. */
+  readonly code: 'record-too-large' | 'batch-too-large'
   /** The client waits for `100 Continue` before it sends. */
   readonly awaitsContinue: boolean
 }
@@ -165,8 +165,9 @@ export class BodyReader {
 
   /** Errors: what `tooLarge` says, 'request-timeout', 'overloaded', ClientGone. */
   read(request: IncomingMessage, response: ServerResponse, bounds: BodyBounds): Promise<Body> {
+    if (!hasBody(request)) return Promise.resolve({ bytes: Buffer.alloc(0), release: () => undefined })
     const declared = request.headers['content-length']
-    if (declared !== undefined && Number(declared) > bounds.bytesMax) return Promise.reject(bounds.tooLarge())
+    if (declared !== undefined && Number(declared) > bounds.bytesMax) return Promise.reject(tooLarge(bounds))
     if (bounds.awaitsContinue) response.writeContinue()
     return new Promise((resolve, reject) => {
       const chunks: Buffer[] = []
@@ -181,7 +182,7 @@ export class BodyReader {
       }
       const reading: Reading = { startedAtMs: this.#nowMs(), byteCount: 0, fail }
       const take = (chunk: Buffer): void => {
-        if (reading.byteCount + chunk.byteLength > bounds.bytesMax) return fail(bounds.tooLarge())
+        if (reading.byteCount + chunk.byteLength > bounds.bytesMax) return fail(tooLarge(bounds))
         if (!this.#budget.take(chunk.byteLength)) return fail(this.#overloaded())
         reading.byteCount += chunk.byteLength
         chunks.push(chunk)
@@ -234,4 +235,8 @@ export class BodyReader {
       `All ${this.#budget.bytesMax} bytes for requests under way are taken.`,
     )
   }
+}
+
+function tooLarge({ code, bytesMax }: BodyBounds): SynodError {
+  return new SynodError(code, `The body is larger than ${bytesMax} bytes.`, { facts: { bytesMax } })
 }

@@ -31,7 +31,7 @@ test('a partition is moved, and the answer says where to look', async (t) => {
   })
   await refused('invalid-field', 'PUT', path, { headers: JSON_TYPE, body: '{"brokers":[]}' })
   for (const [field, hint] of [
-    ['replicas', 'The fields of each body are in /openapi.yaml.'],
+    ['replicas', 'Valid names: brokers.'],
     ['borkers', "Did you mean 'brokers'?"],
   ] as const) {
     const unknown = { headers: JSON_TYPE, body: `{"brokers":["1"],"${field}":["1"]}` }

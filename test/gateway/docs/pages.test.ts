@@ -46,7 +46,7 @@ describe('pages for people', () => {
     for (const page of ['/docs', '/problems/no-leader']) {
       const first = await fetch(url + page)
       const tag = first.headers.get('etag') ?? ''
-      assert.match(tag, /^"[\w-]{27}"$/)
+      assert.match(tag, /^"[\da-f]{40}"$/)
       assert.equal(first.headers.get('cache-control'), 'max-age=300')
       assert.match(first.headers.get('vary') ?? '', /^Origin/, 'A page of another origin may read it, too.')
       const again = await fetch(url + page, { headers: { 'if-none-match': tag } })

@@ -5,8 +5,9 @@ import { openapiDocument } from '../../../src/gateway/docs/document.ts'
 import { isErrorCode } from '../../../src/gateway/docs/problem-pages.ts'
 import { referencePage } from '../../../src/gateway/docs/reference.ts'
 import type { ApiDocument } from '../../../src/gateway/docs/reference.ts'
+import { ENDPOINTS } from '../../../src/gateway/docs/endpoints.ts'
 
-const document = openapiDocument() as ApiDocument
+const document = openapiDocument(ENDPOINTS) as ApiDocument
 const page = referencePage(document)
 
 function hrefs(): readonly string[] {

@@ -94,10 +94,10 @@ test('a comment comes every 15 s in which no record did', async (t) => {
   const timers = new VirtualTimers()
   const log = { info: () => undefined, warn: () => undefined, error: () => undefined }
   const server = createServer((_request, response) => {
-    void handleEvents(_request, response, {
-      timers,
-      query: new Map(),
-      context: {
+    void handleEvents(
+      _request,
+      response,
+      {
         ports,
         options: { ...DEFAULT_GATEWAY_OPTIONS, version: '0', metrics: () => Promise.resolve(''), log },
         closing: new AbortController().signal,
@@ -109,7 +109,8 @@ test('a comment comes every 15 s in which no record did', async (t) => {
         params: ['t'],
         host: 'localhost',
       },
-    })
+      { timers, query: new Map() },
+    )
   })
   server.listen(0, '127.0.0.1')
   await once(server, 'listening')

@@ -52,7 +52,10 @@ async function startStreams(t: TestContext, timers?: Timers): Promise<StreamServ
       params: [path.split('/')[3] ?? ''],
       host: 'localhost:8080',
     }
-    handleStream(request, response, context, timers).catch((error: unknown) => {
+    handleStream(request, response, context, {
+      query: new Map(new URLSearchParams(search)),
+      ...(timers && { timers }),
+    }).catch((error: unknown) => {
       const problem = toProblem(error, 'r1', path)
       response.writeHead(problem.status).end(JSON.stringify(problem))
     })

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict'
 
 import { SynodError } from '../../../src/errors.ts'
-import { OPERATIONS } from '../../../src/gateway/api/all.ts'
+import { RouteTable } from '../../../src/gateway/dispatch.ts'
+import { ENDPOINTS } from '../../../src/gateway/docs/endpoints.ts'
 import { COMMON_CODES } from '../../../src/gateway/api/responses.ts'
-import { RouteTable } from '../../../src/gateway/server/route-table.ts'
 import { problemSchema } from '../../../src/gateway/api/schemas.ts'
 
-const table = new RouteTable(OPERATIONS)
+const table = new RouteTable(ENDPOINTS)
 
 interface SeenAnswer {
   readonly status: number
@@ -38,8 +38,9 @@ export function checkAgainstDocument(method: string, path: string, answer: SeenA
 
 function responsesOf(method: string, path: string): ReadonlyMap<string, DocumentedResponse> | undefined {
   try {
-    const { route } = table.match(method, path.split('?', 1)[0] ?? '')
-    return new Map(Object.entries(route.operation.responses as Record<string, DocumentedResponse>))
+    const { route } = table.match(method, path.split('?', 1)[0] ?? '').endpoint
+    if (route.hide === true) return undefined
+    return new Map(Object.entries(route.responses as Record<string, DocumentedResponse>))
   } catch (error) {
     if (error instanceof SynodError) return undefined
     throw error

@@ -1,10 +1,11 @@
 import type { z } from '@hono/zod-openapi'
 
-import type { Topic } from '../../types/topic.ts'
+import type { Operation } from '../../types/operation.ts'
 import type { TopicConfig } from '../../types/topic-settings.ts'
-import type { BrokerState, PartitionState, PaxosState } from '../ports.ts'
-import type { brokerSchema, paxosSchema } from '../api/cluster-schemas.ts'
+import type { Topic } from '../../types/topic.ts'
+import type { brokerSchema, operationSchema, paxosSchema } from '../api/cluster-schemas.ts'
 import type { partitionSchema, topicChangeSchema, topicSchema, topicSummarySchema } from '../api/schemas.ts'
+import type { BrokerState, PartitionState, PaxosState } from '../ports.ts'
 
 /** Answers as the document has them: brokers' ids are texts, and what is not known is left out. */
 
@@ -42,12 +43,12 @@ export function configChange(config: z.infer<typeof topicChangeSchema>['config']
 function partitionJson(state: PartitionState): z.infer<typeof partitionSchema> {
   return {
     partition: state.partition,
-    ...(state.leader === undefined ? {} : { leader: String(state.leader) }),
+    leader: state.leader?.toString(),
     replicas: state.replicas.map(String),
-    ...(state.inSync === undefined ? {} : { inSync: state.inSync.map(String) }),
-    ...known('logStart', state.logStart),
-    ...known('highWatermark', state.highWatermark),
-    ...known('sizeBytes', state.sizeBytes),
+    inSync: state.inSync?.map(String),
+    logStart: state.logStart,
+    highWatermark: state.highWatermark,
+    sizeBytes: state.sizeBytes,
   }
 }
 
@@ -57,7 +58,7 @@ export function paxosJson(topic: Topic, partition: number, state: PaxosState): z
     partition,
     answeredBy: String(state.answeredBy),
     ballot: state.ballot,
-    ...(state.leader === undefined ? {} : { leader: String(state.leader) }),
+    leader: state.leader?.toString(),
     role: state.role,
     promised: state.promised,
     accepted: state.accepted,
@@ -78,14 +79,34 @@ export function brokerJson(broker: BrokerState): z.infer<typeof brokerSchema> {
     failureDomain: broker.failureDomain,
     leaderCount: broker.leaderCount,
     replicaCount: broker.replicaCount,
-    ...known('diskFreeBytes', broker.diskFreeBytes),
-    ...known('disk', broker.disk),
-    ...known('lag', broker.lag),
-    ...known('reason', broker.reason),
-    ...known('pendingStore', broker.pendingStore),
+    diskFreeBytes: broker.diskFreeBytes,
+    disk: broker.disk,
+    lag: broker.lag,
+    reason: broker.reason,
+    pendingStore: broker.pendingStore,
   }
 }
 
-function known<Name extends string, Value>(name: Name, value: Value | undefined): { [key in Name]?: Value } {
-  return value === undefined ? {} : ({ [name]: value } as { [key in Name]?: Value })
+/** An operation as the document has it: what does not apply is left out. */
+export function operationJson(operation: Operation): z.infer<typeof operationSchema> {
+  const { id, subject, state, stepsDone, stepsTotal, startedAtMs, endedAtMs, problem } = operation
+  return {
+    id,
+    kind: subject.kind,
+    state,
+    ...subjectJson(subject),
+    stepsDone,
+    stepsTotal,
+    startedAt: new Date(startedAtMs).toISOString(),
+    ...(endedAtMs === undefined ? {} : { endedAt: new Date(endedAtMs).toISOString() }),
+    problem,
+  }
+}
+
+function subjectJson(subject: Operation['subject']): Partial<z.infer<typeof operationSchema>> {
+  if (subject.kind === 'replace-store' || subject.kind === 'unsafe-recover')
+    return { broker: String(subject.broker), store: subject.store }
+  if (subject.kind !== 'move-replicas') return { broker: String(subject.broker) }
+  const { topic, partition, target } = subject
+  return { topic, partition, replicas: target.map(String) }
 }

@@ -1,0 +1,153 @@
+import { SynodError } from '../../errors.ts'
+import { brokerListSchema, brokerSchema, clusterSchema, healthSchema } from '../api/cluster-schemas.ts'
+import type { Endpoint, Route } from '../api/endpoint.ts'
+import { brokerParams } from '../api/parameters.ts'
+import { jsonResponse, problems, textResponse } from '../api/responses.ts'
+import type { ClusterView } from '../ports.ts'
+import { honoEndpoint } from './hono-endpoint.ts'
+import { brokerJson } from './to-json.ts'
+
+export const CLUSTER_ENDPOINTS: readonly Endpoint[] = [
+  honoEndpoint({
+    route: {
+      method: 'get',
+      path: '/v1/cluster',
+      operationId: 'getCluster',
+      tags: ['cluster'],
+      summary: 'Show the cluster and its controller',
+      description: 'Returns the view of the responding broker.',
+      responses: {
+        200: jsonResponse('The cluster.', clusterSchema),
+        ...problems(),
+      },
+    },
+    handle: (c) => {
+      const { ports, options } = c.env
+      const controller = ports.cluster.controller()
+      const brokers = ports.cluster.brokers()
+      const body = {
+        id: ports.cluster.clusterId,
+        broker: String(ports.cluster.broker),
+        version: options.version,
+        brokerCount: brokers.length,
+        aliveCount: brokers.filter(({ state }) => state === 'alive').length,
+        fencedBrokers: brokers.filter(({ state }) => state === 'fenced').map(({ id }) => String(id)),
+      }
+      return c.json(controller === undefined ? body : { ...body, controller: String(controller) }, 200)
+    },
+  }),
+  honoEndpoint({
+    route: {
+      method: 'get',
+      path: '/v1/brokers',
+      operationId: 'listBrokers',
+      tags: ['cluster'],
+      summary: 'List the brokers',
+      description: 'Lists all members, sorted by id. Removed brokers are not included.',
+      responses: {
+        200: jsonResponse('The brokers.', brokerListSchema),
+        ...problems(),
+      },
+    },
+    handle: async (c) => {
+      const brokers = await c.env.ports.cluster.describe()
+      return c.json({ items: brokers.map(brokerJson) }, 200)
+    },
+  }),
+  honoEndpoint({
+    route: {
+      method: 'get',
+      path: '/v1/brokers/{broker}',
+      operationId: 'getBroker',
+      tags: ['cluster'],
+      summary: 'Show a broker',
+      description: 'Returns one entry of the broker list.',
+      request: {
+        params: brokerParams,
+      },
+      responses: {
+        200: jsonResponse('The broker.', brokerSchema),
+        ...problems('not-found'),
+      },
+    },
+    handle: async (c) => {
+      const { broker: id } = c.req.valid('param')
+      const brokers = await c.env.ports.cluster.describe()
+      const broker = brokers.find((candidate) => String(candidate.id) === id)
+      if (broker === undefined)
+        throw new SynodError('not-found', `There is no broker '${id}'.`, {
+          hint: 'List them with GET /v1/brokers.',
+        })
+      return c.json(brokerJson(broker), 200)
+    },
+  }),
+  probe({
+    path: '/livez',
+    operationId: 'getLive',
+    summary: 'Check whether the broker is alive',
+    description: 'The liveness probe. A slow or isolated broker still counts as alive.',
+    check: ({ live, reason }) => ({ isOk: live, reason }),
+  }),
+  probe({
+    path: '/readyz',
+    operationId: 'getReady',
+    summary: 'Check whether the broker accepts requests',
+    description:
+      'The readiness probe. It passes if the broker has recovered, has reached a controller, and is not ' +
+      'shutting down. It still passes without a majority, because reads continue.',
+    check: ({ ready, reason, clockWarning }, isClosing) =>
+      isClosing
+        ? { isOk: false, reason: 'the broker is shutting down' }
+        : { isOk: ready, reason, clockWarning },
+  }),
+  probe({
+    path: '/startupz',
+    operationId: 'getStarted',
+    summary: 'Check whether the broker has started',
+    description:
+      'The startup probe. It fails while the broker recovers its data from disk, which can take a while.',
+    check: ({ started, reason }) => ({ isOk: started, reason }),
+  }),
+  honoEndpoint({
+    route: {
+      method: 'get',
+      path: '/metrics',
+      operationId: 'getMetrics',
+      tags: ['management'],
+      summary: 'Show metrics in the Prometheus text format',
+      description: 'Returns the counters, gauges and histograms of this broker only.',
+      responses: {
+        200: textResponse('The metrics.', 'text/plain'),
+        ...problems(),
+      },
+    },
+    handle: async (c) => c.text(await c.env.options.metrics(), 200),
+  }),
+]
+
+interface Probe extends Pick<Route, 'path' | 'operationId' | 'summary' | 'description'> {
+  check(
+    health: ReturnType<ClusterView['health']>,
+    isClosing: boolean,
+  ): { isOk: boolean; reason: string | undefined; clockWarning?: string | undefined }
+}
+
+function probe({ check, ...route }: Probe): Endpoint {
+  return honoEndpoint({
+    route: {
+      ...route,
+      method: 'get',
+      tags: ['management'],
+      responses: {
+        200: jsonResponse('The check passed.', healthSchema),
+        503: jsonResponse('The check failed. See `reason`.', healthSchema),
+        ...problems(),
+      },
+    },
+    handle: (c) => {
+      const { isOk, reason, clockWarning } = check(c.env.ports.cluster.health(), c.env.closing.aborted)
+      if (isOk) return c.json({ status: 'ok' as const, clockWarning }, 200)
+      return c.json({ status: 'unavailable' as const, reason, clockWarning }, 503)
+    },
+  })
+}

@@ -1,0 +1,235 @@
+import { z } from '@hono/zod-openapi'
+
+import { SynodError } from '../../errors.ts'
+import { TOPIC_NAME, type Topic } from '../../types/topic.ts'
+import type { Endpoint } from '../api/endpoint.ts'
+import { integerParameter, linearizable, topicParams } from '../api/parameters.ts'
+import {
+  INVALID_BODY,
+  json,
+  jsonResponse,
+  problems,
+  responseHeaders,
+  TOPIC_MISSING,
+  UNREACHABLE,
+} from '../api/responses.ts'
+import { topicChangeSchema, topicListSchema, topicSchema, topicSpecSchema } from '../api/schemas.ts'
+import { findTopic } from '../records/topic-lookup.ts'
+import type { RequestContext } from '../server/context.ts'
+import { honoEndpoint } from './hono-endpoint.ts'
+import { configChange, etagOf, topicJson, topicSummaryJson } from './to-json.ts'
+
+const etagHeaders = responseHeaders.extend({
+  ETag: z.string().describe('Identifies this revision of the topic, for If-Match.'),
+})
+const ifMatch = z.object({
+  'if-match': z
+    .string()
+    .optional()
+    .openapi({ description: 'Apply the request only if the topic still has this ETag.', example: '"12"' }),
+})
+const TOPIC_SPEC = { partitions: 3, config: { retentionMs: 86_400_000 } }
+const TOPIC_CHANGE = { config: { retentionMs: 604_800_000 } }
+const LIST_LIMIT = 100
+
+export const TOPIC_ENDPOINTS: readonly Endpoint[] = [
+  honoEndpoint({
+    route: {
+      method: 'get',
+      path: '/v1/topics',
+      operationId: 'listTopics',
+      tags: ['topics'],
+      summary: 'List topics, sorted by name',
+      description: 'Does not include the live state of the partitions.',
+      request: {
+        query: z.object({
+          prefix: z.string().max(249).optional().describe('List only names with this prefix.'),
+          limit: integerParameter('The maximum number of items.', {
+            min: 1,
+            max: 1_000,
+            default: LIST_LIMIT,
+          }),
+          pageToken: z.string().max(400).optional().describe('The `nextPageToken` of the previous page.'),
+        }),
+      },
+      responses: {
+        200: jsonResponse('A page of topics.', topicListSchema),
+        ...problems('invalid-cursor'),
+      },
+    },
+    handle: (c) => {
+      const { prefix = '', limit = LIST_LIMIT, pageToken } = c.req.valid('query')
+      const after = pageToken === undefined ? '' : decodePageToken(pageToken)
+      const found = c.env.ports.topics.list({ prefix, after, limit: limit + 1 })
+      const last = found.length > limit ? found[limit - 1] : undefined
+      const items = found.slice(0, limit).map(topicSummaryJson)
+      return c.json(
+        last === undefined ? { items } : { items, nextPageToken: encodePageToken(last.name) },
+        200,
+      )
+    },
+  }),
+  honoEndpoint({
+    route: {
+      method: 'put',
+      path: '/v1/topics/{topic}',
+      operationId: 'createTopic',
+      tags: ['topics'],
+      summary: 'Create a topic',
+      description: 'Does nothing if the topic exists and matches the body. Omitted fields are not compared.',
+      request: { params: topicParams, body: { content: json(topicSpecSchema, TOPIC_SPEC), required: false } },
+      responses: {
+        200: jsonResponse('A matching topic already exists.', topicSchema, etagHeaders),
+        201: jsonResponse('Created.', topicSchema, etagHeaders),
+        ...problems(
+          ...INVALID_BODY,
+
+          'topic-config-differs',
+
+          'invalid-config',
+          'not-enough-brokers',
+          ...UNREACHABLE,
+        ),
+      },
+    },
+    handle: async (c) => {
+      const { topic: name } = c.req.valid('param')
+      const { partitions, replicationFactor, config } = c.req.valid('json')
+      const spec = { partitions, replicationFactor, config: configChange(config) }
+      const { topic, created } = await c.env.ports.topics.create(name, spec)
+      c.header('ETag', etagOf(topic))
+      const body = await describe(c.env, topic)
+      return created ? c.json(body, 201) : c.json(body, 200)
+    },
+  }),
+  honoEndpoint({
+    route: {
+      method: 'get',
+      path: '/v1/topics/{topic}',
+      operationId: 'getTopic',
+      tags: ['topics'],
+      summary: 'Show a topic with the live state of its partitions',
+      description:
+        'The partition leaders report the live state; values that do not arrive in time are omitted. The topic ' +
+        'and its settings come from this broker’s metadata, unless `linearizable` is set.',
+      request: {
+        params: topicParams,
+        query: z.object({
+          linearizable,
+        }),
+      },
+      responses: {
+        200: jsonResponse('The topic.', topicSchema, etagHeaders),
+        ...problems(...TOPIC_MISSING, 'no-leader', 'no-quorum'),
+      },
+    },
+    handle: async (c) => {
+      const options = { linearizable: c.req.valid('query').linearizable === 'true' }
+      const topic = await findTopic(c.env, c.req.valid('param').topic, options)
+      c.header('ETag', etagOf(topic))
+      return c.json(await describe(c.env, topic), 200)
+    },
+  }),
+  honoEndpoint({
+    route: {
+      method: 'patch',
+      path: '/v1/topics/{topic}',
+      operationId: 'alterTopic',
+      tags: ['topics'],
+      summary: 'Change a topic’s settings or add partitions',
+      description:
+        'A JSON merge patch: omitted fields are unchanged. `null` is a value for settings that allow it.',
+      request: {
+        params: topicParams,
+        headers: ifMatch,
+        body: {
+          content: { 'application/merge-patch+json': { schema: topicChangeSchema, example: TOPIC_CHANGE } },
+          required: true,
+        },
+      },
+      responses: {
+        200: jsonResponse('Changed.', topicSchema, etagHeaders),
+        ...problems(
+          ...TOPIC_MISSING,
+          ...INVALID_BODY,
+
+          'etag-mismatch',
+
+          'invalid-config',
+          'not-enough-brokers',
+          ...UNREACHABLE,
+        ),
+      },
+    },
+    handle: async (c) => {
+      const { partitions, config } = c.req.valid('json')
+      const { name, ifRevision } = await findToChange(
+        c.env,
+        c.req.header('if-match'),
+        c.req.valid('param').topic,
+      )
+      const change = { partitions, config: configChange(config) }
+      const topic = await c.env.ports.topics.alter(name, change, ifRevision)
+      c.header('ETag', etagOf(topic))
+      return c.json(await describe(c.env, topic), 200)
+    },
+  }),
+  honoEndpoint({
+    route: {
+      method: 'delete',
+      path: '/v1/topics/{topic}',
+      operationId: 'deleteTopic',
+      tags: ['topics'],
+      summary: 'Delete a topic and its records',
+      description: 'This cannot be undone. A later topic with the same name is a different topic.',
+      request: { params: topicParams, headers: ifMatch },
+      responses: {
+        204: { description: 'Deleted. Disk space is reclaimed in the background.', headers: responseHeaders },
+        ...problems(...TOPIC_MISSING, 'etag-mismatch', ...UNREACHABLE),
+      },
+    },
+    handle: async (c) => {
+      const { name, ifRevision } = await findToChange(
+        c.env,
+        c.req.header('if-match'),
+        c.req.valid('param').topic,
+      )
+      await c.env.ports.topics.delete(name, ifRevision)
+      return c.body(null, 204)
+    },
+  }),
+]
+
+async function describe({ ports }: RequestContext, topic: Topic) {
+  return topicJson(topic, await ports.topics.describe(topic))
+}
+
+/** The topic, and the revision that If-Match demands of it, if any. Errors: 'topic-not-found', 'etag-mismatch'. */
+async function findToChange(
+  context: RequestContext,
+  header: string | undefined,
+  name: string,
+): Promise<{ name: string; ifRevision?: number }> {
+  const ifMatch = header?.trim() ?? '*'
+  const topic = await findTopic(context, name, { linearizable: ifMatch !== '*' })
+  if (ifMatch === '*') return { name }
+  const [, id, revision] = /^"(.+)-(\d{1,16})"$/.exec(ifMatch) ?? []
+  if (id === topic.id) return { name, ifRevision: Number(revision) }
+  throw new SynodError('etag-mismatch', `If-Match ${ifMatch.slice(0, 80)} is not an ETag of this topic.`, {
+    hint: 'Send the ETag of GET /v1/topics/{topic} as it is, with its quotes.',
+  })
+}
+
+/** Where the next page of topics begins. Opaque, so that it may become something else. */
+function encodePageToken(lastName: string): string {
+  return Buffer.from(lastName, 'utf8').toString('base64url')
+}
+
+/** Errors: 'invalid-cursor'. */
+function decodePageToken(token: string): string {
+  const name = Buffer.from(token, 'base64url').toString('utf8')
+  if (TOPIC_NAME.test(name) && encodePageToken(name) === token) return name
+  throw new SynodError('invalid-cursor', `'${token.slice(0, 80)}' is no page token.`, {
+    hint: 'Send the nextPageToken of the page before, as it is.',
+  })
+}

@@ -1,0 +1,43 @@
+import type { IncomingMessage, ServerResponse } from 'node:http'
+import type { RouteConfig } from '@hono/zod-openapi'
+
+import type { ProduceParts } from '../records/append.ts'
+import type { RequestContext } from '../server/context.ts'
+import type { Query } from '../server/request.ts'
+
+/** The OpenAPI description of an endpoint. `hide` keeps it out of the document. */
+export type Route = RouteConfig & {
+  readonly operationId: string
+  /** The section of the API reference. */
+  readonly tags: ['topics' | 'records' | 'cluster' | 'operations' | 'management']
+  readonly summary: string
+  readonly description: string
+}
+
+/**
+ * The single definition of an endpoint. Routing, the accepted query parameters, dispatch and the OpenAPI document all
+ * derive from it.
+ */
+export type Endpoint = { readonly route: Route } & (
+  | { readonly body?: undefined; readonly handle: Handler<HandlerInput> }
+  | { readonly body: BodyKind; readonly handle: Handler<HandlerInput & { readonly body: Buffer }> }
+)
+
+/** Makes the dispatcher buffer the request body, and selects its size limit. Without it, the body stays unread. */
+export type BodyKind = 'record' | 'batch' | 'admin'
+
+/** Writes the response, or throws a SynodError that the dispatcher sends as a problem document. */
+type Handler<Input> = (
+  request: IncomingMessage,
+  response: ServerResponse,
+  context: RequestContext,
+  input: Input,
+) => Promise<void>
+
+interface HandlerInput {
+  /** Contains only parameters that the route declares. The handler validates their values. */
+  readonly query: Query
+  readonly parts: ProduceParts
+  /** The client waits for `100 Continue` before it sends the body. */
+  readonly awaitsContinue: boolean
+}

@@ -1,0 +1,78 @@
+import { z } from '@hono/zod-openapi'
+
+import { CLUSTER_ENDPOINTS } from '../admin/cluster.ts'
+import { honoEndpoint } from '../admin/hono-endpoint.ts'
+import { OPERATION_ENDPOINTS } from '../admin/operations.ts'
+import { PARTITION_ENDPOINTS } from '../admin/partitions.ts'
+import { TOPIC_ENDPOINTS } from '../admin/topics.ts'
+import type { Endpoint } from '../api/endpoint.ts'
+import { jsonResponse, problems, textResponse } from '../api/responses.ts'
+import { PRODUCE_ENDPOINTS } from '../produce/endpoints.ts'
+import { READ_ENDPOINTS } from '../read/endpoints.ts'
+import { WEBSOCKET_ENDPOINTS } from '../ws/endpoints.ts'
+import { asyncapiDocument } from './asyncapi.ts'
+import { openapiDocument, toYaml } from './document.ts'
+import { pageEndpoints } from './pages.ts'
+
+// Each document is built on first use.
+let openapi: Record<string, unknown> | undefined
+let asyncapi: Record<string, unknown> | undefined
+let yaml: string | undefined
+
+/** All endpoints of the gateway, in the order of the OpenAPI document. */
+export const ENDPOINTS: readonly Endpoint[] = [
+  ...TOPIC_ENDPOINTS,
+  ...PRODUCE_ENDPOINTS,
+  ...READ_ENDPOINTS,
+  ...WEBSOCKET_ENDPOINTS,
+  ...PARTITION_ENDPOINTS,
+  ...CLUSTER_ENDPOINTS,
+  ...OPERATION_ENDPOINTS,
+  honoEndpoint({
+    route: {
+      method: 'get',
+      path: '/openapi.json',
+      operationId: 'getOpenapiJson',
+      tags: ['management'],
+      summary: 'Show this document as JSON',
+      description: 'For tools that read JSON.',
+      responses: {
+        200: jsonResponse('The document.', z.record(z.string(), z.unknown())),
+        ...problems(),
+      },
+    },
+    handle: (c) => c.json((openapi ??= { ...openapiDocument(ENDPOINTS) }), 200),
+  }),
+  honoEndpoint({
+    route: {
+      method: 'get',
+      path: '/openapi.yaml',
+      operationId: 'getOpenapiYaml',
+      tags: ['management'],
+      summary: 'Show this document as YAML',
+      description: 'For tools and people that read YAML.',
+      responses: {
+        200: textResponse('The document.', 'application/yaml'),
+        ...problems(),
+      },
+    },
+    handle: (c) =>
+      c.body((yaml ??= toYaml(openapiDocument(ENDPOINTS))), 200, { 'Content-Type': 'application/yaml' }),
+  }),
+  honoEndpoint({
+    route: {
+      method: 'get',
+      path: '/asyncapi.json',
+      operationId: 'getAsyncapiJson',
+      tags: ['management'],
+      summary: 'Show the AsyncAPI document of WebSocket sessions',
+      description: 'Describes the frames of `/v1/ws`.',
+      responses: {
+        200: jsonResponse('The document.', z.record(z.string(), z.unknown())),
+        ...problems(),
+      },
+    },
+    handle: (c) => c.json((asyncapi ??= { ...asyncapiDocument() }), 200),
+  }),
+  ...pageEndpoints(() => openapiDocument(ENDPOINTS)),
+]
