@@ -46,7 +46,7 @@ export const LAYERS = {
   'gateway/docs': [...GATEWAY_SHARED, ...GATEWAY_ENDPOINTS, 'version.ts'],
   gateway: [...BASE, 'observability'],
 
-  cli: ['types'],
+  cli: ['types', 'version.ts'],
   'cli/commands/serve.ts': ['types', 'cli', 'index.ts', 'config.ts', 'config'],
   'cli/commands/unsafe-recover.ts': ['types', 'cli', 'index.ts', 'config.ts', 'config'],
   'cli/commands/doctor.ts': ['types', 'cli', 'config.ts', 'config'],

@@ -2,50 +2,32 @@ import { readFileSync } from 'node:fs'
 import { parse as parseYaml } from 'yaml'
 import { bytesOfSize, MEMORY_BYTES_MIN, memoryShares } from './config/memory.ts'
 import type { MemoryShares } from './config/memory.ts'
-import { configFields, SCHEMA, valueOfText } from './config/schema.ts'
+import { configFields, SCHEMA, valueAt, valueOfText } from './config/schema.ts'
 import type { Settings } from './config/schema.ts'
 import { didYouMean, firstOfEach, sentencesOfIssue } from './config/sentences.ts'
 import { parseSeed, readSecret } from './config/values.ts'
-import type { ListenAddress, Seed } from './config/values.ts'
+import type { Seed } from './config/values.ts'
 import { SynodError } from './errors.ts'
 import type { LevelRange } from './types/feature-level.ts'
 import { brokerId } from './types/ids.ts'
 import type { BrokerId } from './types/ids.ts'
 import { isLoopback } from './types/loopback.ts'
 
-/** Everything that one broker is told from outside, checked. */
-export interface BrokerConfig {
+/** Settings that are parsed or derived after validation. */
+interface DerivedSettings {
   readonly brokerId: BrokerId
-  readonly dataFolder: string
-  readonly public: ListenAddress
-  readonly internal: ListenAddress
-  /** Undefined: made of the public address. */
-  readonly publicUrl: string | undefined
-  /** Empty: this broker alone is the cluster. */
+  /** Empty for a single-broker cluster. */
   readonly seeds: readonly Seed[]
-  /** At least 32 bytes. Undefined: other brokers are not authenticated, which only loopback allows. */
+  /** At least 32 bytes. If undefined, peers are not authenticated. */
   readonly clusterSecret: Buffer | undefined
-  readonly failureDomain: string
-  readonly autoCreateTopics: boolean
-  /** Origins of browsers; the word `loopback` stands for every origin on this machine. */
-  readonly allowedOrigins: readonly string[]
-  readonly anyOriginTopics: readonly string[]
-  readonly produceTimeoutMs: number
-  readonly heartbeatMs: number
-  readonly suspectMs: number
-  /** 0: the disk is not searched for damage. */
-  readonly scrubIntervalHours: number
-  readonly leaderBalance: 'on' | 'off'
-  /** Undefined: a broker that is gone is waited for. */
-  readonly replaceAfterMs: number | undefined
-  readonly upgrade: { readonly hold: boolean; readonly delayMs: number }
+  readonly memory: MemoryShares
   /** Not settings: tests use them to imitate another version and to trim the metadata's log early. */
   readonly overrides?: { readonly levels?: LevelRange; readonly checkpointEntries?: number }
-  readonly memory: MemoryShares
-  readonly logLevel: 'debug' | 'info' | 'warn' | 'error'
-  readonly insecure: boolean
-  readonly insecureInternal: boolean
 }
+
+/** The validated configuration of one broker. config/schema.ts describes each setting. */
+export type BrokerConfig = Readonly<Omit<Settings, keyof DerivedSettings | 'clusterSecretFile'>> &
+  DerivedSettings
 
 export type ConfigSource = 'flag' | 'environment' | 'file' | 'default'
 
@@ -59,20 +41,20 @@ export interface ConfigInput {
 
 export interface LoadedConfig {
   readonly config: BrokerConfig
-  /** The same as the sources give it, for showing: by the names of the file, and with secrets in it. */
+  /** The settings as they were given, for display. Includes secrets. */
   readonly settings: Settings
   /** Where each setting came from, by path. */
   readonly sources: ReadonlyMap<string, ConfigSource>
 }
 
-/** Names of the environment that begin with SYNOD_ but are no setting of a broker. */
+/** SYNOD_ variables that are not broker settings. */
 const OTHER_VARIABLES = new Set(['SYNOD_URL', 'SYNOD_CI_LTS'])
-/** Kubernetes gives each pod such variables for a service of the name 'synod'. */
+/** Kubernetes sets these in every pod if a service is named 'synod'. */
 const KUBERNETES_VARIABLE = /^SYNOD_(SERVICE_(HOST|PORT)|PORT)(_|$)/
 
 /**
- * Reads a broker's settings: flags before environment before file before defaults.
- * Throws 'invalid-config' with one sentence a problem, one a line.
+ * Loads a broker's settings. Precedence: flags, environment, file, defaults. Throws 'invalid-config' with one line per
+ * problem.
  */
 export function loadConfig(input: ConfigInput): LoadedConfig {
   const fields = configFields()
@@ -82,28 +64,24 @@ export function loadConfig(input: ConfigInput): LoadedConfig {
 
   for (const { path } of fields) if (valueAt(raw, path) !== undefined) sources.set(path, 'file')
   for (const [name, text] of Object.entries(input.env)) {
-    // An empty variable is how shells and containers write 'not set'.
+    // Shells and containers use an empty variable to mean 'not set'.
     if (!name.startsWith('SYNOD_') || text === undefined || text === '') continue
     const field = fields.find((each) => each.variable === name)
     if (field !== undefined) {
-      place(raw, field.path, valueOfText(field.path, text))
+      setAt(raw, field.path, valueOfText(field.path, text))
       sources.set(field.path, 'environment')
     } else if (!OTHER_VARIABLES.has(name) && !KUBERNETES_VARIABLE.test(name)) {
-      problems.push(
-        `The environment variable ${name} is not known${didYouMean(
-          name,
-          fields.map((each) => each.variable),
-        )}.`,
-      )
+      const known = fields.map((each) => each.variable)
+      problems.push(`The environment variable ${name} is not known${didYouMean(name, known)}.`)
     }
   }
   for (const [path, value] of Object.entries(input.flags)) {
     if (value === undefined) continue
     if (path === 'clusterSecret')
       problems.push(
-        'A secret given as a flag can be read by everybody on this machine: use clusterSecretFile.',
+        'A secret given as a flag is visible to every user of this machine: use clusterSecretFile.',
       )
-    place(raw, path, typeof value === 'boolean' ? value : valueOfText(path, value))
+    setAt(raw, path, typeof value === 'boolean' ? value : valueOfText(path, value))
     sources.set(path, 'flag')
   }
 
@@ -114,56 +92,58 @@ export function loadConfig(input: ConfigInput): LoadedConfig {
   return { config: check(parsed.data), settings: parsed.data, sources }
 }
 
-/** What no single field can say: whether the settings fit together. */
+/** Checks the rules that involve several settings. */
 function check(settings: Settings): BrokerConfig {
   const problems: string[] = []
-  const say = (problem: string): void => void problems.push(problem)
+  const report = (problem: string): void => void problems.push(problem)
   const id = brokerId(settings.brokerId)
-  const seeds = settings.seeds.flatMap((text) => parseSeed(text, say))
-  const secret = readSecret(settings, say)
+  const seeds = settings.seeds.flatMap((text) => parseSeed(text, report))
+  const secret = readSecret(settings, report)
   const isWild = (name: string): boolean => name === '0.0.0.0' || name === '::'
 
   for (const [index, seed] of seeds.entries()) {
     const before = seeds.slice(0, index)
-    if (before.some((each) => each.id === seed.id)) say(`Two seeds have the id ${seed.id}.`)
+    if (before.some((each) => each.id === seed.id)) report(`Two seeds have the id ${seed.id}.`)
     if (before.some((each) => each.host === seed.host && each.port === seed.port))
-      say(`Two seeds have the address ${seed.host}:${seed.port}.`)
+      report(`Two seeds have the address ${seed.host}:${seed.port}.`)
   }
   const self = seeds.find((seed) => seed.id === id)
   if (self !== undefined && !isLoopback(self.host) && isLoopback(settings.internal.host)) {
-    say(
+    report(
       `The seeds say that this broker is at ${self.host}, but internal.host ${settings.internal.host} cannot be reached from other machines.`,
     )
   }
   if (isWild(settings.internal.host) && self === undefined) {
-    say(
-      `With internal.host ${settings.internal.host} others cannot know the address: name this broker in seeds, or bind to one address.`,
+    report(
+      `With internal.host ${settings.internal.host} peers cannot know the address: list this broker in seeds, or bind to one address.`,
     )
   }
   if (isWild(settings.public.host) && settings.publicUrl === undefined) {
-    say(`With public.host ${settings.public.host} clients cannot know the address: set publicUrl.`)
+    report(`With public.host ${settings.public.host} clients cannot know the address: set publicUrl.`)
   }
   if (!isLoopback(settings.public.host) && !settings.insecure) {
-    say(
+    report(
       `public.host ${settings.public.host} is open to other machines and there is no access control yet: set insecure to allow it.`,
     )
   }
   if (!isLoopback(settings.internal.host) && secret === undefined && !settings.insecureInternal) {
-    say(`internal.host ${settings.internal.host} is open to other machines: set clusterSecretFile.`)
+    report(`internal.host ${settings.internal.host} is open to other machines: set clusterSecretFile.`)
   }
   if (
     settings.public.port !== 0 &&
     settings.public.port === settings.internal.port &&
     settings.public.host === settings.internal.host
   ) {
-    say(`public.port and internal.port are both ${settings.public.port}.`)
+    report(`public.port and internal.port are both ${settings.public.port}.`)
   }
   if (settings.suspectMs < 3 * settings.heartbeatMs) {
-    say(`suspectMs ${settings.suspectMs} must be at least three times heartbeatMs ${settings.heartbeatMs}.`)
+    report(
+      `suspectMs ${settings.suspectMs} must be at least three times heartbeatMs ${settings.heartbeatMs}.`,
+    )
   }
   const memoryBytes = bytesOfSize(settings.memory)
-  if (memoryBytes === undefined) say(`memory '${settings.memory}' is no size: 512MiB and 2GiB are.`)
-  else if (memoryBytes < MEMORY_BYTES_MIN) say(`memory ${settings.memory} is too little: at least 128MiB.`)
+  if (memoryBytes === undefined) report(`memory '${settings.memory}' is not a size such as 512MiB or 2GiB.`)
+  else if (memoryBytes < MEMORY_BYTES_MIN) report(`memory ${settings.memory} is below the minimum of 128MiB.`)
   if (problems.length > 0) throw invalid(problems)
 
   const { clusterSecretFile: _file, ...rest } = settings
@@ -180,14 +160,14 @@ function check(settings: Settings): BrokerConfig {
   }
 }
 
-/** The file's content as an object of its own, free to be changed. */
+/** Returns a new object that the caller may modify. */
 function readFile(file: string): Record<string, unknown> {
   let content: unknown
   try {
     // YAML is a superset of JSON, so one parser reads both.
     content = parseYaml(readFileSync(file, 'utf8'))
   } catch (error) {
-    // What the parser says of the place ends with a colon, below which it shows the line.
+    // The first line of a parser error ends with a colon, and a source excerpt follows.
     const reason = error instanceof Error ? error.message.split('\n')[0]?.replace(/:$/, '') : String(error)
     throw invalid([`The configuration file ${file} cannot be read: ${reason}.`])
   }
@@ -197,16 +177,7 @@ function readFile(file: string): Record<string, unknown> {
   return content as Record<string, unknown>
 }
 
-function valueAt(settings: Record<string, unknown>, path: string): unknown {
-  let value: unknown = settings
-  for (const name of path.split('.')) {
-    if (typeof value !== 'object' || value === null) return undefined
-    value = (value as Record<string, unknown>)[name]
-  }
-  return value
-}
-
-function place(settings: Record<string, unknown>, path: string, value: unknown): void {
+function setAt(settings: Record<string, unknown>, path: string, value: unknown): void {
   const names = path.split('.')
   const last = names.pop() ?? ''
   let parent = settings

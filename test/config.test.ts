@@ -127,9 +127,12 @@ describe('memory', () => {
 
   test('refuses what is no size, and what is too little to work with', () => {
     for (const memory of ['', '1', '512MB', '-1MiB', '0.5GiB', 'MiB'])
-      assert.match(problems({ flags: { brokerId: '1', memory } })[0] ?? '', /is no size: 512MiB and 2GiB are/)
+      assert.match(
+        problems({ flags: { brokerId: '1', memory } })[0] ?? '',
+        /is not a size such as 512MiB or 2GiB/,
+      )
     assert.deepEqual(problems({ flags: { brokerId: '1', memory: '127MiB' } }), [
-      'memory 127MiB is too little: at least 128MiB.',
+      'memory 127MiB is below the minimum of 128MiB.',
     ])
   })
 })
@@ -200,7 +203,7 @@ describe('settings that must fit together', () => {
     const env = { SYNOD_CLUSTER_SECRET: SECRET }
     assert.match(
       problems({ env, flags: { brokerId: '1', 'internal.host': '0.0.0.0' } })[0] ?? '',
-      /others cannot know the address/,
+      /peers cannot know the address/,
     )
     assert.match(
       problems({ flags: { brokerId: '1', 'public.host': '0.0.0.0', insecure: true } })[0] ?? '',
@@ -250,11 +253,11 @@ describe('the cluster secret', () => {
   test('is refused as a flag, when given twice, and when too short, and is never shown', () => {
     assert.match(
       problems({ flags: { brokerId: '1', clusterSecret: SECRET } })[0] ?? '',
-      /can be read by everybody/,
+      /visible to every user/,
     )
     const short = problems({ env: { SYNOD_CLUSTER_SECRET: 'abcd12' } })
     assert.deepEqual(short, [
-      'The cluster secret must be at least 64 hex digits: openssl rand -hex 32 makes one.',
+      'The cluster secret must be at least 64 hex digits: openssl rand -hex 32 generates one.',
     ])
     const both = problems({ env: { SYNOD_CLUSTER_SECRET: SECRET, SYNOD_CLUSTER_SECRET_FILE: '/nowhere' } })
     assert.equal(both[0], 'Set clusterSecret or clusterSecretFile, not both.')

@@ -1,31 +1,27 @@
-/** How `synod` ends. The numbers are those of sysexits(3) where one fits; docs/operations.md lists them. */
+/** Exit codes follow sysexits(3) where possible. `EXIT_CODES_TEXT` explains them. */
 export const EXIT = {
   ok: 0,
-  /** The cluster refused: the request itself has to change. Also what doctor ends with when something does not work. */
   refused: 1,
   usage: 64,
-  /** No broker answers, a port is taken, the cluster did not get ready. */
   unavailable: 69,
   internal: 70,
-  /** The data folder is locked, damaged, or cannot be written. */
   dataFolder: 73,
-  /** The cluster answered that trying again may help. */
   tryAgain: 75,
   interrupted: 130,
 } as const
 
 /** For `--help`. */
 export const EXIT_CODES_TEXT = `Exit codes:
-  0    done; a stop by Ctrl-C counts for serve and dev
-  1    the cluster refused the request; doctor: there is a problem
-  64   wrong usage or configuration
-  69   no broker answers, or a port is taken
-  70   an error inside Synod
+  0    success, including Ctrl-C for serve and dev
+  1    the cluster rejected the request, or doctor found a problem
+  64   invalid usage or configuration
+  69   no broker responds, or a port is taken
+  70   internal error
   73   the data folder is locked, damaged or cannot be written
-  75   not now: trying again may help
+  75   temporary failure; a retry may succeed
   130  interrupted`
 
-/** Ends a command with one sentence for people, maybe a second one that says what to try, and an exit code. */
+/** Ends a command with a message, an optional hint and an exit code. */
 export class CommandError extends Error {
   override readonly name = 'CommandError'
   readonly exitCode: number
@@ -36,4 +32,13 @@ export class CommandError extends Error {
     this.exitCode = exitCode
     this.hint = more.hint
   }
+}
+
+export function messageOf(error: unknown): string {
+  return error instanceof Error ? error.message : String(error)
+}
+
+/** A code such as 'ENOENT', or '' if the error has none. */
+export function codeOf(error: unknown): string {
+  return error instanceof Error && 'code' in error ? String(error.code) : ''
 }

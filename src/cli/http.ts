@@ -1,15 +1,15 @@
-import { CommandError, EXIT } from './exit-codes.ts'
+import { codeOf, CommandError, EXIT } from './exit-codes.ts'
 
-/** Where commands find the cluster: any broker takes any request. */
+/** Any broker accepts any request, so one URL is enough. */
 export const DEFAULT_URL = 'http://127.0.0.1:8080'
 
-/** How this machine reaches what listens there. */
+/** The URL at which this machine reaches a listen address. */
 export function localUrl({ host, port }: { readonly host: string; readonly port: number }): string {
   const local = host === '0.0.0.0' || host === '::' ? 'localhost' : host
   return `http://${local.includes(':') ? `[${local}]` : local}:${port}`
 }
 
-/** A path without a slash at its begin, below a URL with or without one at its end. */
+/** `path` has no leading slash. `baseUrl` may end with one. */
 export function addressOf(baseUrl: string, path: string): URL {
   return new URL(path, baseUrl.replace(/\/*$/, '/'))
 }
@@ -27,45 +27,49 @@ export interface Problem {
   readonly expectedSeq?: number
 }
 
-/** The cluster answered with an error. */
+/** An error response from the cluster. */
 export class ProblemError extends CommandError {
   readonly status: number
   readonly problem: Problem
 
   constructor(status: number, problem: Problem) {
-    const sentence = problem.detail ?? problem.title ?? `The cluster answered with status ${status}.`
+    const sentence = problem.detail ?? problem.title ?? `The cluster responded with status ${status}.`
     super(problem.retryable === true ? EXIT.tryAgain : EXIT.refused, sentence, { hint: problem.hint })
     this.status = status
     this.problem = problem
   }
 }
 
-/** No whole answer came. Whether a request was acted on is unknown. */
-export class NoAnswerError extends CommandError {
-  /** False when nobody can have heard the request. */
-  readonly mayBeHeard: boolean
+/** No complete response arrived. The request may have been executed. */
+export class NoResponseError extends CommandError {
+  /** False if no connection was established. */
+  readonly mayHaveArrived: boolean
 
   constructor(url: string, cause: unknown) {
-    super(EXIT.unavailable, `No broker answers at ${url}: ${reasonOf(cause)}.`, {
-      hint: 'Start a cluster with `synod dev`, or name another broker with --url.',
+    super(EXIT.unavailable, `No broker responds at ${url}: ${reasonOf(cause)}.`, {
+      hint: 'Start a cluster with `synod dev`, or choose another broker with --url.',
       cause,
     })
-    this.mayBeHeard = !['ECONNREFUSED', 'ENOTFOUND'].includes(codeOf(cause) ?? '')
+    this.mayHaveArrived = !['ECONNREFUSED', 'ENOTFOUND'].includes(
+      codeOf(cause instanceof Error ? cause.cause : undefined),
+    )
   }
 }
 
 export interface CallOptions {
   readonly method?: string
   readonly body?: string | Uint8Array<ArrayBuffer>
+  /** Sent instead of `body`, with the JSON content type. */
+  readonly json?: unknown
   readonly headers?: Readonly<Record<string, string>>
   readonly signal?: AbortSignal | undefined
-  /** No answer within this counts as none; without it a call waits as long as the broker does. */
+  /** There is no timeout by default. */
   readonly timeoutMs?: number
 }
 
 /**
- * One request; the answer's body is the caller's to read. Throws `ProblemError` when the cluster refuses and
- * `NoAnswerError` when nobody answers; an abort by `signal` is thrown as it is.
+ * Sends one request. The caller reads the body. Throws `ProblemError` for an error response and `NoResponseError` if
+ * there is no response. An abort through `signal` is rethrown unchanged.
  */
 export async function call(baseUrl: string, path: string, options: CallOptions = {}): Promise<Response> {
   const signals = [
@@ -73,23 +77,24 @@ export async function call(baseUrl: string, path: string, options: CallOptions =
     options.timeoutMs === undefined ? undefined : AbortSignal.timeout(options.timeoutMs),
   ]
   const present = signals.filter((signal) => signal !== undefined)
+  const isJson = options.json !== undefined
   let response: Response
   try {
     response = await fetch(addressOf(baseUrl, path), {
       method: options.method ?? 'GET',
-      ...(options.body === undefined ? {} : { body: options.body }),
-      ...(options.headers === undefined ? {} : { headers: options.headers }),
+      body: isJson ? JSON.stringify(options.json) : (options.body ?? null),
+      headers: { ...(isJson ? { 'content-type': 'application/json' } : {}), ...options.headers },
       ...(present.length === 0 ? {} : { signal: AbortSignal.any(present) }),
     })
   } catch (error) {
     if (options.signal?.aborted === true) throw error
-    throw new NoAnswerError(baseUrl, error)
+    throw new NoResponseError(baseUrl, error)
   }
   if (!response.ok) throw new ProblemError(response.status, await problemOf(response))
   return response
 }
 
-/** A request whose answer is JSON. The caller says what it expects; the API's own tests hold the server to it. */
+/** Like `call`, but parses the JSON body. Its type is not validated. */
 export async function callJson<Answer>(
   baseUrl: string,
   path: string,
@@ -100,7 +105,7 @@ export async function callJson<Answer>(
     return (await response.json()) as Answer
   } catch (error) {
     if (options.signal?.aborted === true) throw error
-    throw new NoAnswerError(baseUrl, error)
+    throw new NoResponseError(baseUrl, error)
   }
 }
 
@@ -109,27 +114,18 @@ async function problemOf(response: Response): Promise<Problem> {
     const body: unknown = JSON.parse(await response.text())
     return typeof body === 'object' && body !== null ? body : {}
   } catch {
-    // Something that is not Synod answered, or the answer broke off: the status is all there is to show.
-    return { title: `The answer has status ${response.status} and is not from Synod.` }
+    // The response is truncated or comes from another server, so only the status is known.
+    return { title: `The response has status ${response.status} and is not from Synod.` }
   }
-}
-
-function codeOf(error: unknown): string | undefined {
-  const cause = error instanceof Error ? error.cause : undefined
-  return cause instanceof Error && 'code' in cause ? String(cause.code) : undefined
 }
 
 function reasonOf(error: unknown): string {
   if (!(error instanceof Error)) return String(error)
-  if (error.name === 'TimeoutError') return 'it took too long'
+  if (error.name === 'TimeoutError') return 'timed out'
   const { cause } = error
-  const code = codeOf(error)
+  const code = codeOf(cause)
   if (code === 'ECONNREFUSED') return 'connection refused'
-  if (code === 'ENOTFOUND') return 'the host is not known'
-  return cause instanceof Error && cause.message !== '' ? cause.message : (code ?? error.message)
+  if (code === 'ENOTFOUND') return 'unknown host'
+  return cause instanceof Error && cause.message !== '' ? cause.message : code || error.message
 }
 
-/** Whether a read may be repeated. The broker decides this; for writes, see `mayBeDone`. */
-export function isTransient(error: unknown): error is NoAnswerError | ProblemError {
-  return error instanceof NoAnswerError || (error instanceof ProblemError && error.problem.retryable === true)
-}

@@ -1,6 +1,6 @@
 /**
- * The source of each member of a JSON object, by name: parsing and printing a value again would change long numbers and the
- * spaces between tokens. The text must be an object that JSON.parse accepts; of a name given twice the last one counts.
+ * The source text of each member of a JSON object. Parsing and serializing would change long numbers and whitespace.
+ * `text` must be a valid JSON object. If a name occurs twice, the last one wins.
  */
 export function memberSources(text: string): Map<string, string> {
   const members = new Map<string, string>()
@@ -17,7 +17,7 @@ export function memberSources(text: string): Map<string, string> {
   return members
 }
 
-/** How deep the objects and arrays of a JSON text stand in each other. */
+/** The maximum nesting depth of objects and arrays. */
 export function depthOf(text: string): number {
   let depth = 0
   let deepest = 0
@@ -41,7 +41,7 @@ function afterBlank(text: string, from: number): number {
   return at
 }
 
-/** `from` stands on the opening quote. */
+/** `from` is the index of the opening quote. */
 function afterString(text: string, from: number): number {
   for (let at = from + 1; at < text.length; at++) {
     if (text[at] === '\\') at++

@@ -7,23 +7,25 @@ export interface LineLimits {
   readonly bytesMax: number
 }
 
-/** A longer line is refused, because a reader that waits for its end would keep all of it in memory. */
+/** One batch. The size is well below the broker's request limit, because JSON escapes make text longer. */
+export const BATCH_LIMITS: LineLimits = { countMax: 1_000, bytesMax: 1024 * 1024 }
+/** Bounds the memory used for an unfinished line. */
 const LINE_BYTES_MAX = 16 * 1024 * 1024
 const LINE_FEED = 0x0a
 
 /**
- * Lines of a byte stream, taken in groups: as many as are there, but never waiting for more than the first. So a slow
- * stream is passed on line by line and a fast one in large groups. Reads from the stream only when asked.
+ * Reads a byte stream on demand, in groups of lines. A group waits only for its first line, so a slow stream is
+ * delivered line by line and a fast one in large groups.
  */
 export class LineSource {
   readonly #chunks: AsyncIterator<Uint8Array>
   readonly #lines: string[] = []
-  /** Of a line that has not ended yet. */
+  /** The parts of the unfinished line. */
   readonly #pieces: Buffer[] = []
   #pieceBytes = 0
   #lineCount = 0
-  /** Why nothing comes after the lines that are there. */
-  #refusal: CommandError | undefined
+  /** Thrown after the buffered lines have been taken. */
+  #error: CommandError | undefined
   #hasEnded = false
   #bytesRead = 0
 
@@ -35,10 +37,10 @@ export class LineSource {
     return this.#bytesRead
   }
 
-  /** The next lines without their ends; empty at the end of the stream. Rejects at a line that is no text, after those before it. */
-  async take(limits: LineLimits): Promise<readonly string[]> {
+  /** The next lines without line endings, or none at the end of the stream. Rejects when it reaches invalid UTF-8. */
+  async take(limits = BATCH_LIMITS): Promise<readonly string[]> {
     while (this.#lines.length === 0 && !this.#hasEnded) await this.#read()
-    if (this.#lines.length === 0 && this.#refusal !== undefined) throw this.#refusal
+    if (this.#lines.length === 0 && this.#error !== undefined) throw this.#error
     let bytes = 0
     let count = 0
     for (const line of this.#lines) {
@@ -47,6 +49,11 @@ export class LineSource {
       count++
     }
     return this.#lines.splice(0, count)
+  }
+
+  /** Cancels the stream, ignoring a failure that has not been read yet. */
+  async close(): Promise<void> {
+    await this.#chunks.return?.().catch(() => undefined)
   }
 
   async #read(): Promise<void> {
@@ -72,7 +79,7 @@ export class LineSource {
     }
   }
 
-  /** Takes whole lines. Bytes that are no text would be replaced silently if they were decoded all the same. */
+  /** Adds complete lines. Validates them first, because decoding would silently replace invalid bytes. */
   #add(bytes: Buffer): void {
     if (isUtf8(bytes)) {
       for (const line of bytes.toString().split('\n')) this.#push(line)
@@ -86,8 +93,8 @@ export class LineSource {
       start = end + 1
     }
     this.#hasEnded = true
-    this.#refusal = new CommandError(EXIT.refused, `Line ${this.#lineCount + 1} is no text in UTF-8.`, {
-      hint: 'Convert it with iconv. Bytes that are no text go as the body of POST /v1/topics/{topic}/records.',
+    this.#error = new CommandError(EXIT.refused, `Line ${this.#lineCount + 1} is not valid UTF-8.`, {
+      hint: 'Convert it with iconv. Send binary data as the body of POST /v1/topics/{topic}/records.',
     })
   }
 

@@ -1,9 +1,8 @@
 #!/usr/bin/env node
-import { existsSync, readFileSync } from 'node:fs'
 import { Command, CommanderError } from 'commander'
-import { errorColors } from './colors.ts'
+import { VERSION } from '../version.ts'
 import { CommandError, EXIT, EXIT_CODES_TEXT } from './exit-codes.ts'
-import { processOutput } from './output.ts'
+import { errorColors, processOutput } from './output.ts'
 import type { Output } from './output.ts'
 import { ignoreReloadSignals, keepDebuggerClosed } from './signals.ts'
 
@@ -11,7 +10,7 @@ interface CommandModule {
   addCommand(program: Command, output: Output): void
 }
 
-/** Each command is loaded only when it is asked for, so that none waits for another's code. */
+/** Commands are loaded on demand to keep the start fast. */
 const COMMANDS: Readonly<
   Record<string, { readonly summary: string; readonly load: () => Promise<CommandModule> }>
 > = {
@@ -22,66 +21,49 @@ const COMMANDS: Readonly<
     load: () => import('./commands/topic.ts'),
   },
   partition: {
-    summary: 'let other brokers hold or lead a partition',
+    summary: 'move the replicas or the leadership of a partition',
     load: () => import('./commands/partition.ts'),
   },
   broker: { summary: 'list, drain and remove brokers', load: () => import('./commands/broker.ts') },
   operation: {
-    summary: 'look at long changes, wait for them, cancel them',
+    summary: 'list, wait for and cancel long-running operations',
     load: () => import('./commands/operation.ts'),
   },
   doctor: {
-    summary: 'look at this machine, settings and the cluster for what is wrong',
+    summary: 'check this machine, the settings and the cluster',
     load: () => import('./commands/doctor.ts'),
   },
   config: { summary: 'show the settings of a broker', load: () => import('./commands/config.ts') },
   'unsafe-recover': {
-    summary: 'let one broker go on alone when the others are lost for good',
+    summary: 'recover from one broker after the others are lost',
     load: () => import('./commands/unsafe-recover.ts'),
   },
-  produce: { summary: 'store the lines of standard input', load: () => import('./commands/produce.ts') },
+  produce: { summary: 'store each input line as a record', load: () => import('./commands/produce.ts') },
   tail: { summary: 'print records as they arrive', load: () => import('./commands/tail.ts') },
   cluster: { summary: 'show the brokers and the controller', load: () => import('./commands/cluster.ts') },
-  completion: {
-    summary: 'print a script with which a shell completes commands and options',
-    load: () => import('./commands/completion.ts'),
-  },
+  completion: { summary: 'print a shell completion script', load: () => import('./commands/completion.ts') },
 }
-/** What these are for is not what they print. */
+/** These commands keep running when their output cannot be written. */
 const SERVERS: readonly (string | undefined)[] = ['dev', 'serve']
-/** The one command that has to know all others. */
-const KNOWS_ALL = 'completion'
 
 async function buildProgram(asked: string | undefined, output: Output): Promise<Command> {
   const program = new Command('synod')
     .description('A replicated, durable message log.')
-    .version(version(), '--version', 'print the version')
-    .helpOption('-h, --help', 'print this')
+    .version(VERSION, '--version', 'print the version')
+    .helpOption('-h, --help', 'print help')
     .addHelpText('after', `\n${EXIT_CODES_TEXT}`)
     .showSuggestionAfterError()
     .exitOverride()
   for (const [name, { summary, load }] of Object.entries(COMMANDS)) {
-    if (name === asked || asked === KNOWS_ALL) (await load()).addCommand(program, output)
+    if (name === asked || asked === 'completion') (await load()).addCommand(program, output)
     else program.command(name).description(summary)
   }
   return program
 }
 
-/** The package's own; the compiled program lies some folders below it. */
-function version(): string {
-  for (const up of ['../../', '../../../']) {
-    const path = new URL(`${up}package.json`, import.meta.url)
-    if (!existsSync(path)) continue
-    const content: unknown = JSON.parse(readFileSync(path, 'utf8'))
-    if (typeof content === 'object' && content !== null && 'version' in content)
-      return String(content.version)
-  }
-  return 'unknown'
-}
-
-/** Shows what went wrong in one sentence, with what to try; gives the exit code. */
+/** Prints the error and its hint. Returns the exit code. */
 function explain(error: unknown): number {
-  // Commander has printed its own sentence or the help already.
+  // Commander has already printed its message or the help.
   if (error instanceof CommanderError) return error.exitCode === 0 ? EXIT.ok : EXIT.usage
   const sentence = error instanceof Error ? error.message : String(error)
   process.stderr.write(`${errorColors.red('synod:')} ${sentence}\n`)
@@ -92,7 +74,7 @@ function explain(error: unknown): number {
   return EXIT.internal
 }
 
-/** A reader that has gone (`synod tail … | head`) is no error. Brokers also outlive a closed terminal or a full log disk. */
+/** A closed pipe (`synod tail … | head`) is not an error. Brokers also survive a closed terminal or a full log disk. */
 function expectLostReader(asked: string | undefined): void {
   process.stdout.on('error', (error: NodeJS.ErrnoException) => {
     if (SERVERS.includes(asked)) return
@@ -116,7 +98,7 @@ async function main(args: readonly string[]): Promise<number> {
 }
 
 const exitCode = await main(process.argv.slice(2))
-// What a command left open (a standard input that never ends, a kept connection) must not hold the process.
+// Exit explicitly: an open standard input or a keep-alive connection would keep the process running.
 process.exitCode = exitCode
 if (process.stdout.writableLength === 0) process.exit()
 process.stdout.once('drain', () => process.exit())

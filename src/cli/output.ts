@@ -1,13 +1,22 @@
+import pc from 'picocolors'
 import { escapeLineSeparators } from '../types/json-line.ts'
-import { outColors } from './colors.ts'
 
-/** Where a command writes. Tests collect; the program gives the process's own streams. */
+/** Only terminals get colours. Pipes, logs and CI jobs get plain text. */
+function colorsFor(stream: NodeJS.WriteStream) {
+  const isWanted = stream.isTTY === true && (process.env['NO_COLOR'] ?? '') === ''
+  return pc.createColors(isWanted)
+}
+
+export const outColors = colorsFor(process.stdout)
+export const errorColors = colorsFor(process.stderr)
+
+/** The output streams of a command. Tests replace them. */
 export interface Output {
-  /** A line of result, on standard output. */
+  /** Writes a result to standard output. */
   line(text: string): void
-  /** A line for the person at the terminal, on standard error. */
+  /** Writes a message for the user to standard error. */
   note(text: string): void
-  /** Waits until standard output has taken what was written, so that a slow reader slows the command down. */
+  /** Waits for standard output to drain, so that a slow reader applies backpressure. */
   drained(): Promise<void>
 }
 

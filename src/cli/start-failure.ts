@@ -1,10 +1,10 @@
 import { IncompatibleVersionError } from '../types/feature-level.ts'
-import { CommandError, EXIT } from './exit-codes.ts'
+import { codeOf, CommandError, EXIT } from './exit-codes.ts'
 
-/** Those with which a broker opens its ports: a name has to be looked up first. */
+/** The system calls that can fail when a broker opens a port. */
 const LISTEN_CALLS = ['listen', 'getaddrinfo']
 
-/** One sentence and an exit code for whatever a broker fails with. */
+/** Maps any broker failure to a message and an exit code. */
 export function asCommandError(error: unknown): CommandError {
   const chain = causes(error)
   const has = (...codes: string[]): boolean => chain.some((each) => codes.includes(codeOf(each)))
@@ -32,18 +32,14 @@ function failed(exitCode: number, sentence: string, cause: unknown): CommandErro
 function listenSentence(error: Error): string {
   const { address: host, port, hostname } = error as { address?: string; port?: number; hostname?: string }
   const address = port === undefined ? String(host) : `${String(host)}:${port}`
-  if (codeOf(error) === 'EADDRINUSE') return `The port of ${address} is taken by another process.`
+  if (codeOf(error) === 'EADDRINUSE') return `${address} is taken by another process.`
   if (codeOf(error) === 'EACCES') return `Listening on ${address} is not allowed.`
-  if (codeOf(error) === 'EADDRNOTAVAIL') return `${String(host)} is no address of this machine.`
-  if (hostname !== undefined) return `The host '${hostname}' to listen on is not known (${codeOf(error)}).`
+  if (codeOf(error) === 'EADDRNOTAVAIL') return `${String(host)} is not an address of this machine.`
+  if (hostname !== undefined) return `Cannot resolve the listen host '${hostname}' (${codeOf(error)}).`
   return `Listening on ${address} failed: ${error.message}.`
 }
 
-function codeOf(error: Error): string {
-  return 'code' in error ? String(error.code) : ''
-}
-
-/** The error and what it was caused by, outermost first. */
+/** The error and its causes, outermost first. */
 function causes(error: unknown): Error[] {
   const chain: Error[] = []
   for (let each = error; each instanceof Error && chain.length < 8; each = each.cause) chain.push(each)

@@ -1,33 +1,33 @@
 const MIB = 2 ** 20
 
-/** Below this a broker has no room to work: node itself takes about 80 MiB, the buffers of LevelDB 40. */
+/** Node itself needs about 80 MiB, and LevelDB's buffers 40 MiB. */
 export const MEMORY_BYTES_MIN = 128 * MIB
-/** The largest batch and as much of others, or a batch would never be taken while others come. */
+/** Twice the largest batch, so that smaller batches cannot starve it. */
 const STORING_BYTES_MIN = 8 * MIB
 
-/** What each cache, queue and buffer of a broker may hold at most, in bytes. */
+/** The limit of each cache, queue and buffer, in bytes. */
 export interface MemoryShares {
   /** The newest batches of all partitions. */
   readonly tailCacheBytes: number
-  /** What was read from the disk for readers who will ask for it next. */
+  /** Batches prefetched from disk for sequential readers. */
   readonly readAheadBytes: number
-  /** Produces that wait to be appended; beyond it 'overloaded'. */
+  /** Records waiting to be appended. Above the limit: 'overloaded'. */
   readonly appendQueueBytesMax: number
-  /** Bodies of requests under way, until they are stored; beyond it 'overloaded'. */
+  /** Request bodies, from their first byte until they are stored. Above the limit: 'overloaded'. */
   readonly bodyBytesMax: number
-  /** Those of produces that have come whole; beyond it 'overloaded'. */
+  /** Fully received produce bodies. Above the limit: 'overloaded'. */
   readonly storingBytesMax: number
-  /** Lines of ingests without a receipt; beyond it no more is read. */
+  /** Unacknowledged ingest lines. Above the limit, reading pauses. */
   readonly ingestBytesMax: number
-  /** Answers that have not left yet; beyond it 'overloaded'. */
+  /** Unsent responses. Above the limit: 'overloaded'. */
   readonly responseBytesMax: number
-  /** Frames of sessions that have begun and not ended; beyond it 1013. */
+  /** Partly received session frames. Above the limit: close code 1013. */
   readonly sessionBytesMax: number
 }
 
 /**
- * Shares of the memory that a broker may take. Together they are a third of it: the same bytes lie in more than one of them, node
- * frees what is done with late, and the rest (indexes, connections, LevelDB) grows with what a cluster holds.
+ * Divides the memory budget. The shares add up to only about a third of it, because bytes are copied between them,
+ * garbage is collected late, and indexes, connections and LevelDB grow with the cluster.
  */
 export function memoryShares(bytes: number): MemoryShares {
   return {
@@ -44,7 +44,7 @@ export function memoryShares(bytes: number): MemoryShares {
 
 const UNITS: Readonly<Record<string, number>> = { MiB: MIB, GiB: 1024 * MIB }
 
-/** Bytes of a size as '512MiB' or '2GiB'; undefined for any other text. */
+/** Parses a size such as '512MiB' or '2GiB'. Undefined if it is invalid. */
 export function bytesOfSize(text: string): number | undefined {
   const [, count = '', unit = ''] = /^(\d{1,6})(MiB|GiB)$/.exec(text) ?? []
   return unit === '' ? undefined : Number(count) * UNITS[unit]!

@@ -1,13 +1,12 @@
 import { z } from 'zod'
 
-/** One setting: its path in a file, its flag, its environment variable, and one line that says what it is. */
+/** One setting, with its names in a file, on the command line and in the environment. */
 export interface ConfigField {
   readonly path: string
   readonly flag: string
   readonly variable: string
   readonly doc: string
   readonly isBoolean: boolean
-  /** As text; undefined when there is none. */
   readonly defaultText: string | undefined
 }
 
@@ -18,87 +17,88 @@ const port = z.int().min(0).max(65_535)
 const host = z.string().min(1)
 
 export const SCHEMA = z.strictObject({
-  brokerId: z.int().min(1).max(65_535).describe('This broker in the cluster, 1 to 65535. Never changes.'),
+  brokerId: z
+    .int()
+    .min(1)
+    .max(65_535)
+    .describe('Unique id of this broker, 1 to 65535. It must never change.'),
   dataFolder: z
     .string()
     .min(1)
     .default('./data')
-    .describe('Folder of the journal and the index; one broker each.'),
+    .describe('Folder for the journal and the index. Each broker needs its own.'),
   public: z
     .strictObject({
-      host: host.default('127.0.0.1').describe('Address on which clients are served.'),
-      port: port.default(8080).describe('Port on which clients are served; 0: any free one.'),
+      host: host.default('127.0.0.1').describe('Address to listen on for clients.'),
+      port: port.default(8080).describe('Port for clients. 0 picks a free port.'),
     })
     .prefault({}),
   internal: z
     .strictObject({
-      host: host.default('127.0.0.1').describe('Address on which other brokers are served.'),
-      port: port.default(9080).describe('Port on which other brokers are served; 0: any free one.'),
+      host: host.default('127.0.0.1').describe('Address to listen on for other brokers.'),
+      port: port.default(9080).describe('Port for other brokers. 0 picks a free port.'),
     })
     .prefault({}),
   publicUrl: z
     .url({ protocol: /^https?$/ })
     .optional()
-    .describe('URL at which clients reach this broker, if not its public address.'),
+    .describe('URL at which clients reach this broker, if it differs from the listen address.'),
   seeds: z
     .array(z.string())
     .max(SEEDS_MAX)
     .default([])
-    .describe("The founding brokers, at most 7: '1=10.0.0.1:9080'. None: this broker alone."),
+    .describe("The initial brokers, at most 7, such as '1=10.0.0.1:9080'. Empty for a single broker."),
   clusterSecret: z
     .string()
     .optional()
-    .describe('Key that all brokers share: at least 64 hex digits. Never as a flag.'),
+    .describe('Secret shared by all brokers, at least 64 hex digits. Not available as a flag.'),
   clusterSecretFile: z.string().optional().describe('File (mode 0600) that holds the cluster secret.'),
   failureDomain: z
     .string()
     .default('')
-    .describe('What fails as a whole (machine, rack); replicas avoid sharing one. Default: this broker.'),
+    .describe(
+      'Machine, rack or zone of this broker. Replicas are spread across domains. Default: one per broker.',
+    ),
   autoCreateTopics: z.boolean().default(false).describe('Whether producing to an unknown topic creates it.'),
   allowedOrigins: z
     .array(z.string())
     .max(100)
     .default([])
-    .describe("Origins of browsers that may call; 'loopback': every one on this machine."),
+    .describe("Browser origins that may call the API. 'loopback' allows localhost on any port."),
   anyOriginTopics: z
     .array(z.string())
     .max(100)
     .default([])
-    .describe('Topics that every web page may write and read, also one opened from a file.'),
+    .describe('Topics that every web page may write and read, including pages opened from a file.'),
   produceTimeoutMs: z
     .int()
     .min(100)
     .max(60_000)
     .default(5_000)
-    .describe('After this an undecided produce is answered with outcome-unknown.'),
-  heartbeatMs: z
-    .int()
-    .min(10)
-    .max(10_000)
-    .default(100)
-    .describe('Time between two heartbeats to each other broker.'),
+    .describe('A produce request that is undecided after this time fails with outcome-unknown.'),
+  heartbeatMs: z.int().min(10).max(10_000).default(100).describe('Interval between heartbeats to each peer.'),
   suspectMs: z
     .int()
     .min(30)
     .max(60_000)
     .default(1_000)
-    .describe('A broker that is silent for so long is suspected.'),
+    .describe('A peer that is silent for this long is suspected to be down.'),
   scrubIntervalHours: z
     .int()
     .min(0)
     .max(500)
     .default(24)
-    .describe('Pause between two searches of the disk for damaged entries; 0: none.'),
+    .describe('Interval between disk scans for corrupt entries. 0 disables them.'),
   leaderBalance: z
     .enum(['on', 'off'])
     .default('on')
-    .describe('Whether the controller gives leaderships back to their preferred leaders.'),
+    .describe('Whether the controller moves leadership back to the preferred leaders.'),
   replaceAfterMs: z
     .int()
     .min(5_000)
     .max(2_592_000_000)
     .optional()
-    .describe('A broker that is gone for so long gets its replicas rebuilt on others. Default: never.'),
+    .describe('Rebuild the replicas of a broker elsewhere after it is down for this long. Default: never.'),
   upgrade: z
     .strictObject({
       hold: z
@@ -115,22 +115,22 @@ export const SCHEMA = z.strictObject({
   memory: z
     .string()
     .default('1GiB')
-    .describe('What the broker may take, at least 128MiB: caches, queues and buffers have shares of it.'),
+    .describe('Memory budget, at least 128MiB. It sets the size of caches, queues and buffers.'),
   logLevel: z
     .enum(['debug', 'info', 'warn', 'error'])
     .default('info')
-    .describe('The least important lines that are logged.'),
+    .describe('Lowest level to log: debug, info, warn or error.'),
   insecure: z
     .boolean()
     .default(false)
-    .describe('Allows a public address off this machine: there is no access control yet.'),
+    .describe('Allow a non-loopback public address, although there is no access control yet.'),
   insecureInternal: z
     .boolean()
     .default(false)
-    .describe('Allows an internal address off this machine without a cluster secret.'),
+    .describe('Allow a non-loopback internal address without a cluster secret.'),
 })
 
-/** As the sources give them: each one valid by itself. */
+/** Settings that are valid individually but not yet checked against each other. */
 export type Settings = z.infer<typeof SCHEMA>
 
 /** Every setting, in the order of the documentation. */
@@ -148,7 +148,7 @@ export function configFields(): readonly ConfigField[] {
   }))
 }
 
-/** A text of the environment or the command line as the value that its setting takes; checked later like any other. */
+/** Converts a variable or flag to the type of its setting. Validation happens later. */
 export function valueOfText(path: string, text: string): unknown {
   const schema = SETTINGS.get(path)
   const inner = schema === undefined ? undefined : core(schema)
@@ -162,11 +162,21 @@ export function valueOfText(path: string, text: string): unknown {
   return text
 }
 
-/** The names that an object of settings has; `path` is empty for the top. */
+/** The setting names directly below `path`, which is '' for the top level. */
 export function namesAt(path: string): readonly string[] {
   const start = path === '' ? 0 : path.length + 1
   const below = [...SETTINGS.keys()].filter((each) => path === '' || each.startsWith(`${path}.`))
   return [...new Set(below.map((each) => each.slice(start).split('.')[0] ?? ''))]
+}
+
+/** The value at a dotted path such as 'public.port'. */
+export function valueAt(settings: unknown, path: string): unknown {
+  let value = settings
+  for (const name of path.split('.')) {
+    if (typeof value !== 'object' || value === null) return undefined
+    value = (value as Record<string, unknown>)[name]
+  }
+  return value
 }
 
 const SETTINGS: ReadonlyMap<string, z.ZodType> = new Map(leaves(SCHEMA, ''))
@@ -186,7 +196,7 @@ function defaultText(schema: z.ZodType): string | undefined {
   return text === '' ? undefined : text
 }
 
-/** The schema inside of defaults and optionals. */
+/** Unwraps defaults and optionals. */
 function core(schema: z.ZodType): z.ZodType {
   let inner: unknown = schema
   while (inner instanceof z.ZodDefault || inner instanceof z.ZodPrefault || inner instanceof z.ZodOptional) {

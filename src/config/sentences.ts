@@ -1,10 +1,10 @@
 import type { z } from 'zod'
 import { suggestName } from '../types/did-you-mean.ts'
-import { namesAt } from './schema.ts'
+import { namesAt, valueAt } from './schema.ts'
 
 type Issue = z.core.$ZodIssue
 
-/** The first issue of each setting: a value of another type is compared with bounds that are not meant for it, too. */
+/** Keeps the first issue per setting. After a type error, further issues about bounds would be misleading. */
 export function firstOfEach(issues: readonly Issue[]): Issue[] {
   const seen = new Set<string>()
   return issues.filter(({ path }) => {
@@ -15,7 +15,7 @@ export function firstOfEach(issues: readonly Issue[]): Issue[] {
   })
 }
 
-/** What is wrong with one setting, in a sentence or, for several unknown names, one each. Values of secrets are left out. */
+/** Describes an issue, with one sentence per unknown name. Never includes the value of a secret. */
 export function sentencesOfIssue(issue: Issue, settings: unknown): string[] {
   const path = issue.path.join('.')
   if (issue.code === 'unrecognized_keys') {
@@ -25,17 +25,14 @@ export function sentencesOfIssue(issue: Issue, settings: unknown): string[] {
         `The setting ${path === '' ? name : `${path}.${name}`} is not known${didYouMean(name, known)}.`,
     )
   }
-  const value = issue.path.reduce<unknown>(
-    (at, name) => (at as Record<PropertyKey, unknown> | undefined)?.[name],
-    settings,
-  )
+  const value = valueAt(settings, path)
   if (value === undefined) return [`The setting ${path} is missing.`]
   const isSecret = path.toLowerCase().includes('secret')
   const start = isSecret ? `The setting ${path}` : `The setting ${path} is ${JSON.stringify(value)} but`
   return [`${start} must be ${expectation(issue)}.`]
 }
 
-/** ` (did you mean x?)` when a known name is near, else nothing. */
+/** ` (did you mean x?)` if a known name is similar, otherwise ''. */
 export function didYouMean(name: string, known: readonly string[]): string {
   const suggestion = suggestName(name, known)
   return suggestion === undefined ? '' : ` (did you mean ${suggestion}?)`
@@ -46,7 +43,7 @@ function expectation(issue: Issue): string {
     case 'invalid_type':
       return issue.expected === 'int' ? 'a whole number' : `of type ${issue.expected}`
     case 'too_small':
-      return issue.origin === 'string' ? 'not empty' : `at least ${issue.minimum}`
+      return issue.origin === 'string' ? 'non-empty' : `at least ${issue.minimum}`
     case 'too_big':
       return issue.origin === 'array' ? `a list of at most ${issue.maximum}` : `at most ${issue.maximum}`
     case 'invalid_value':

@@ -9,42 +9,42 @@ export interface ListenAddress {
   readonly port: number
 }
 
-/** A founding broker of the cluster, and where its internal listener is. */
+/** An initial member of the cluster, with its internal address. */
 export interface Seed extends ListenAddress {
   readonly id: BrokerId
 }
 
-/** Takes one sentence about a problem. */
-export type Say = (problem: string) => void
+export type Report = (problem: string) => void
 
 const SECRET_BYTES_MIN = 32
 
 /** Reads `id=host:port`. */
-export function parseSeed(text: string, say: Say): Seed[] {
+export function parseSeed(text: string, report: Report): Seed[] {
   const match = /^([1-9]\d{0,4})=(\[[0-9a-fA-F:.]+\]|[^:\s]+):([1-9]\d{0,4})$/.exec(text)
   const [id, address, portNumber] = [Number(match?.[1]), match?.[2] ?? '', Number(match?.[3])]
   if (match === null || id > 65_535 || portNumber > 65_535) {
-    say(`The seed '${text}' is not of the form id=host:port, for example 1=10.0.0.1:9080.`)
+    report(`The seed '${text}' is not of the form id=host:port, for example 1=10.0.0.1:9080.`)
     return []
   }
   return [{ id: brokerId(id), host: address.replaceAll(/[[\]]/g, ''), port: portNumber }]
 }
 
-/** The key of the cluster, from either setting. What is said of it never shows the secret itself. */
-export function readSecret(settings: Settings, say: Say): Buffer | undefined {
+/** Reads the cluster secret from either setting. Messages never include the secret. */
+export function readSecret(settings: Settings, report: Report): Buffer | undefined {
   const { clusterSecret, clusterSecretFile: file } = settings
   if (clusterSecret !== undefined && file !== undefined)
-    say('Set clusterSecret or clusterSecretFile, not both.')
+    report('Set clusterSecret or clusterSecretFile, not both.')
   let text = clusterSecret
   if (file !== undefined) {
     try {
       const found = statSync(file)
-      // A folder has to be open to others, as /tmp has.
+      // Never suggest chmod 600 for a folder such as /tmp.
       const isOpen = found.isFile() && (found.mode & 0o077) !== 0
-      if (isOpen && process.platform !== 'win32') say(`${file} can be read by others: run chmod 600 ${file}.`)
+      if (isOpen && process.platform !== 'win32')
+        report(`${file} can be read by others: run chmod 600 ${file}.`)
       text = readFileSync(file, 'utf8').trim()
     } catch (error) {
-      say(
+      report(
         `The cluster secret ${file} cannot be read: ${error instanceof Error ? error.message : String(error)}.`,
       )
       return undefined
@@ -52,8 +52,8 @@ export function readSecret(settings: Settings, say: Say): Buffer | undefined {
   }
   if (text === undefined) return undefined
   if (!/^([0-9a-fA-F]{2})+$/.test(text) || text.length < SECRET_BYTES_MIN * 2) {
-    say(
-      `The cluster secret must be at least ${SECRET_BYTES_MIN * 2} hex digits: openssl rand -hex ${SECRET_BYTES_MIN} makes one.`,
+    report(
+      `The cluster secret must be at least ${SECRET_BYTES_MIN * 2} hex digits: openssl rand -hex ${SECRET_BYTES_MIN} generates one.`,
     )
     return undefined
   }

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { CommandError, EXIT } from '../../src/cli/exit-codes.ts'
-import { call, callJson, NoAnswerError, ProblemError } from '../../src/cli/http.ts'
+import { call, callJson, NoResponseError, ProblemError } from '../../src/cli/http.ts'
 import { sendJson, startFakeCluster } from './fake-cluster.ts'
 
 async function failure(promise: Promise<unknown>): Promise<CommandError> {
@@ -42,17 +42,17 @@ describe('call', () => {
     const { url } = await startFakeCluster(t, (_, response) => void response.writeHead(502).end('<html>'))
     assert.equal(
       (await failure(call(url, 'v1/cluster'))).message,
-      'The answer has status 502 and is not from Synod.',
+      'The response has status 502 and is not from Synod.',
     )
   })
 
   test('says where nobody answers, and why', async (t) => {
     const { url } = await startFakeCluster(t, () => undefined)
     const silent = await failure(call(url, 'v1/cluster', { timeoutMs: 20 }))
-    assert.equal(silent.message, `No broker answers at ${url}: it took too long.`)
+    assert.equal(silent.message, `No broker responds at ${url}: timed out.`)
     assert.equal(silent.exitCode, EXIT.unavailable)
     const refused = await failure(call('http://127.0.0.1:2', 'v1/cluster'))
-    assert.equal(refused.message, 'No broker answers at http://127.0.0.1:2: connection refused.')
+    assert.equal(refused.message, 'No broker responds at http://127.0.0.1:2: connection refused.')
     assert.match(refused.hint ?? '', /synod dev/)
   })
 
@@ -61,7 +61,7 @@ describe('call', () => {
       response.writeHead(200, { 'content-length': '100' })
       response.write('{"a":', () => response.destroy())
     })
-    assert.ok((await failure(callJson(url, 'v1/cluster'))) instanceof NoAnswerError)
+    assert.ok((await failure(callJson(url, 'v1/cluster'))) instanceof NoResponseError)
   })
 
   test('keeps a path in the base URL, with or without a slash at its end', async (t) => {

@@ -53,7 +53,7 @@ describe('LineSource', () => {
   test('refuses a line that is no text, instead of changing it, after it gave those before', async () => {
     const source = new LineSource(stream('ä\nb\n', new Uint8Array([0x63, 0xe4]), '\nd\n'))
     assert.deepEqual(await source.take(MANY), ['ä', 'b'])
-    await assert.rejects(source.take(MANY), /^CommandError: Line 3 is no text in UTF-8\.$/)
+    await assert.rejects(source.take(MANY), /^CommandError: Line 3 is not valid UTF-8\.$/)
     const mixed = new LineSource(stream(Buffer.from('a\n\xff\nb', 'latin1')))
     assert.deepEqual(await mixed.take(MANY), ['a'])
     await assert.rejects(mixed.take(MANY), /Line 2/)

@@ -74,7 +74,7 @@ describe('synod', () => {
   test('says that it sends no password, instead of that no broker answers', () => {
     const { code, err } = synod('cluster', '--url', 'https://ada:lovelace@127.0.0.1:2')
     assert.equal(code, EXIT.usage)
-    assert.match(err, /send no user and password/)
+    assert.match(err, /user and password in the URL are not supported/)
   })
 
   test('ends with 69 when no broker answers', () => {
@@ -82,7 +82,7 @@ describe('synod', () => {
     assert.equal(code, EXIT.unavailable)
     assert.match(
       err,
-      /^synod: No broker answers at http:\/\/127\.0\.0\.1:2: connection refused\.\nStart a cluster with/,
+      /^synod: No broker responds at http:\/\/127\.0\.0\.1:2: connection refused\.\nStart a cluster with/,
     )
   })
 })

@@ -16,10 +16,10 @@ describe('asCommandError', () => {
   test('names a host to listen on that is unknown or of another machine', async () => {
     const [code, sentence] = await failureAt('no-such-host.invalid')
     assert.equal(code, EXIT.unavailable)
-    assert.match(sentence, /^The host 'no-such-host\.invalid' to listen on is not known \(E\w+\)\.$/)
+    assert.match(sentence, /^Cannot resolve the listen host 'no-such-host\.invalid' \(E\w+\)\.$/)
     assert.deepEqual(await failureAt('192.0.2.1'), [
       EXIT.unavailable,
-      '192.0.2.1 is no address of this machine.',
+      '192.0.2.1 is not an address of this machine.',
     ])
   })
 })

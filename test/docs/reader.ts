@@ -63,7 +63,7 @@ export class Reader {
 
   async #start(snippet: Snippet): Promise<void> {
     const started = this.#spawn(snippet.code)
-    await eventually(() => assert.match(started.said(), /Ctrl-C stops everything/, started.complaints()), {
+    await eventually(() => assert.match(started.said(), /Ctrl-C stops the cluster/, started.complaints()), {
       timeoutMs: ANSWER_TIMEOUT_MS,
     })
     this.#brokers = [...started.said().matchAll(BROKER)].map(([, id, port, pid]) => {

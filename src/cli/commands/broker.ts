@@ -2,11 +2,10 @@ import type { Command } from 'commander'
 import { call, callJson } from '../http.ts'
 import { bytesText, table } from '../output.ts'
 import type { Output } from '../output.ts'
-import { withClientOptions } from './client-options.ts'
+import { wholeNumber, withClientOptions } from './client-options.ts'
 import type { ClientOptions } from './client-options.ts'
 import { waitFor } from './operation.ts'
-import type { OperationAnswer, WaitOptions } from './operation.ts'
-import { wholeNumber } from '../whole-number.ts'
+import type { OperationJson, WaitOptions } from './operation.ts'
 
 interface BrokerAnswer {
   readonly id: string
@@ -23,24 +22,24 @@ interface BrokerAnswer {
 export function addCommand(program: Command, output: Output): void {
   const broker = program.command('broker').description('list, drain and remove brokers')
 
-  withClientOptions(broker.command('list').description('list the brokers with what they hold')).action(
+  withClientOptions(broker.command('list').description('list the brokers and their load')).action(
     (options: ClientOptions) => list(options, output),
   )
   withClientOptions(
     broker
       .command('drain')
-      .description('move everything off a broker, which stays a member')
-      .argument('<broker>', 'its id', wholeNumber)
-      .option('--undo', 'let a drained broker hold replicas again')
-      .option('--wait', 'wait until it holds nothing'),
+      .description('move all replicas off a broker and keep it in the cluster')
+      .argument('<broker>', 'broker id', wholeNumber)
+      .option('--undo', 'allow replicas on a drained broker again')
+      .option('--wait', 'wait until the broker is empty'),
   ).action((id: number, options: WaitOptions & { undo?: boolean }) => drain(id, options, output))
   withClientOptions(
     broker
       .command('remove')
-      .description('move everything off a broker and remove it from the cluster')
-      .argument('<broker>', 'its id', wholeNumber)
-      .option('--force', 'it is gone for good: go on from the other copies')
-      .option('--wait', 'wait until it is no member any more'),
+      .description('move all replicas off a broker and remove it from the cluster')
+      .argument('<broker>', 'broker id', wholeNumber)
+      .option('--force', 'the broker is permanently lost: rebuild its replicas from the other copies')
+      .option('--wait', 'wait until the broker is removed'),
   ).action((id: number, options: WaitOptions & { force?: boolean }) => remove(id, options, output))
 }
 
@@ -58,7 +57,7 @@ async function list(options: ClientOptions, output: Output): Promise<void> {
     broker.diskFreeBytes === undefined ? '' : bytesText(broker.diskFreeBytes),
     broker.lag === undefined ? '' : String(broker.lag.slots),
   ])
-  const header = ['broker', 'url', 'state', 'membership', 'domain', 'leads', 'holds', 'free', 'behind']
+  const header = ['broker', 'url', 'state', 'membership', 'domain', 'leaders', 'replicas', 'free', 'lag']
   output.line(table(header, rows))
 }
 
@@ -73,10 +72,10 @@ async function drain(id: number, options: WaitOptions & { undo?: boolean }, outp
     )
     return
   }
-  await waitFor(await callJson<OperationAnswer>(options.url, path, { method: 'POST' }), options, output)
+  await waitFor(await callJson<OperationJson>(options.url, path, { method: 'POST' }), options, output)
 }
 
 async function remove(id: number, options: WaitOptions & { force?: boolean }, output: Output): Promise<void> {
   const path = `v1/brokers/${id}${options.force === true ? '?force=true' : ''}`
-  await waitFor(await callJson<OperationAnswer>(options.url, path, { method: 'DELETE' }), options, output)
+  await waitFor(await callJson<OperationJson>(options.url, path, { method: 'DELETE' }), options, output)
 }

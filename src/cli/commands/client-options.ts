@@ -2,7 +2,7 @@ import type { Command } from 'commander'
 import { InvalidArgumentError, Option } from 'commander'
 import { DEFAULT_URL } from '../http.ts'
 
-/** What every command that talks to a cluster takes. */
+/** Options of every command that calls a cluster. */
 export interface ClientOptions {
   readonly url: string
   readonly json?: boolean
@@ -16,16 +16,27 @@ export function withClientOptions(command: Command): Command {
         .default(DEFAULT_URL)
         .argParser(brokerUrl),
     )
-    .option('--json', 'print JSON for programs')
+    .option('--json', 'print JSON')
 }
 
-/** `localhost:8080` will do, as for curl. */
+/** The scheme is optional, as in curl. */
 function brokerUrl(text: string): string {
   const url = text.includes('://') ? text : `http://${text}`
   if (!/^https?:\/\//i.test(url) || !URL.canParse(url))
-    throw new InvalidArgumentError(`It is a URL such as ${DEFAULT_URL}.`)
-  // `fetch` takes none, and what it says would read as if no broker answered.
+    throw new InvalidArgumentError(`Expected a URL such as ${DEFAULT_URL}.`)
+  // `fetch` rejects credentials with an error that would look like an unreachable broker.
   if (new URL(url).username !== '' || new URL(url).password !== '')
-    throw new InvalidArgumentError('Commands send no user and password: name a broker that asks for none.')
+    throw new InvalidArgumentError('A user and password in the URL are not supported.')
   return url
+}
+
+export function wholeNumber(text: string): number {
+  if (!/^\d{1,9}$/.test(text)) throw new InvalidArgumentError(`'${text}' is not a whole number.`)
+  return Number(text)
+}
+
+export function retrySecondsOption(): Option {
+  return new Option('--retry-seconds <count>', 'how long to retry while the cluster is unavailable')
+    .argParser(wholeNumber)
+    .default(30)
 }

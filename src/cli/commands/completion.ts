@@ -5,11 +5,11 @@ import type { Shell } from '../completion/scripts.ts'
 import { completionNodes } from '../completion/tree.ts'
 import type { Output } from '../output.ts'
 
-/** The program has to hold all its commands when this one runs. */
+/** All other commands must be added to the program before this one runs. */
 export function addCommand(program: Command, output: Output): void {
   program
     .command('completion')
-    .description('print a script with which a shell completes commands and options')
-    .addArgument(new Argument('<shell>', 'the shell that is to run it').choices(SHELLS))
+    .description('print a shell completion script')
+    .addArgument(new Argument('<shell>', 'your shell').choices(SHELLS))
     .action((shell: Shell) => output.line(completionScript(shell, completionNodes(program)).trimEnd()))
 }

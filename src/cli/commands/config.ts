@@ -1,7 +1,7 @@
 import type { Command } from 'commander'
 import { loadConfig } from '../../config.ts'
 import type { ConfigSource, LoadedConfig } from '../../config.ts'
-import { configFields } from '../../config/schema.ts'
+import { configFields, valueAt } from '../../config/schema.ts'
 import type { ConfigField } from '../../config/schema.ts'
 import { table } from '../output.ts'
 import type { Output } from '../output.ts'
@@ -13,10 +13,8 @@ interface PrintOptions {
   readonly json?: boolean
 }
 
-/** A setting as a broker would have it. */
 interface Shown {
   readonly setting: string
-  /** Undefined when it has none. */
   readonly value: unknown
   readonly source: ConfigSource
   /** The file, variable or option that it came from. */
@@ -27,9 +25,8 @@ export function addCommand(program: Command, output: Output): void {
   const config = program.command('config').description('show the settings of a broker')
   const command = config
     .command('print')
-    .description('show each setting as `synod serve` would have it here, and where it came from')
-    .option('--config <file>', 'settings as YAML or JSON; flags and SYNOD_… variables go before it')
-    .option('--json', 'print JSON for programs')
+    .description('show the settings that `synod serve` would use, and the source of each')
+    .option('--json', 'print JSON')
   const flags = addConfigFlags(command)
   command.action((options: PrintOptions) => {
     let loaded: LoadedConfig
@@ -50,11 +47,9 @@ function shownOf(
 ): Shown {
   const source = sources.get(field.path) ?? 'default'
   const names = { flag: field.flag, environment: field.variable, file, default: undefined }
-  // The one default that depends on another setting.
+  // This default depends on the broker id.
   const all = { ...settings, failureDomain: config.failureDomain }
-  const value = field.path
-    .split('.')
-    .reduce<unknown>((at, name) => (at as Record<string, unknown> | undefined)?.[name], all)
+  const value = valueAt(all, field.path)
   const isSecret = field.path === 'clusterSecret' && value !== undefined
   return { setting: field.path, value: isSecret ? '(hidden)' : value, source, from: names[source] }
 }

@@ -1,5 +1,4 @@
 import { resolve } from 'node:path'
-import { Option } from 'commander'
 import type { Command } from 'commander'
 import { lockFolder } from '../dev/folder-lock.ts'
 import { forgetBroker, prepareCluster } from '../dev/prepare.ts'
@@ -14,7 +13,7 @@ import { localUrl } from '../http.ts'
 import type { Output } from '../output.ts'
 import { foregroundStopSignals } from '../signals.ts'
 import { asCommandError } from '../start-failure.ts'
-import { wholeNumber } from '../whole-number.ts'
+import { wholeNumber } from './client-options.ts'
 
 interface DevOptions extends BrokerOptions {
   readonly brokers?: number
@@ -27,30 +26,30 @@ interface DevOptions extends BrokerOptions {
 const RESTART_DELAY_MS = 5_000
 const KILL_AFTER_MS = 10_000
 const READY_TIMEOUT_MS = 30_000
-const PATIENCE_MS = 10_000
+const SLOW_START_MS = 10_000
 const SECOND_SIGNAL_AFTER_MS = 500
 
 export function addCommand(program: Command, output: Output): void {
   program
     .command('dev')
-    .description('run a whole cluster on this machine, each broker a process of its own')
+    .description('run a cluster on this machine, with one process per broker')
     .option(
       '--brokers <count>',
-      'number of brokers; more than there are adds new ones (default: 3)',
+      'number of brokers; a higher number adds brokers to an existing cluster (default: 3)',
       wholeNumber,
     )
     .option(
       '--port <port>',
-      'public port of the first broker, the next ones follow; 0: any free ones (default: 8080)',
+      'first of the consecutive public ports; 0 picks free ports (default: 8080)',
       wholeNumber,
     )
-    .addOption(new Option('--host <host>', 'address that clients reach').default('127.0.0.1'))
-    .option('--data <folder>', 'where the cluster lives', './data')
-    .option('--memory <size>', 'what each broker may take, as 512MiB (default: 1GiB)')
-    .option('--allowed-origins <list>', 'origins of web pages that may call, besides those on this machine')
+    .option('--host <host>', 'address to listen on for clients', '127.0.0.1')
+    .option('--data <folder>', 'data folder of the cluster', './data')
+    .option('--memory <size>', 'memory budget per broker, such as 512MiB (default: 1GiB)')
+    .option('--allowed-origins <list>', 'browser origins to allow in addition to localhost')
     .option('--any-origin-topics <list>', 'topics that every web page may write and read', 'demo')
-    .option('--json', 'print JSON lines for programs')
-    .option('--no-restart', 'leave a broker that ended as it is')
+    .option('--json', 'print JSON lines')
+    .option('--no-restart', 'do not restart brokers that exit')
     .action(async (options: DevOptions) => {
       try {
         await dev(options, output)
@@ -60,23 +59,23 @@ export function addCommand(program: Command, output: Output): void {
     })
 }
 
-/** Runs until Ctrl-C or SIGTERM. Whatever is between throws after all brokers are stopped. */
+/** Runs until Ctrl-C or SIGTERM. An error is thrown only after all brokers have stopped. */
 async function dev(options: DevOptions, output: Output): Promise<void> {
   const folder = resolve(options.data)
   const lock = await lockFolder(folder)
   try {
     const { cluster, notes } = await prepareCluster(folder, options)
     notes.forEach((text) => output.note(text))
-    const teller = options.json === true ? jsonTeller(output) : textTeller(output, options)
+    const reporter = options.json === true ? jsonReporter(output) : textReporter(output, options)
     const supervisor = new Supervisor(brokerSpecs(folder, cluster, options), {
       restartDelayMs: options.restart ? RESTART_DELAY_MS : undefined,
       killAfterMs: KILL_AFTER_MS,
       onEvent: (event) => {
         if (event.kind === 'removed') forgetBroker(folder, event.id)
-        teller.event(event, supervisor.running)
+        reporter.event(event, supervisor.running)
       },
     })
-    const stopAsked = stopRequest(() => supervisor.kill())
+    const stopRequested = stopRequest(() => supervisor.kill())
     const slowStart = watchSlowStart({
       urls: new Map(
         cluster.brokers.map(({ id, publicPort }) => [
@@ -84,28 +83,28 @@ async function dev(options: DevOptions, output: Output): Promise<void> {
           localUrl({ host: options.host, port: publicPort }),
         ]),
       ),
-      afterMs: PATIENCE_MS,
+      afterMs: SLOW_START_MS,
       everyMs: 1_000,
-      tell: (sentence) => output.note(sentence),
+      report: (sentence) => output.note(sentence),
     })
     try {
-      const isUp = await Promise.race([bringUp(supervisor), stopAsked.then(() => false)]).finally(() =>
+      const isUp = await Promise.race([bringUp(supervisor), stopRequested.then(() => false)]).finally(() =>
         slowStart.stop(),
       )
       if (isUp) {
-        teller.ready(supervisor.running)
+        reporter.ready(supervisor.running)
         const watch = watchCluster(() => supervisor.running.map(({ url }) => url), {
           everyMs: 1_000,
-          onChange: (change) => teller.change(change),
+          onChange: (change) => reporter.change(change),
         })
-        await stopAsked
+        await stopRequested
         watch.stop()
       }
-      teller.stopping()
+      reporter.stopping()
     } finally {
       await supervisor.stop()
     }
-    teller.stopped()
+    reporter.stopped()
   } finally {
     await lock.release()
   }
@@ -117,13 +116,13 @@ async function bringUp(supervisor: Supervisor): Promise<boolean> {
   return true
 }
 
-/** Resolves at the first wish to stop; the second one ends everything at once. */
+/** Resolves on the first stop signal and calls `onSecond` on later ones. */
 function stopRequest(onSecond: () => void): Promise<void> {
   let firstAtMs: number | undefined
   return new Promise((asked) => {
     for (const signal of foregroundStopSignals()) {
       process.on(signal, () => {
-        // Ctrl-C may come twice at once: from the terminal, and passed on by npm.
+        // One Ctrl-C can arrive twice: from the terminal, and forwarded by npm.
         if (firstAtMs !== undefined && performance.now() - firstAtMs > SECOND_SIGNAL_AFTER_MS) onSecond()
         firstAtMs ??= performance.now()
         asked()
@@ -132,7 +131,7 @@ function stopRequest(onSecond: () => void): Promise<void> {
   })
 }
 
-interface Teller {
+interface Reporter {
   ready(running: readonly RunningProcess[]): void
   event(event: BrokerEvent, running: readonly RunningProcess[]): void
   change(change: string): void
@@ -140,49 +139,49 @@ interface Teller {
   stopped(): void
 }
 
-/** Each line is an object; those with `brokers` hold the processes that run now. */
-function jsonTeller(output: Output): Teller {
+/** Prints one JSON object per line. `brokers` lists the running processes. */
+function jsonReporter(output: Output): Reporter {
   let isReady = false
-  const say = (line: object): void => output.line(JSON.stringify(line))
+  const report = (line: object): void => output.line(JSON.stringify(line))
   return {
     ready(brokers) {
       isReady = true
-      say({ ready: true, brokers })
+      report({ ready: true, brokers })
     },
     event(event, brokers) {
-      if (isReady) say({ event: event.kind, id: event.id, pid: event.pid, brokers })
+      if (isReady) report({ event: event.kind, id: event.id, pid: event.pid, brokers })
     },
     change(change) {
-      say({ event: 'changed', change })
+      report({ event: 'changed', change })
     },
     stopping() {
-      say({ event: 'stopping' })
+      report({ event: 'stopping' })
     },
     stopped() {
-      say({ event: 'stopped' })
+      report({ event: 'stopped' })
     },
   }
 }
 
-function textTeller(output: Output, options: DevOptions): Teller {
+function textReporter(output: Output, options: DevOptions): Reporter {
   let isReady = false
-  const say = (text: string): void => output.line(`${new Date().toLocaleTimeString('en-GB')}  ${text}`)
+  const report = (text: string): void => output.line(`${new Date().toLocaleTimeString('en-GB')}  ${text}`)
   return {
     ready(running) {
       isReady = true
       output.line(welcomeText(running, options.data))
     },
     event(event) {
-      // What happens before that is told by the command's own success or failure.
+      // During startup, the command's own success or failure reports these events.
       if (!isReady) return
-      if (event.kind === 'ready') return say(`broker ${event.id} is back (pid ${event.pid})`)
+      if (event.kind === 'ready') return report(`broker ${event.id} is back (pid ${event.pid})`)
       if (event.kind === 'removed')
-        return say(`broker ${event.id} (pid ${event.pid}) was removed from the cluster`)
-      const next = options.restart ? `; it is started again in ${RESTART_DELAY_MS / 1_000} s` : ''
-      say(`broker ${event.id} (pid ${event.pid}) has ended: ${event.reason}${next}`)
+        return report(`broker ${event.id} (pid ${event.pid}) was removed from the cluster`)
+      const next = options.restart ? `; restarting it in ${RESTART_DELAY_MS / 1_000} s` : ''
+      report(`broker ${event.id} (pid ${event.pid}) stopped: ${event.reason}${next}`)
     },
-    change: say,
-    stopping: () => say('stopping the brokers; Ctrl-C again kills them'),
-    stopped: () => say(`stopped; the data stays in ${options.data}`),
+    change: report,
+    stopping: () => report('stopping the brokers; press Ctrl-C again to kill them'),
+    stopped: () => report(`stopped; the data stays in ${options.data}`),
   }
 }

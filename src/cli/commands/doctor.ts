@@ -1,33 +1,30 @@
 import type { Command } from 'commander'
 import { loadConfig } from '../../config.ts'
 import type { BrokerConfig } from '../../config.ts'
-import { outColors } from '../colors.ts'
-import { judgeCluster } from '../doctor/cluster.ts'
+import { checkCluster } from '../doctor/cluster.ts'
 import { ok, problem, warning } from '../doctor/finding.ts'
 import type { Finding } from '../doctor/finding.ts'
-import { askItself, brokerAt, lookAtCluster, lookAtPartitions } from '../doctor/look.ts'
+import { probeReadiness, brokerAt, probeCluster, probePartitions } from '../doctor/probe.ts'
 import { checkDisk, checkFolder, checkNode, checkPort } from '../doctor/machine.ts'
-import { judgePartitions } from '../doctor/partitions.ts'
+import { checkPartitions } from '../doctor/partitions.ts'
 import { CommandError, EXIT } from '../exit-codes.ts'
-import { localUrl, NoAnswerError } from '../http.ts'
-import { countText } from '../output.ts'
+import { localUrl, NoResponseError } from '../http.ts'
+import { countText, outColors } from '../output.ts'
 import type { Output } from '../output.ts'
 import { withClientOptions } from './client-options.ts'
 import type { ClientOptions } from './client-options.ts'
-import { addConfigFlags } from './serve.ts'
+import { addConfigFlags, type ConfigFlags } from './serve.ts'
 
 interface DoctorOptions extends ClientOptions {
   readonly config?: string
 }
 
-type Flags = Readonly<Record<string, string | boolean | undefined>>
-
 export function addCommand(program: Command, output: Output): void {
   const command = withClientOptions(
     program
       .command('doctor')
-      .description('look at this machine, the settings of a broker and the cluster for what is wrong'),
-  ).option('--config <file>', 'the settings that the broker is started with, as for serve')
+      .description('check this machine, the broker settings and the cluster for problems'),
+  )
   const flags = addConfigFlags(command)
   command.action(async (options: DoctorOptions) => {
     const isUrlNamed = command.getOptionValueSource('url') !== 'default'
@@ -35,23 +32,23 @@ export function addCommand(program: Command, output: Output): void {
   })
 }
 
-/** Tells each finding as it comes. Ends with `refused` when something does not work. */
+/** Prints each finding as soon as it is known. Exits with `refused` if there is a problem. */
 async function examine(
   options: DoctorOptions,
-  flags: Flags,
+  flags: ConfigFlags,
   isUrlNamed: boolean,
   output: Output,
 ): Promise<void> {
   const findings: Finding[] = []
-  const tell = (found: readonly Finding[]): void => {
+  const report = (found: readonly Finding[]): void => {
     findings.push(...found)
     if (options.json !== true) for (const finding of found) output.line(textOf(finding))
   }
-  tell([checkNode(process.versions.node), checkClock(Date.now())])
+  report([checkNode(process.versions.node), checkClock(Date.now())])
   const { config, isNamed, found } = settingsOf(options, flags)
-  tell(found)
-  if (config !== undefined) tell(await examineMachine(config, isNamed ? config.brokerId : undefined))
-  tell(await examineCluster(options.url, isUrlNamed))
+  report(found)
+  if (config !== undefined) report(await examineMachine(config, isNamed ? config.brokerId : undefined))
+  report(await examineCluster(options.url, isUrlNamed))
   if (options.json === true) output.line(JSON.stringify(findings))
   const problems = findings.filter(({ level }) => level === 'problem')
   const warnings = findings.filter(({ level }) => level === 'warning')
@@ -62,21 +59,21 @@ async function examine(
     )
   if (options.json !== true)
     output.line(
-      warnings.length === 0 ? 'All is well.' : `No problem, ${countText(warnings.length, 'warning')}.`,
+      warnings.length === 0 ? 'All checks passed.' : `No problems, ${countText(warnings.length, 'warning')}.`,
     )
 }
 
-/** Brokers' own clocks are compared with this one. */
+/** The local clock is the reference for the brokers' clocks, so it must be plausible. */
 function checkClock(nowMs: number): Finding {
   const time = new Date(nowMs).toISOString()
-  if (nowMs >= Date.UTC(2026, 0, 1)) return ok('clock', `It is ${time} by this machine.`)
-  return problem('clock', `It is ${time} by this machine, which is in the past.`, 'Set the clock, by NTP.')
+  if (nowMs >= Date.UTC(2026, 0, 1)) return ok('clock', `The local clock shows ${time}.`)
+  return problem('clock', `The local clock shows ${time}, which is in the past.`, 'Set the clock with NTP.')
 }
 
-/** Without an id of its own in any source it is about this machine in general: then any id will do. */
+/** If no broker id is configured, the checks apply to the machine in general and use a placeholder id. */
 function settingsOf(
   options: DoctorOptions,
-  flags: Flags,
+  flags: ConfigFlags,
 ): {
   readonly config: BrokerConfig | undefined
   readonly isNamed: boolean
@@ -92,19 +89,11 @@ function settingsOf(
       env: process.env,
       flags: isNamed ? flags : { ...flags, brokerId: '1' },
     })
-    return {
-      config,
-      isNamed,
-      found: [
-        ok(
-          'settings',
-          isNamed ? 'The settings fit together.' : 'No broker is named: its defaults are looked at.',
-        ),
-      ],
-    }
+    const sentence = isNamed ? 'The settings are valid.' : 'No broker id is set. Checking the defaults.'
+    return { config, isNamed, found: [ok('settings', sentence)] }
   } catch (error) {
     const sentences = (error instanceof Error ? error.message : String(error)).split('\n')
-    const todo = 'Change it there; synod serve --help lists all settings.'
+    const todo = 'Correct the setting. `synod serve --help` lists all settings.'
     const found = sentences.map((sentence) => problem('settings', sentence, todo))
     return { config: undefined, isNamed, found }
   }
@@ -112,7 +101,7 @@ function settingsOf(
 
 async function examineMachine(config: BrokerConfig, named: number | undefined): Promise<readonly Finding[]> {
   const answering = await brokerAt(localUrl(config.public))
-  // Another broker that listens there keeps this one from its start, as any other program would.
+  // A different broker on this port blocks the start like any other program.
   const broker = named === undefined || answering === String(named) ? answering : undefined
   return [
     ...(await checkFolder(config.dataFolder, named)),
@@ -122,17 +111,17 @@ async function examineMachine(config: BrokerConfig, named: number | undefined): 
   ]
 }
 
-/** A cluster that nobody named need not be there. */
+/** An unreachable cluster is only a warning if the user gave no URL. */
 async function examineCluster(url: string, isUrlNamed: boolean): Promise<readonly Finding[]> {
   try {
-    const cluster = await lookAtCluster(url)
-    const partitions = await lookAtPartitions(url)
-    return [...judgeCluster(cluster), ...judgePartitions(partitions, cluster.brokers.length)]
+    const cluster = await probeCluster(url)
+    const partitions = await probePartitions(url)
+    return [...checkCluster(cluster), ...checkPartitions(partitions, cluster.brokers.length)]
   } catch (error) {
     if (!(error instanceof CommandError)) throw error
-    const reason = error instanceof NoAnswerError ? undefined : (await askItself(url)).reason
-    const todo = reason ?? error.hint ?? 'Look at the log of the broker there.'
-    const isExpected = error instanceof NoAnswerError && !isUrlNamed
+    const reason = error instanceof NoResponseError ? undefined : (await probeReadiness(url)).reason
+    const todo = reason ?? error.hint ?? "Check that broker's log."
+    const isExpected = error instanceof NoResponseError && !isUrlNamed
     return [(isExpected ? warning : problem)('cluster', error.message, todo)]
   }
 }

@@ -1,15 +1,16 @@
 import { setTimeout as delay } from 'node:timers/promises'
-import { SingleBar } from 'cli-progress'
 import { InvalidArgumentError } from 'commander'
 import type { Command } from 'commander'
 import { CommandError, EXIT } from '../exit-codes.ts'
-import { callJson, isTransient } from '../http.ts'
+import { callJson } from '../http.ts'
+import { progressBar } from '../progress-bar.ts'
+import { isTransient } from '../retry.ts'
 import { table } from '../output.ts'
 import type { Output } from '../output.ts'
 import { withClientOptions } from './client-options.ts'
 import type { ClientOptions } from './client-options.ts'
 
-export interface OperationAnswer {
+export interface OperationJson {
   readonly id: string
   readonly kind: string
   readonly state: 'running' | 'done' | 'failed' | 'cancelled'
@@ -24,55 +25,52 @@ export interface OperationAnswer {
   readonly problem?: string
 }
 
-/** What the commands that start an operation take as well. */
+/** Options of the commands that start an operation. */
 export interface WaitOptions extends ClientOptions {
   readonly wait?: boolean
 }
 
-const LOOK_EVERY_MS = 500
-/** So long nobody may answer while an operation is waited for. */
+const POLL_INTERVAL_MS = 500
+/** Stop waiting for an operation if no broker responds for this long. */
 const SILENCE_MS_MAX = 30_000
-/** A broker that takes longer to answer counts as silent: the next one is asked. */
-const ANSWER_MS_MAX = 5_000
+/** After this timeout, the next broker is polled. */
+const POLL_TIMEOUT_MS = 5_000
 
 export function addCommand(program: Command, output: Output): void {
   const operation = program
     .command('operation')
-    .description('look at long changes, wait for them, cancel them')
+    .description('list, wait for and cancel long-running operations')
 
-  withClientOptions(operation.command('list').description('list long changes, the newest first')).action(
+  withClientOptions(operation.command('list').description('list operations, newest first')).action(
     (options: ClientOptions) => list(options, output),
   )
-  withClientOptions(
-    operation.command('show').description('show a long change').argument('<operation>', 'its id', idOf),
-  ).action(async (id: string, options: ClientOptions) => show(await find(id, options), options, output))
-  withClientOptions(
-    operation
-      .command('wait')
-      .description('wait until a long change has ended')
-      .argument('<operation>', 'its id', idOf),
-  ).action(async (id: string, options: ClientOptions) =>
+  const withId = (name: string, description: string): Command =>
+    withClientOptions(
+      operation.command(name).description(description).argument('<operation>', 'operation id', idOf),
+    )
+  withId('show', 'show an operation').action(async (id: string, options: ClientOptions) =>
+    show(await find(id, options), options, output),
+  )
+  withId('wait', 'wait until an operation ends').action(async (id: string, options: ClientOptions) =>
     waitFor(await find(id, options), { ...options, wait: true }, output),
   )
-  withClientOptions(
-    operation.command('cancel').description('call a long change off').argument('<operation>', 'its id', idOf),
-  ).action(async (id: string, options: ClientOptions) => {
+  withId('cancel', 'cancel an operation').action(async (id: string, options: ClientOptions) => {
     const path = `v1/operations/${id}/cancel`
-    show(await callJson<OperationAnswer>(options.url, path, { method: 'POST' }), options, output)
+    show(await callJson<OperationJson>(options.url, path, { method: 'POST' }), options, output)
   })
 }
 
 function idOf(text: string): string {
   if (/^op\d{1,10}$/.test(text)) return text
-  throw new InvalidArgumentError('It is an id such as op7; `synod operation list` shows them.')
+  throw new InvalidArgumentError('Expected an id such as op7. `synod operation list` shows the ids.')
 }
 
-function find(id: string, options: ClientOptions): Promise<OperationAnswer> {
-  return callJson<OperationAnswer>(options.url, `v1/operations/${id}`)
+function find(id: string, options: ClientOptions): Promise<OperationJson> {
+  return callJson<OperationJson>(options.url, `v1/operations/${id}`)
 }
 
 async function list(options: ClientOptions, output: Output): Promise<void> {
-  const { items } = await callJson<{ items: readonly OperationAnswer[] }>(options.url, 'v1/operations')
+  const { items } = await callJson<{ items: readonly OperationJson[] }>(options.url, 'v1/operations')
   if (options.json === true) return output.line(JSON.stringify(items))
   if (items.length === 0) return output.line('There are no operations.')
   const rows = items.map((operation) => [
@@ -83,33 +81,29 @@ async function list(options: ClientOptions, output: Output): Promise<void> {
     `${operation.stepsDone}/${operation.stepsTotal}`,
     operation.startedAt,
   ])
-  output.line(table(['operation', 'kind', 'of', 'state', 'steps', 'started'], rows))
+  output.line(table(['operation', 'kind', 'target', 'state', 'steps', 'started'], rows))
 }
 
-function show(operation: OperationAnswer, options: ClientOptions, output: Output): void {
+function show(operation: OperationJson, options: ClientOptions, output: Output): void {
   output.line(options.json === true ? JSON.stringify(operation) : operationText(operation))
 }
 
-function subjectText({ topic, partition, replicas, broker }: OperationAnswer): string {
+function subjectText({ topic, partition, replicas, broker }: OperationJson): string {
   if (broker !== undefined) return `broker ${broker}`
   return `partition ${partition} of ${topic} to ${replicas?.join(', ')}`
 }
 
-function operationText(operation: OperationAnswer): string {
+function operationText(operation: OperationJson): string {
   const { id, kind, state, stepsDone, stepsTotal, problem } = operation
   const reason = problem === undefined ? '' : `: ${problem}`
   return `${id} (${kind}, ${subjectText(operation)}) is ${state}, ${stepsDone} of ${stepsTotal} steps${reason}`
 }
 
 /**
- * Tells of an operation that was started; with --wait until it has ended. Exit codes: `refused` when it failed or was
- * cancelled, `unavailable` when nobody answers any more.
+ * Prints a started operation or, with --wait, its result. Exit codes: `refused` if the operation failed or was
+ * cancelled, `unavailable` if the brokers stop responding.
  */
-export async function waitFor(
-  operation: OperationAnswer,
-  options: WaitOptions,
-  output: Output,
-): Promise<void> {
+export async function waitFor(operation: OperationJson, options: WaitOptions, output: Output): Promise<void> {
   if (options.wait !== true) {
     show(operation, options, output)
     if (options.json !== true) output.note(`Follow it with: synod operation wait ${operation.id}`)
@@ -117,42 +111,43 @@ export async function waitFor(
   }
   const ended = await untilEnded(operation, options, output)
   if (options.json === true || ended.state === 'done') show(ended, options, output)
-  if (ended.state !== 'done') throw new CommandError(EXIT.refused, `${operationText(ended)}`)
+  if (ended.state !== 'done') throw new CommandError(EXIT.refused, operationText(ended))
 }
 
 async function untilEnded(
-  operation: OperationAnswer,
+  operation: OperationJson,
   options: ClientOptions,
   output: Output,
-): Promise<OperationAnswer> {
+): Promise<OperationJson> {
   const urls = operation.state === 'running' ? await brokerUrls(options) : []
-  const bar = progressBar(operation)
+  const bar = progressBar(`${operation.kind} {bar} {value}/{total}`, operation.stepsTotal)
+  bar?.update(operation.stepsDone)
   let seen = operation
   let heardAtMs = performance.now()
-  let told: string | undefined
+  let reported: string | undefined
   let turn = 0
   let failures = 0
   try {
     while (seen.state === 'running') {
-      await delay(LOOK_EVERY_MS)
+      await delay(POLL_INTERVAL_MS)
       try {
         seen = await callJson(urls[turn % urls.length]!, `v1/operations/${operation.id}`, {
-          timeoutMs: ANSWER_MS_MAX,
+          timeoutMs: POLL_TIMEOUT_MS,
         })
         heardAtMs = performance.now()
         failures = 0
       } catch (error) {
         if (!isTransient(error) || performance.now() - heardAtMs > SILENCE_MS_MAX) throw error
         turn++
-        if (++failures === urls.length) output.note(`${error.message} Trying again.`)
+        if (++failures === urls.length) output.note(`${error.message} Retrying.`)
       }
       bar?.update(seen.stepsDone)
-      if (seen.state === 'running' && seen.problem !== undefined && seen.problem !== told) {
+      if (seen.state === 'running' && seen.problem !== undefined && seen.problem !== reported) {
         bar?.stop()
         output.note(seen.problem)
         bar?.start(seen.stepsTotal, seen.stepsDone)
       }
-      told = seen.problem
+      reported = seen.problem
     }
   } finally {
     bar?.stop()
@@ -160,24 +155,15 @@ async function untilEnded(
   return seen
 }
 
-/** Whom to ask, the broker that was named first: it may be the very one that is removed, and stops before it is asked again. */
+/** The brokers to poll, starting with --url. The others are needed if the operation removes that broker. */
 async function brokerUrls({ url }: ClientOptions): Promise<readonly string[]> {
   try {
     const { items } = await callJson<{ items: readonly { url: string }[] }>(url, 'v1/brokers', {
-      timeoutMs: ANSWER_MS_MAX,
+      timeoutMs: POLL_TIMEOUT_MS,
     })
     return [url, ...items.map((broker) => broker.url)]
   } catch (error) {
     if (isTransient(error)) return [url]
     throw error
   }
-}
-
-/** Only where a person watches. */
-function progressBar({ kind, stepsDone, stepsTotal }: OperationAnswer): SingleBar | undefined {
-  if (!process.stderr.isTTY) return undefined
-  const format = `${kind} {bar} {value}/{total}`
-  const bar = new SingleBar({ format, stream: process.stderr, clearOnComplete: true, hideCursor: true })
-  bar.start(stepsTotal, stepsDone)
-  return bar
 }

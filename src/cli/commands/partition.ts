@@ -3,41 +3,34 @@ import type { Command } from 'commander'
 import { CommandError, EXIT } from '../exit-codes.ts'
 import { callJson } from '../http.ts'
 import type { Output } from '../output.ts'
-import { wholeNumber } from '../whole-number.ts'
-import { withClientOptions } from './client-options.ts'
+import { wholeNumber, withClientOptions } from './client-options.ts'
 import { waitFor } from './operation.ts'
-import type { OperationAnswer, WaitOptions } from './operation.ts'
-import { topicPath } from './topic-answer.ts'
+import type { OperationJson, WaitOptions } from './operation.ts'
+import { topicPath } from '../topic-api.ts'
 
 interface MoveOptions extends WaitOptions {
   readonly leader?: number
   readonly replicas?: readonly string[]
 }
 
-const JSON_TYPE = { 'content-type': 'application/json' }
-
 export function addCommand(program: Command, output: Output): void {
   const partition = program
     .command('partition')
-    .description('let other brokers hold a partition, or another one lead it')
+    .description('move the replicas or the leadership of a partition')
 
   withClientOptions(
     partition
       .command('move')
       .description('move a partition to other brokers, or its leadership to another replica')
       .argument('<topic>')
-      .argument('<partition>', 'its number', wholeNumber),
+      .argument('<partition>', 'partition number', wholeNumber),
   )
-    .option('--leader <broker>', 'the broker that is to lead', wholeNumber)
-    .option(
-      '--replicas <brokers>',
-      'the brokers that are to hold it, the preferred leader first: 1,2,4',
-      brokers,
-    )
-    .option('--wait', 'with --replicas: wait until they hold it')
+    .option('--leader <broker>', 'id of the new leader', wholeNumber)
+    .option('--replicas <brokers>', 'ids of the new replicas, preferred leader first: 1,2,4', brokers)
+    .option('--wait', 'with --replicas: wait until the move is complete')
     .action((topic: string, number: number, options: MoveOptions) => {
       const isOne = (options.leader === undefined) !== (options.replicas === undefined)
-      if (!isOne) throw new CommandError(EXIT.usage, 'Name either --leader or --replicas.')
+      if (!isOne) throw new CommandError(EXIT.usage, 'Specify either --leader or --replicas.')
       return options.replicas === undefined
         ? moveLeader(topic, number, options, output)
         : moveReplicas(topic, number, options, output)
@@ -47,7 +40,7 @@ export function addCommand(program: Command, output: Output): void {
 function brokers(text: string): readonly string[] {
   const ids = text.split(',').map((id) => id.trim())
   if (ids.every((id) => /^\d{1,5}$/.test(id))) return ids
-  throw new InvalidArgumentError('They are ids of brokers with commas between: 1,2,4')
+  throw new InvalidArgumentError('Expected broker ids separated by commas, such as 1,2,4.')
 }
 
 async function moveLeader(
@@ -59,11 +52,7 @@ async function moveLeader(
   const answer = await callJson<{ broker: string }>(
     options.url,
     `${topicPath(topic)}/partitions/${partition}/leader`,
-    {
-      method: 'POST',
-      headers: JSON_TYPE,
-      body: JSON.stringify({ broker: String(options.leader) }),
-    },
+    { method: 'POST', json: { broker: String(options.leader) } },
   )
   output.line(
     options.json === true
@@ -78,10 +67,10 @@ async function moveReplicas(
   options: MoveOptions,
   output: Output,
 ): Promise<void> {
-  const operation = await callJson<OperationAnswer>(
+  const operation = await callJson<OperationJson>(
     options.url,
     `${topicPath(topic)}/partitions/${partition}/replicas`,
-    { method: 'PUT', headers: JSON_TYPE, body: JSON.stringify({ brokers: options.replicas }) },
+    { method: 'PUT', json: { brokers: options.replicas } },
   )
   await waitFor(operation, options, output)
 }

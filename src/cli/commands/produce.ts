@@ -1,18 +1,17 @@
 import { randomUUID } from 'node:crypto'
 import { fstatSync } from 'node:fs'
-import { SingleBar } from 'cli-progress'
+import { isatty } from 'node:tty'
 import type { Command } from 'commander'
 import { CommandError, EXIT } from '../exit-codes.ts'
-import { callJson } from '../http.ts'
 import { depthOf } from '../json-members.ts'
-import { LineSource } from '../line-source.ts'
+import { BATCH_LIMITS, LineSource } from '../line-source.ts'
 import { countText } from '../output.ts'
 import type { Output } from '../output.ts'
-import { mayBeDone, tryAgain } from '../try-again.ts'
-import { wholeNumber } from '../whole-number.ts'
-import { withClientOptions } from './client-options.ts'
+import { recordProgressBar } from '../progress-bar.ts'
+import { isOutcomeUnknown, retryFor } from '../retry.ts'
+import { retrySecondsOption, wholeNumber, withClientOptions } from './client-options.ts'
 import type { ClientOptions } from './client-options.ts'
-import { topicPath } from './topic-answer.ts'
+import { postBatch, type Receipt } from '../topic-api.ts'
 
 export interface ProduceOptions extends ClientOptions {
   readonly key?: string
@@ -23,56 +22,43 @@ export interface ProduceOptions extends ClientOptions {
   readonly retrySeconds: number
 }
 
-interface Receipt {
-  readonly partition: number
-  /** Absent for a duplicate whose place is no longer remembered. */
-  readonly offset?: number | null
-}
-
-/** What was stored so far, by partition. */
+/** The records stored so far, with their offset range per partition. */
 interface Stored {
   recordCount: number
   readonly partitions: Map<number, { first: number; last: number }>
 }
 
-const BATCH_RECORDS_MAX = 1_000
-/** Well below the server's bound on a request, as JSON escapes make a text longer. */
-const BATCH_BYTES_MAX = 1024 * 1024
-/** Brokers refuse a whole batch for one JSON value that nests deeper. */
+const BATCH_RECORDS_MAX = BATCH_LIMITS.countMax
+/** Brokers reject the whole batch if one JSON value is nested deeper. */
 const JSON_DEPTH_MAX = 32
 
 export function addCommand(program: Command, output: Output): void {
   withClientOptions(
     program
       .command('produce')
-      .description('store the lines of standard input, one record each')
+      .description('store each line of standard input as a record')
       .argument('<topic>')
       .option('--key <key>', 'the key of every record')
       .option('--key-field <name>', 'take the key from this field of each line, which must be a JSON object')
       .option('--partition <number>', 'store everything in this partition', wholeNumber)
-      .option('--text', 'store every line as text, even one that is JSON')
+      .option('--text', 'store every line as text, even if it is valid JSON')
       .option(
         '--batch <count>',
-        `records in one request, at most ${BATCH_RECORDS_MAX}`,
+        `records per request, at most ${BATCH_RECORDS_MAX}`,
         wholeNumber,
         BATCH_RECORDS_MAX,
       )
-      .option(
-        '--retry-seconds <count>',
-        'how long to try again while there is no leader or no answer',
-        wholeNumber,
-        30,
-      ),
+      .addOption(retrySecondsOption()),
   ).action(async (topic: string, options: ProduceOptions) => {
     if (options.batch < 1 || options.batch > BATCH_RECORDS_MAX) {
-      throw new CommandError(EXIT.usage, `--batch is 1 to ${BATCH_RECORDS_MAX}, not ${options.batch}.`)
+      throw new CommandError(EXIT.usage, `--batch must be 1 to ${BATCH_RECORDS_MAX}, not ${options.batch}.`)
     }
-    if (process.stdin.isTTY) output.note('Type one record a line; Ctrl-D ends.')
+    if (process.stdin.isTTY) output.note('Type one record per line. Press Ctrl-D to finish.')
     await produce(topic, options, process.stdin, output)
   })
 }
 
-/** Sends the lines in order, one request at a time. What was stored is told even when a later line fails. */
+/** Sends the lines in order, one request at a time. Reports the stored records even if a later line fails. */
 export async function produce(
   topic: string,
   options: ProduceOptions,
@@ -81,14 +67,16 @@ export async function produce(
 ): Promise<void> {
   const source = new LineSource(input)
   const stored: Stored = { recordCount: 0, partitions: new Map() }
-  const bar = progressBar()
+  const stdin = fstatSync(0)
+  const sizeBytes = stdin.isFile() && stdin.size > 0 ? stdin.size : undefined
+  const bar = isatty(0) ? undefined : recordProgressBar(sizeBytes)
   try {
     for (;;) {
-      const lines = await source.take({ countMax: options.batch, bytesMax: BATCH_BYTES_MAX })
+      const lines = await source.take({ ...BATCH_LIMITS, countMax: options.batch })
       if (lines.length === 0) break
       const first = stored.recordCount + 1
       const records = lines.map((line, index) => recordOf(line, first + index, options))
-      note(stored, await send(topic, records, options, output))
+      addReceipts(stored, await send(topic, records, options, output))
       bar?.update(source.bytesRead, { recordCount: stored.recordCount })
     }
   } finally {
@@ -98,8 +86,8 @@ export async function produce(
 }
 
 /**
- * One record of the request's JSON. A line that is JSON goes in as it is, byte for byte; one that nests too deep is text, as it
- * is for brokers when it is a body without a content type.
+ * Builds the JSON of one record. A JSON line is embedded byte for byte. If it is nested too deeply, it becomes text, as
+ * a request body without a content type would.
  */
 function recordOf(line: string, lineNumber: number, options: ProduceOptions): string {
   const parsed = options.text === true ? undefined : parseJson(line)
@@ -126,48 +114,37 @@ function keyOf(parsed: { readonly value: unknown } | undefined, field: string, l
   if (typeof key === 'string' || typeof key === 'number') return String(key)
   throw new CommandError(
     EXIT.refused,
-    `Line ${lineNumber} has no field '${field}' with a text or a number for a key.`,
+    `Line ${lineNumber} has no string or number field '${field}' to use as the key.`,
   )
 }
 
-/** The same key for every try makes trying again safe, whatever became of the tries before. */
+/** All attempts use the same idempotency key, which makes retries safe. */
 async function send(
   topic: string,
   records: readonly string[],
   options: ProduceOptions,
   output: Output,
 ): Promise<readonly Receipt[]> {
-  const request = {
-    method: 'POST',
-    headers: { 'content-type': 'application/json', 'idempotency-key': randomUUID() },
-    body: `{"records":[${records.join(',')}]}`,
-  }
-  const path = `${topicPath(topic)}/batches`
-  let isUnclear = false
-  try {
-    const { results } = await tryAgain(options.retrySeconds, output, async () => {
-      try {
-        return await callJson<{ results: readonly Receipt[] }>(options.url, path, request)
-      } catch (error) {
-        isUnclear ||= mayBeDone(error)
-        throw error
-      }
+  const headers = { 'idempotency-key': randomUUID() }
+  let mayBeStored = false
+  const attempt = () =>
+    postBatch(options.url, topic, records, headers).catch((error: unknown) => {
+      mayBeStored ||= isOutcomeUnknown(error)
+      throw error
     })
-    return results
+  try {
+    return await retryFor(options.retrySeconds, output, attempt)
   } catch (error) {
-    throw isUnclear && error instanceof CommandError ? perhapsStored(error) : error
+    if (!mayBeStored || !(error instanceof CommandError)) throw error
+    // Running the command again uses a new idempotency key, so it could store the records twice.
+    throw new CommandError(EXIT.refused, `${error.message} The records may still have been stored.`, {
+      hint: 'Check the end of the topic before you send them again: `synod tail TOPIC --from -10`.',
+      cause: error,
+    })
   }
 }
 
-/** Whatever the last try was refused with: an earlier one may have been stored, and the next command draws another key. */
-function perhapsStored(last: CommandError): CommandError {
-  return new CommandError(EXIT.refused, `${last.message} The records may be stored all the same.`, {
-    hint: 'Look at the end of the topic before you send them again: `synod tail TOPIC --from -10`.',
-    cause: last,
-  })
-}
-
-function note(stored: Stored, receipts: readonly Receipt[]): void {
+function addReceipts(stored: Stored, receipts: readonly Receipt[]): void {
   for (const { partition, offset } of receipts) {
     stored.recordCount++
     if (offset === undefined || offset === null) continue
@@ -192,17 +169,4 @@ function report(topic: string, stored: Stored, options: ProduceOptions, output: 
   output.line(
     `Stored ${countText(stored.recordCount, 'record')} in ${topic}${places.length > 0 ? ` (${places.join('; ')})` : ''}.`,
   )
-}
-
-/** Only where a person watches and nobody types: its length is the file's, if standard input is one. */
-function progressBar(): SingleBar | undefined {
-  if (!process.stderr.isTTY || process.stdin.isTTY) return undefined
-  const input = fstatSync(0)
-  const isFile = input.isFile() && input.size > 0
-  const format = isFile
-    ? '{bar} {percentage} % | {recordCount} records | {eta_formatted}'
-    : '{recordCount} records'
-  const bar = new SingleBar({ format, stream: process.stderr, clearOnComplete: true, hideCursor: true })
-  bar.start(isFile ? input.size : 1, 0, { recordCount: 0 })
-  return bar
 }

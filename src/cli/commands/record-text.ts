@@ -10,8 +10,8 @@ interface RecordLine {
 }
 
 /**
- * A record's line of JSON as people read it: `partition@offset key value`. What a terminal would act on instead of showing it, as ESC, is
- * written as `\x1b`: anybody may have produced the record.
+ * Formats a record as `partition@offset key value`. Records are untrusted, so control characters are escaped: ESC
+ * becomes `\x1b`.
  */
 export function recordText(line: string): string {
   return plainText(line).replaceAll(/(?![\t\n])\p{Cc}/gu, (control) => {

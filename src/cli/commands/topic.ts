@@ -4,11 +4,9 @@ import { CommandError, EXIT } from '../exit-codes.ts'
 import { call, callJson } from '../http.ts'
 import { bytesText, countText, table } from '../output.ts'
 import type { Output } from '../output.ts'
-import { wholeNumber } from '../whole-number.ts'
-import { withClientOptions } from './client-options.ts'
+import { wholeNumber, withClientOptions } from './client-options.ts'
 import type { ClientOptions } from './client-options.ts'
-import { topicPath } from './topic-answer.ts'
-import type { TopicAnswer, TopicList } from './topic-answer.ts'
+import { listTopicNames, topicPath, type TopicJson } from '../topic-api.ts'
 import { addExport } from './topic-export.ts'
 import { addImport } from './topic-import.ts'
 
@@ -23,21 +21,18 @@ interface TrimOptions extends ClientOptions {
   readonly before: number
 }
 
-/** A cluster holds at most 20,000 partitions, so no list is longer than this many pages. */
-const PAGES_MAX = 1_000
-
 export function addCommand(program: Command, output: Output): void {
   const topic = program
     .command('topic')
     .description('list, create, show, trim, export, import and delete topics')
 
   withClientOptions(topic.command('list').description('list topics'))
-    .option('--prefix <prefix>', 'only names that begin so', '')
+    .option('--prefix <prefix>', 'only names with this prefix', '')
     .action((options: ClientOptions & { prefix: string }) => list(options, output))
   withClientOptions(topic.command('create').description('create a topic').argument('<name>'))
     .option('--partitions <count>', 'number of partitions', wholeNumber)
     .option('--replication-factor <count>', 'copies of each partition', wholeNumber)
-    .option('--config <name=value>', 'a setting of the topic; may be repeated', setting, {})
+    .option('--config <name=value>', 'a topic setting; can be repeated', setting, {})
     .action((name: string, options: CreateOptions) => create(name, options, output))
   withClientOptions(
     topic.command('show').description('show a topic and its partitions').argument('<name>'),
@@ -45,17 +40,17 @@ export function addCommand(program: Command, output: Output): void {
   withClientOptions(
     topic
       .command('trim')
-      .description('let the oldest records of a partition go')
+      .description('delete the oldest records of a partition')
       .argument('<name>')
-      .requiredOption('--partition <number>', 'the partition', wholeNumber)
-      .requiredOption('--before <offset>', 'the first offset that stays', offset),
+      .requiredOption('--partition <number>', 'partition number', wholeNumber)
+      .requiredOption('--before <offset>', 'first offset to keep', offset),
   ).action((name: string, options: TrimOptions) => trim(name, options, output))
   addExport(topic, output)
   addImport(topic, output)
   withClientOptions(
     topic.command('delete').description('delete a topic with all its records').argument('<name>'),
   )
-    .option('--yes', 'do it; without this nothing happens')
+    .option('--yes', 'confirm the deletion')
     .action((name: string, options: ClientOptions & { yes?: boolean }) => remove(name, options, output))
 }
 
@@ -65,7 +60,7 @@ function offset(text: string): number {
   return Number(text)
 }
 
-/** `retentionMs=60000` as a value of JSON where it is one, else as a text. */
+/** Parses `name=value`. Integers, booleans and null are converted; any other value is a string. */
 function setting(text: string, before: Readonly<Record<string, unknown>>): Record<string, unknown> {
   const [, name, value] = /^([A-Za-z]+)=(.*)$/.exec(text) ?? []
   if (name === undefined || value === undefined)
@@ -77,17 +72,7 @@ function setting(text: string, before: Readonly<Record<string, unknown>>): Recor
 }
 
 async function list(options: ClientOptions & { prefix: string }, output: Output): Promise<void> {
-  const names: string[] = []
-  let pageToken: string | undefined
-  for (let page = 0; page < PAGES_MAX; page++) {
-    const query = new URLSearchParams()
-    if (options.prefix !== '') query.set('prefix', options.prefix)
-    if (pageToken !== undefined) query.set('pageToken', pageToken)
-    const answer = await callJson<TopicList>(options.url, `v1/topics?${query.toString()}`)
-    names.push(...answer.items.map((item) => item.name))
-    pageToken = answer.nextPageToken
-    if (pageToken === undefined) break
-  }
+  const names = await listTopicNames(options.url, options.prefix === '' ? {} : { prefix: options.prefix })
   if (options.json === true) output.line(JSON.stringify({ topics: names }))
   else for (const name of names) output.line(name)
 }
@@ -96,19 +81,18 @@ async function create(name: string, options: CreateOptions, output: Output): Pro
   const { partitions, replicationFactor, config } = options
   const response = await call(options.url, topicPath(name), {
     method: 'PUT',
-    headers: { 'content-type': 'application/json' },
-    body: JSON.stringify({ partitions, replicationFactor, config }),
+    json: { partitions, replicationFactor, config },
   })
-  const topic = (await response.json()) as TopicAnswer
+  const topic = (await response.json()) as TopicJson
   if (options.json === true) output.line(JSON.stringify(topic))
   else {
-    const what = response.status === 201 ? 'Created' : 'Nothing to do, there is already'
-    output.line(`${what} ${topic.name} with ${countText(topic.partitions.length, 'partition')}.`)
+    const what = response.status === 201 ? `Created ${topic.name}` : `${topic.name} already exists`
+    output.line(`${what} with ${countText(topic.partitions.length, 'partition')}.`)
   }
 }
 
 async function show(name: string, options: ClientOptions, output: Output): Promise<void> {
-  const topic = await callJson<TopicAnswer>(options.url, topicPath(name))
+  const topic = await callJson<TopicJson>(options.url, topicPath(name))
   if (options.json === true) return output.line(JSON.stringify(topic))
   output.line(`${topic.name}  id ${topic.id}  created ${topic.createdAt}`)
   const rows = topic.partitions.map((each) => [
@@ -135,11 +119,7 @@ async function trim(name: string, options: TrimOptions, output: Output): Promise
   const answer = await callJson<{ logStart: number }>(
     options.url,
     `${topicPath(name)}/partitions/${partition}/trim`,
-    {
-      method: 'POST',
-      headers: { 'content-type': 'application/json' },
-      body: JSON.stringify({ beforeOffset }),
-    },
+    { method: 'POST', json: { beforeOffset } },
   )
   output.line(
     options.json === true
@@ -154,8 +134,8 @@ async function remove(
   output: Output,
 ): Promise<void> {
   if (options.yes !== true) {
-    throw new CommandError(EXIT.usage, `Deleting ${name} removes all its records for ever.`, {
-      hint: `If you mean it: synod topic delete ${name} --yes`,
+    throw new CommandError(EXIT.usage, `Deleting ${name} permanently removes all its records.`, {
+      hint: `To confirm, run: synod topic delete ${name} --yes`,
     })
   }
   await call(options.url, topicPath(name), { method: 'DELETE' })

@@ -6,7 +6,7 @@ import { CommandError, EXIT } from '../exit-codes.ts'
 import { table } from '../output.ts'
 import type { Output } from '../output.ts'
 import { asCommandError } from '../start-failure.ts'
-import { addConfigFlags } from './serve.ts'
+import { addConfigFlags, type ConfigFlags } from './serve.ts'
 
 interface RecoverOptions {
   readonly config?: string
@@ -18,22 +18,17 @@ export function addCommand(program: Command, output: Output): void {
   const command = program
     .command('unsafe-recover')
     .description(
-      'let one broker go on alone with what its data folder holds, when the others are lost for good; shows what that is, and changes nothing without --yes-lose-data',
+      'recover the cluster from one broker after the others are permanently lost; without --yes-lose-data, only show what this broker holds',
     )
-    .option('--config <file>', 'the settings that the broker is started with, as for serve')
-    .option('--yes-lose-data', 'what only the other brokers held is given up')
+    .option('--yes-lose-data', 'confirm that data stored only on the other brokers is lost')
     .option('--json', 'print JSON')
   const flags = addConfigFlags(command)
   command.action(async (options: RecoverOptions) => recover(options, flags(), output))
 }
 
-async function recover(
-  options: RecoverOptions,
-  flags: Readonly<Record<string, string | boolean | undefined>>,
-  output: Output,
-): Promise<void> {
+async function recover(options: RecoverOptions, flags: ConfigFlags, output: Output): Promise<void> {
   const isConfirmed = options.yesLoseData === true
-  // Loaded only now, so that every other command starts without the broker's code.
+  // Imported late, so that other commands do not load the broker's code.
   const { recoverUnsafely, SynodError } = await import('../../index.ts')
   try {
     const { config } = loadConfig({ file: options.config, env: process.env, flags })
@@ -46,13 +41,13 @@ async function recover(
   }
   if (!isConfirmed)
     throw new CommandError(EXIT.refused, 'Nothing was changed.', {
-      hint: 'To go on with this and lose what only the others held: the same command with --yes-lose-data',
+      hint: 'To recover, and lose the data that only the other brokers held, add --yes-lose-data.',
     })
 }
 
-/** What a person has to see before the decision. */
+/** Shows what the recovery keeps, so that the operator can decide. */
 function recoveryText({ broker, store, groups, elsewhere, isDone }: UnsafeRecovery): string {
-  const header = ['of', 'voters', 'configuration', 'known to be chosen', 'held', 'next offset']
+  const header = ['group', 'voters', 'configuration', 'chosen slot', 'last slot', 'next offset']
   const rows = groups.map((each) => [
     each.name,
     each.voters.join(' '),
@@ -65,7 +60,7 @@ function recoveryText({ broker, store, groups, elsewhere, isDone }: UnsafeRecove
   if (elsewhere.length > 0) lines.push(`Not on this broker, and not recovered: ${elsewhere.join(', ')}`)
   if (isDone)
     lines.push(
-      `Broker ${broker} goes on alone. Start it, then the others with empty data folders, and give its partitions replicas again.`,
+      `Broker ${broker} is now the only voter. Start it, start the others with empty data folders, then add replicas to its partitions.`,
     )
   return lines.join('\n')
 }

@@ -3,19 +3,11 @@ import type { CompletionNode } from './tree.ts'
 export const SHELLS = ['bash', 'zsh', 'fish'] as const
 export type Shell = (typeof SHELLS)[number]
 
-/** A script that the shell runs at its start. */
 export function completionScript(shell: Shell, nodes: readonly CompletionNode[]): string {
-  switch (shell) {
-    case 'bash':
-      return bashScript(nodes)
-    case 'zsh':
-      return zshScript(nodes)
-    case 'fish':
-      return fishScript(nodes)
-  }
+  return { bash: bashScript, zsh: zshScript, fish: fishScript }[shell](nodes)
 }
 
-/** Also works with the bash 3.2 of macOS. Where nothing fits, files are offered. */
+/** Also works with bash 3.2 on macOS. Falls back to file names if nothing matches. */
 function bashScript(nodes: readonly CompletionNode[]): string {
   const cases = nodes.map(
     (node) =>
@@ -122,7 +114,7 @@ function quoted(text: string): string {
   return `'${text.replaceAll("'", `'\\''`)}'`
 }
 
-/** Fish knows backslashes inside quotes. */
+/** Fish interprets backslashes inside single quotes. */
 function fishQuoted(text: string): string {
   return `'${text.replaceAll('\\', '\\\\').replaceAll("'", "\\'")}'`
 }

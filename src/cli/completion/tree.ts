@@ -1,6 +1,6 @@
 import type { Command } from 'commander'
 
-/** What can be typed after some words, read from the very commands that run. */
+/** The possible next words after a command path, derived from the command definitions. */
 export interface CompletionNode {
   /** The words so far: 'synod topic list'. */
   readonly path: string
@@ -14,11 +14,10 @@ export interface Completion {
 }
 
 export interface OptionCompletion extends Completion {
-  /** Another word follows it. */
   readonly takesValue: boolean
 }
 
-/** The command itself first, then everything below it. */
+/** The command itself, then all its subcommands. */
 export function completionNodes(command: Command, above = ''): readonly CompletionNode[] {
   const path = `${above}${command.name()}`
   const { commands, options } = command

@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto'
 import { chmodSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { CommandError, EXIT } from '../exit-codes.ts'
+import { codeOf, CommandError, EXIT, messageOf } from '../exit-codes.ts'
 
 /** One broker of the cluster that `dev` runs. */
 export interface DevBroker {
@@ -10,7 +10,7 @@ export interface DevBroker {
   readonly internalPort: number
 }
 
-/** What must be the same at the next start: who the brokers are, where they find each other, and their shared key. */
+/** The state that must survive a restart: broker ids, ports and the cluster secret. */
 export interface DevClusterFile {
   readonly version: 1
   /** 64 hex digits. */
@@ -33,24 +33,21 @@ export function readClusterFile(folder: string): DevClusterFile | undefined {
   try {
     text = readFileSync(path, 'utf8')
   } catch (error) {
-    if (error instanceof Error && 'code' in error && error.code === 'ENOENT') return undefined
-    throw new CommandError(
-      EXIT.dataFolder,
-      `${path} cannot be read: ${error instanceof Error ? error.message : String(error)}.`,
-    )
+    if (codeOf(error) === 'ENOENT') return undefined
+    throw new CommandError(EXIT.dataFolder, `${path} cannot be read: ${messageOf(error)}.`)
   }
   const content = parse(text)
   if (content === undefined) {
     throw new CommandError(EXIT.dataFolder, `${path} is not a file that synod dev wrote.`, {
-      hint: 'Put it back from a backup, or begin anew in another folder with --data.',
+      hint: 'Restore it from a backup, or start a new cluster in another folder with --data.',
     })
   }
-  // It holds the key of the cluster; a copied folder may have lost the file's mode.
+  // The file contains the secret, and a copy of the folder may have lost the file mode.
   chmodSync(path, 0o600)
   return content
 }
 
-/** Written whole or not at all, readable by its owner only. */
+/** Writes the file atomically, readable only by its owner. */
 export function writeClusterFile(folder: string, content: DevClusterFile): void {
   mkdirSync(folder, { recursive: true })
   const path = clusterFilePath(folder)

@@ -1,30 +1,30 @@
 import { createHash } from 'node:crypto'
 import { once } from 'node:events'
-import { accessSync, constants, mkdirSync, realpathSync, unlinkSync } from 'node:fs'
+import { accessSync, constants, mkdirSync, realpathSync, rmSync } from 'node:fs'
 import { connect, createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { CommandError, EXIT } from '../exit-codes.ts'
+import { CommandError, EXIT, messageOf } from '../exit-codes.ts'
 
 export interface FolderLock {
   release(): Promise<void>
 }
 
-/** A socket's path has room for about a hundred bytes. */
+/** Operating systems limit the path of a Unix socket to about 100 bytes. */
 const SOCKET_PATH_BYTES_MAX = 100
 
 /**
- * Makes sure that one `dev` at a time runs on a folder. The lock is a listening socket, because the system drops it with
- * its process, however that ends, while the number in a file of process ids may soon belong to somebody else.
+ * Allows only one `synod dev` per folder. The lock is a listening socket, which the operating system releases when the
+ * process exits. A pid file would be unreliable because pids are reused.
  */
 export async function lockFolder(folder: string): Promise<FolderLock> {
   const path = socketPath(makeFolder(folder))
   if (await answers(path)) {
-    throw new CommandError(EXIT.dataFolder, `Another synod dev runs on ${folder}.`, {
-      hint: 'Use that one, stop it, or begin another cluster with --data.',
+    throw new CommandError(EXIT.dataFolder, `Another synod dev is using ${folder}.`, {
+      hint: 'Use that cluster, stop it, or choose another folder with --data.',
     })
   }
-  if (process.platform !== 'win32') removeIfThere(path)
+  if (process.platform !== 'win32') rmSync(path, { force: true })
   const server = createServer((socket) => socket.destroy())
   server.listen(path)
   await once(server, 'listening')
@@ -37,16 +37,16 @@ export async function lockFolder(folder: string): Promise<FolderLock> {
   }
 }
 
-/** Gives its path without links. */
+/** Returns the path with symbolic links resolved. */
 function makeFolder(folder: string): string {
   try {
     mkdirSync(folder, { recursive: true })
     accessSync(folder, constants.W_OK | constants.X_OK)
     return realpathSync(folder)
   } catch (error) {
-    const reason = error instanceof Error ? error.message : String(error)
+    const reason = messageOf(error)
     throw new CommandError(EXIT.dataFolder, `The data folder ${folder} cannot be written (${reason}).`, {
-      hint: 'Make room or give it to this user, or name another one with --data.',
+      hint: 'Check its free space and permissions, or choose another folder with --data.',
       cause: error,
     })
   }
@@ -67,17 +67,9 @@ async function answers(path: string): Promise<boolean> {
     await once(socket, 'connect')
     return true
   } catch {
-    // Nothing there, or a socket whose process is gone.
+    // The socket does not exist, or its process has exited.
     return false
   } finally {
     socket.destroy()
-  }
-}
-
-function removeIfThere(path: string): void {
-  try {
-    unlinkSync(path)
-  } catch (error) {
-    if (!(error instanceof Error && 'code' in error && error.code === 'ENOENT')) throw error
   }
 }

@@ -1,16 +1,17 @@
 import { once } from 'node:events'
 import { createServer } from 'node:net'
 import type { Server } from 'node:net'
+import { codeOf } from '../exit-codes.ts'
 
 /**
- * Below the ports that systems lend to outgoing connections. A port from there could be lent away while its broker is
- * down, even to a peer that tries to reach it, which would then be connected to itself.
+ * Stay below the ephemeral port range. While a broker is down, an outgoing connection could take its port. A peer that
+ * dials the broker could even connect to itself.
  */
 const LOWEST = 15_000
 const HIGHEST = 32_000
 const TRIES_MAX = 1_000
 
-/** Ports that nobody listens on now, all different. They are not held: somebody else may still take one. */
+/** Distinct ports that are free now. They are not reserved, so another process can still take one. */
 export async function freePorts(count: number, host: string, except: ReadonlySet<number>): Promise<number[]> {
   const held: Server[] = []
   const ports: number[] = []
@@ -46,8 +47,7 @@ async function tryListen(port: number, host: string): Promise<Server | undefined
     await once(server, 'listening')
     return server
   } catch (error) {
-    const code = error instanceof Error && 'code' in error ? error.code : undefined
-    if (code === 'EADDRINUSE' || code === 'EACCES') return undefined
+    if (['EADDRINUSE', 'EACCES'].includes(codeOf(error))) return undefined
     throw error
   }
 }

@@ -5,8 +5,8 @@ import { newClusterSecret, readClusterFile, writeClusterFile } from './cluster-f
 import type { DevBroker, DevClusterFile } from './cluster-file.ts'
 import { freePorts, isPortFree } from './ports.ts'
 
-/** What was asked for on the command line; undefined: as it was, or the default. */
-export interface ClusterWish {
+/** Command-line options. An undefined option keeps its previous value, or the default. */
+export interface ClusterRequest {
   readonly brokers?: number
   readonly port?: number
   readonly host: string
@@ -14,32 +14,32 @@ export interface ClusterWish {
 
 export interface PreparedCluster {
   readonly cluster: DevClusterFile
-  /** What a person should know about how the wish was met. */
+  /** Messages for the user. */
   readonly notes: readonly string[]
 }
 
 const DEFAULT_BROKERS = 3
 const DEFAULT_PORT = 8080
-/** They all vote, and a group has at most seven voters. */
+/** Every broker is a voter, and a group has at most seven voters. */
 const BROKERS_MAX = 7
 const LOOPBACK = '127.0.0.1'
 
-/** The cluster of the folder, made at the first start, with all its ports free at this moment. */
-export async function prepareCluster(folder: string, wish: ClusterWish): Promise<PreparedCluster> {
-  if (wish.brokers !== undefined && (wish.brokers < 1 || wish.brokers > BROKERS_MAX)) {
-    throw new CommandError(EXIT.usage, `--brokers is 1 to ${BROKERS_MAX}, not ${wish.brokers}.`)
+/** Loads the folder's cluster, or creates it on the first start. Checks that all its ports are free. */
+export async function prepareCluster(folder: string, request: ClusterRequest): Promise<PreparedCluster> {
+  if (request.brokers !== undefined && (request.brokers < 1 || request.brokers > BROKERS_MAX)) {
+    throw new CommandError(EXIT.usage, `--brokers must be 1 to ${BROKERS_MAX}, not ${request.brokers}.`)
   }
   const before = readClusterFile(folder)
-  if (before !== undefined && wish.brokers !== undefined && wish.brokers < before.brokers.length) {
+  if (before !== undefined && request.brokers !== undefined && request.brokers < before.brokers.length) {
     throw new CommandError(
       EXIT.usage,
-      `The cluster in ${folder} has ${before.brokers.length} brokers, not ${wish.brokers}: they hold data that has to move first.`,
+      `The cluster in ${folder} has ${before.brokers.length} brokers, not ${request.brokers}. Their data must move before the cluster can shrink.`,
       { hint: 'Start it without --brokers, then use `synod broker remove`.' },
     )
   }
   const notes: string[] = []
-  const ids = brokerIds(folder, before, wish.brokers)
-  const publicPorts = await choosePublicPorts(ids.length, before, wish)
+  const ids = brokerIds(folder, before, request.brokers)
+  const publicPorts = await choosePublicPorts(ids.length, before, request)
   const internalPorts = await chooseInternalPorts(ids, before, new Set(publicPorts), notes)
   const brokers = ids.map((id, index): DevBroker => {
     return { id, publicPort: publicPorts[index] ?? 0, internalPort: internalPorts[index] ?? 0 }
@@ -53,10 +53,14 @@ export async function prepareCluster(folder: string, wish: ClusterWish): Promise
   return { cluster, notes }
 }
 
-/** Those that there are, then new ones: never the id of one that was removed, whose folder is still there. */
-function brokerIds(folder: string, before: DevClusterFile | undefined, wished: number | undefined): number[] {
+/** The existing ids, then new ones. Skips the id of a removed broker whose folder still exists. */
+function brokerIds(
+  folder: string,
+  before: DevClusterFile | undefined,
+  requested: number | undefined,
+): number[] {
   const ids = before?.brokers.map(({ id }) => id) ?? []
-  const count = wished ?? (before === undefined ? DEFAULT_BROKERS : ids.length)
+  const count = requested ?? (before === undefined ? DEFAULT_BROKERS : ids.length)
   for (let id = Math.max(0, ...ids) + 1; ids.length < count; id++)
     if (before === undefined || !existsSync(join(folder, `broker-${id}`))) ids.push(id)
   return ids
@@ -65,26 +69,28 @@ function brokerIds(folder: string, before: DevClusterFile | undefined, wished: n
 async function choosePublicPorts(
   count: number,
   before: DevClusterFile | undefined,
-  wish: ClusterWish,
+  request: ClusterRequest,
 ): Promise<number[]> {
-  if (wish.port === 0) return freePorts(count, wish.host, new Set())
-  const first = wish.port ?? DEFAULT_PORT
+  if (request.port === 0) return freePorts(count, request.host, new Set())
+  const first = request.port ?? DEFAULT_PORT
   if (first + count - 1 > 65_535)
     throw new CommandError(EXIT.usage, `--port ${first} leaves no room for ${count} ports.`)
   const known =
-    before !== undefined && wish.port === undefined ? before.brokers.map(({ publicPort }) => publicPort) : []
+    before !== undefined && request.port === undefined
+      ? before.brokers.map(({ publicPort }) => publicPort)
+      : []
   const next = known.length === 0 ? first : Math.max(...known) + 1
   const ports = [...known, ...Array.from({ length: count - known.length }, (_, index) => next + index)]
   for (const port of ports) {
-    if (await isPortFree(port, wish.host)) continue
-    throw new CommandError(EXIT.unavailable, `Port ${port} on ${wish.host} is taken by another process.`, {
-      hint: 'Choose others with --port 9080, or any free ones with --port 0.',
+    if (await isPortFree(port, request.host)) continue
+    throw new CommandError(EXIT.unavailable, `Port ${port} on ${request.host} is taken by another process.`, {
+      hint: 'Choose other ports with --port 9080, or free ports with --port 0.',
     })
   }
   return ports
 }
 
-/** They stay as they are; all of them are drawn anew when one of them is taken by now. */
+/** Keeps the previous ports. If one of them is taken, all brokers get new ports. */
 async function chooseInternalPorts(
   ids: readonly number[],
   before: DevClusterFile | undefined,
@@ -102,7 +108,7 @@ async function chooseInternalPorts(
   return freePorts(ids.length, LOOPBACK, except)
 }
 
-/** The cluster removed a broker: the next start is without it. Its folder stays for whoever wants to look. */
+/** Excludes a removed broker from the next start. Its folder is kept for inspection. */
 export function forgetBroker(folder: string, id: string): void {
   const cluster = readClusterFile(folder)
   if (cluster === undefined) return

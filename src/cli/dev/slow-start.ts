@@ -1,39 +1,27 @@
 import { whyNotReady } from './until-ready.ts'
-import type { Watch } from './watch.ts'
+import { poll, type Watch } from './watch.ts'
 
 export interface SlowStartOptions {
-  /** By id. */
+  /** By broker id. */
   readonly urls: ReadonlyMap<string, string>
-  /** So long nothing is said: every start takes a moment. */
+  /** Report nothing for this long, because every start takes a moment. */
   readonly afterMs: number
   readonly everyMs: number
-  readonly tell: (sentence: string) => void
+  readonly report: (sentence: string) => void
 }
 
 /**
- * Tells why brokers are not ready yet, each reason once. Nothing is given up: a broker that reads a large log takes its time, and one
- * that waits for others may be waited for.
+ * Reports why brokers are not ready, once per reason. There is no timeout: replaying a large log or waiting for peers
+ * can take long.
  */
-export function watchSlowStart({ urls, afterMs, everyMs, tell }: SlowStartOptions): Watch {
-  const told = new Map<string, string>()
-  let isStopped = false
-  const look = async (): Promise<void> => {
-    const answers = await Promise.all(
-      [...urls].map(async ([id, url]) => ({ id, why: await whyNotReady(url) })),
-    )
-    if (isStopped) return
+export function watchSlowStart({ urls, afterMs, everyMs, report }: SlowStartOptions): Watch {
+  const reported = new Map<string, string>()
+  const probe = () => Promise.all([...urls].map(async ([id, url]) => ({ id, why: await whyNotReady(url) })))
+  return poll({ afterMs, everyMs }, probe, (answers) => {
     for (const { id, why } of answers) {
-      if (why === undefined || told.get(id) === why) continue
-      told.set(id, why)
-      tell(`Broker ${id} is not ready yet: ${why}`)
+      if (why === undefined || reported.get(id) === why) continue
+      reported.set(id, why)
+      report(`Broker ${id} is not ready yet: ${why}`)
     }
-    timer = setTimeout(() => void look(), everyMs)
-  }
-  let timer = setTimeout(() => void look(), afterMs)
-  return {
-    stop() {
-      isStopped = true
-      clearTimeout(timer)
-    },
-  }
+  })
 }

@@ -6,10 +6,10 @@ import { localUrl } from '../http.ts'
 import type { DevClusterFile } from './cluster-file.ts'
 import type { BrokerSpec } from './supervisor.ts'
 
-/** The program that runs now. */
+/** The path of the running `synod` script. */
 const [, MAIN = ''] = process.argv
 
-/** The options of `synod dev` that go to its brokers. Lists are separated by commas. */
+/** Options that `synod dev` passes to its brokers. Lists are comma-separated. */
 export interface BrokerOptions {
   readonly host: string
   readonly memory?: string
@@ -17,7 +17,7 @@ export interface BrokerOptions {
   readonly anyOriginTopics: string
 }
 
-/** How each broker of the cluster is started: `synod serve` in a process of its own. */
+/** The `synod serve` command of each broker. */
 export function brokerSpecs(
   folder: string,
   cluster: DevClusterFile,
@@ -51,7 +51,7 @@ export function brokerSpecs(
   })
 }
 
-/** Settings for a broker of its own would fit none of these; the secret must not be seen in the list of processes. */
+/** Drops inherited SYNOD_ settings, which are meant for a single broker. Keeps the secret out of the process list. */
 function brokerEnvironment(clusterSecret: string): Record<string, string | undefined> {
   const others = Object.entries(process.env).filter(([name]) => !name.startsWith('SYNOD_'))
   return { UV_THREADPOOL_SIZE: '8', ...Object.fromEntries(others), SYNOD_CLUSTER_SECRET: clusterSecret }

@@ -10,7 +10,7 @@ export interface BrokerSpec {
   readonly command: string
   readonly args: readonly string[]
   readonly env: Readonly<Record<string, string | undefined>>
-  /** Gets what the process writes to standard error. */
+  /** Receives the standard error of the process. */
   readonly logFile: string
 }
 
@@ -22,14 +22,14 @@ export type BrokerEvent =
       readonly url: string
       readonly isRestart: boolean
     }
-  /** The cluster removed it: it is not started again. */
+  /** A removed broker is not restarted. */
   | { readonly kind: 'removed'; readonly id: string; readonly pid: number }
   | { readonly kind: 'ended'; readonly id: string; readonly pid: number; readonly reason: string }
 
 export interface SupervisorOptions {
-  /** Undefined: a broker that ended stays so. */
+  /** Undefined disables restarts. */
   readonly restartDelayMs: number | undefined
-  /** A broker that has not ended so long after SIGTERM is killed. */
+  /** The time between SIGTERM and SIGKILL. */
   readonly killAfterMs: number
   readonly onEvent: (event: BrokerEvent) => void
 }
@@ -52,8 +52,8 @@ export interface RunningProcess {
 const LOG_FILE_BYTES_MAX = 16 * 1024 * 1024
 
 /**
- * Runs brokers as processes of their own, starts again what ends, and leaves none behind: each child holds the other end
- * of its standard input, and stops when that closes, which the system does however this process ends.
+ * Runs each broker as a child process and restarts it when it exits. No child outlives this process: a broker stops
+ * when its standard input closes.
  */
 export class Supervisor {
   readonly #options: SupervisorOptions
@@ -72,19 +72,19 @@ export class Supervisor {
     }))
   }
 
-  /** Those that run and have said that they are ready. */
+  /** The running brokers that have reported ready. */
   get running(): readonly RunningProcess[] {
     return this.#brokers.flatMap(({ spec, child, url }) =>
       child?.pid === undefined || url === undefined ? [] : [{ id: spec.id, url, pid: child.pid }],
     )
   }
 
-  /** Resolves when every broker is ready; rejects with the sentence of the first that cannot start. */
+  /** Resolves when every broker is ready. Rejects with the first startup failure. */
   async start(): Promise<void> {
     await Promise.all(this.#brokers.map((broker) => this.#launch(broker, false)))
   }
 
-  /** Ends every broker, gently at first. None is left when it resolves. */
+  /** Stops all brokers, gracefully if possible. Resolves when all have exited. */
   async stop(): Promise<void> {
     this.#isStopping = true
     const ending = this.#brokers.map(async (broker) => {
@@ -99,24 +99,23 @@ export class Supervisor {
     await Promise.all(ending)
   }
 
-  /** Ends every broker at once. */
   kill(): void {
     this.#isStopping = true
     for (const { child } of this.#brokers) child?.kill('SIGKILL')
   }
 
-  /** Resolves when the process said that it is ready. */
+  /** Resolves when the process reports ready. */
   #launch(broker: Broker, isRestart: boolean): Promise<void> {
     const { spec } = broker
     const log = openLog(spec.logFile)
     const child = spawn(spec.command, spec.args, {
       env: spec.env,
       stdio: ['pipe', 'pipe', log],
-      // A group of its own: Ctrl-C in a terminal reaches this process only, which then stops the brokers in order.
+      // With a separate process group, Ctrl-C reaches only the supervisor, which then stops the brokers.
       detached: process.platform !== 'win32',
     })
     closeSync(log)
-    // The pipe is only held, never written to; its breaking says what 'close' says as well.
+    // Nothing is written to this pipe, and 'close' already reports the exit.
     child.stdin?.on('error', () => undefined)
     broker.child = child
 
@@ -129,7 +128,7 @@ export class Supervisor {
           broker.url = undefined
           ended()
           const sentence = failure?.message ?? reason
-          // It is not wanted any more, which is no failure of a start.
+          // A removal is not a startup failure.
           if (broker.isRemoved) resolve()
           reject(
             failure ??
@@ -142,10 +141,10 @@ export class Supervisor {
         }
         child.once('error', (error) => onEnd(error.message))
         child.once('close', (code, signal) =>
-          onEnd(signal === null ? `it ended with code ${code}` : `it was ended by ${signal}`),
+          onEnd(signal === null ? `it exited with code ${code}` : `it was killed by ${signal}`),
         )
       })
-      if (child.stdout === null) throw new Error('The standard output of a broker is a pipe.')
+      if (child.stdout === null) throw new Error('The standard output of a broker must be a pipe.')
       createInterface({ input: child.stdout }).on('line', (text) => {
         const line = parseReadyLine(text)
         if (line === undefined) return
@@ -166,7 +165,7 @@ export class Supervisor {
     this.#options.onEvent({ kind: 'ended', id: broker.spec.id, pid, reason })
     if (this.#options.restartDelayMs === undefined) return
     broker.restartTimer = setTimeout(() => {
-      // Why a start fails is told by the event 'ended'; the next try comes after the same pause.
+      // A failed start emits 'ended' with the reason and schedules the next attempt.
       this.#launch(broker, true).catch(() => undefined)
     }, this.#options.restartDelayMs)
   }
@@ -186,12 +185,12 @@ function parseReadyLine(text: string): ChildLine | undefined {
     const hint = typeof line['hint'] === 'string' ? line['hint'] : undefined
     return { error: String(line['error']), hint, exitCode: Number(line['exitCode']) || EXIT.internal }
   } catch {
-    // Not a line for us: a library may print something.
+    // Ignore other output, for example from a library.
     return undefined
   }
 }
 
-/** Appends; a log that has grown large becomes the old one, and the old one before it is dropped. */
+/** Opens the log for appending. A large log is first rotated to `.old`. */
 function openLog(path: string): number {
   const size = statSync(path, { throwIfNoEntry: false })?.size ?? 0
   if (size > LOG_FILE_BYTES_MAX) renameSync(path, `${path}.old`)

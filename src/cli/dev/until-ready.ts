@@ -1,5 +1,5 @@
 import { majority } from '../../types/majority.ts'
-import { askItself } from '../doctor/look.ts'
+import { probeReadiness } from '../doctor/probe.ts'
 import { CommandError, EXIT } from '../exit-codes.ts'
 
 interface Started {
@@ -8,12 +8,12 @@ interface Started {
 }
 
 /**
- * Resolves when all brokers are ready, or when a majority is and the others were waited for: one whose disk has forgotten something
- * takes part in no vote before its next start, and the cluster works without it. Rejects with the reasons of those that are not.
+ * Resolves when all brokers are ready, or at the timeout if a majority is: a fenced broker stays unready until its next
+ * start, and the cluster works without it. Otherwise rejects with the brokers' reasons.
  */
 export async function untilReady(brokers: readonly Started[], timeoutMs: number): Promise<void> {
   const deadline = performance.now() + timeoutMs
-  const reasons = await Promise.all(brokers.map((broker) => reasonAgainst(broker, deadline)))
+  const reasons = await Promise.all(brokers.map((broker) => waitForBroker(broker, deadline)))
   const missing = reasons.filter((reason) => reason !== undefined)
   if (brokers.length - missing.length >= majority(brokers.length)) return
   throw new CommandError(
@@ -23,7 +23,7 @@ export async function untilReady(brokers: readonly Started[], timeoutMs: number)
 }
 
 /** Undefined as soon as the broker is ready. */
-async function reasonAgainst({ id, url }: Started, deadline: number): Promise<string | undefined> {
+async function waitForBroker({ id, url }: Started, deadline: number): Promise<string | undefined> {
   for (;;) {
     const why = await whyNotReady(url)
     if (why === undefined) return undefined
@@ -32,9 +32,9 @@ async function reasonAgainst({ id, url }: Started, deadline: number): Promise<st
   }
 }
 
-/** A sentence; undefined when the broker there is ready. */
+/** Undefined if the broker is ready. */
 export async function whyNotReady(url: string): Promise<string | undefined> {
-  const { hasAnswered, isReady, reason } = await askItself(url)
+  const { hasResponded, isReady, reason } = await probeReadiness(url)
   if (isReady) return undefined
-  return reason ?? (hasAnswered ? 'It does not say why.' : 'It does not answer.')
+  return reason ?? (hasResponded ? 'It gives no reason.' : 'It does not respond.')
 }

@@ -1,7 +1,7 @@
 import { readCluster } from '../commands/cluster.ts'
 import type { ClusterAnswer } from '../commands/cluster.ts'
 
-/** What changed in the cluster between two looks, a sentence each. */
+/** Describes each difference between two views of the cluster. */
 export function changesBetween(before: ClusterAnswer, after: ClusterAnswer): string[] {
   const changes: string[] = []
   for (const broker of after.brokers) {
@@ -28,29 +28,36 @@ export interface Watch {
   stop(): void
 }
 
-const LOOK_TIMEOUT_MS = 900
+const POLL_TIMEOUT_MS = 900
 
-/**
- * Looks at the cluster again and again by any broker that answers, and tells what changed. A look that nobody answers
- * is left out: the brokers' own ends are told by who started them.
- */
+/** Polls the cluster and reports changes. Failed polls are skipped, because the supervisor reports broker exits. */
 export function watchCluster(
   urls: () => readonly string[],
   options: { readonly everyMs: number; readonly onChange: (change: string) => void },
 ): Watch {
-  let isStopped = false
   let before: ClusterAnswer | undefined
-  let timer: NodeJS.Timeout | undefined
-  const look = async (): Promise<void> => {
-    const after = await firstAnswer(urls())
+  const probe = () => readFromAny(urls())
+  return poll({ afterMs: 0, everyMs: options.everyMs }, probe, (after) => {
+    if (after === undefined) return
+    if (before !== undefined) changesBetween(before, after).forEach(options.onChange)
+    before = after
+  })
+}
+
+/** Runs `probe` repeatedly, never concurrently. `onResult` is not called after `stop`. */
+export function poll<Result>(
+  { afterMs, everyMs }: { readonly afterMs: number; readonly everyMs: number },
+  probe: () => Promise<Result>,
+  onResult: (result: Result) => void,
+): Watch {
+  let isStopped = false
+  const run = async (): Promise<void> => {
+    const result = await probe()
     if (isStopped) return
-    if (after !== undefined) {
-      if (before !== undefined) changesBetween(before, after).forEach(options.onChange)
-      before = after
-    }
-    timer = setTimeout(() => void look(), options.everyMs)
+    onResult(result)
+    timer = setTimeout(() => void run(), everyMs)
   }
-  void look()
+  let timer = setTimeout(() => void run(), afterMs)
   return {
     stop() {
       isStopped = true
@@ -59,12 +66,12 @@ export function watchCluster(
   }
 }
 
-async function firstAnswer(urls: readonly string[]): Promise<ClusterAnswer | undefined> {
+async function readFromAny(urls: readonly string[]): Promise<ClusterAnswer | undefined> {
   for (const url of urls) {
     try {
-      return await readCluster(url, { timeoutMs: LOOK_TIMEOUT_MS })
+      return await readCluster(url, { timeoutMs: POLL_TIMEOUT_MS })
     } catch {
-      // The next broker may answer.
+      // Try the next broker.
     }
   }
   return undefined

@@ -1,12 +1,11 @@
 import { join } from 'node:path'
-import { outColors } from '../colors.ts'
-import { countText } from '../output.ts'
+import { countText, outColors } from '../output.ts'
 import type { RunningProcess } from './supervisor.ts'
 
-/** What a person reads when the cluster is ready: where it is and what to try, each line ready to be copied. */
+/** The message shown when the cluster is ready: its addresses, and commands to copy. */
 export function welcomeText(running: readonly RunningProcess[], folder: string): string {
   const [first, second] = [running[0], running[1] ?? running[0]]
-  if (first === undefined || second === undefined) return 'No broker runs.'
+  if (first === undefined || second === undefined) return 'No broker is running.'
   const topic = `${first.url}/v1/topics/greetings`
   const socket = `${second.url.replace(/^http/, 'ws')}/v1/topics/greetings/subscribe`
   const brokers = running.map(
@@ -17,7 +16,7 @@ export function welcomeText(running: readonly RunningProcess[], folder: string):
       ? []
       : [
           '',
-          'Kill a broker and watch the others go on:',
+          'Kill a broker and watch the others take over:',
           outColors.cyan(`  kill -9 ${first.pid}`),
           `  curl ${second.url}/v1/cluster`,
         ]
@@ -27,15 +26,15 @@ export function welcomeText(running: readonly RunningProcess[], folder: string):
     '',
     'Store a record:',
     outColors.cyan(`  curl -d hello ${topic}/records`),
-    'Read it, then wait for more, at any broker:',
+    'Read it from any broker and wait for more:',
     outColors.cyan(`  curl -N '${second.url}/v1/topics/greetings/stream?from=earliest'`),
     outColors.cyan(`  npx wscat -c '${socket}?from=earliest'`),
-    `In the console of a browser, at ${first.url}:`,
+    `In the browser console at ${first.url}:`,
     outColors.cyan(
       `  new WebSocket('${socket}?from=earliest').onmessage = (event) => console.log(event.data)`,
     ),
     ...kill,
     '',
-    'Ctrl-C stops everything; the data stays.',
+    'Ctrl-C stops the cluster and keeps the data.',
   ].join('\n')
 }

@@ -1,26 +1,26 @@
 import type { Finding } from './finding.ts'
 import { ok, problem, warning } from './finding.ts'
 
-/** A broker as the one that was asked tells of it, and as it answers itself. */
+/** A broker as the cluster reports it, plus the broker's own response. */
 export interface BrokerView {
   readonly id: string
   readonly url: string
   readonly state: string
   readonly reason?: string
-  /** Its new store, while that is given the votes of the lost one. */
+  /** The new store, while it is replacing a lost one. */
   readonly pendingStore?: string
   readonly version?: string
   readonly disk?: string
-  readonly own: OwnAnswer
+  readonly own: Readiness
 }
 
-/** What a broker says of itself when it is asked directly. */
-export interface OwnAnswer {
-  readonly hasAnswered: boolean
+/** A broker's response to /readyz. */
+export interface Readiness {
+  readonly hasResponded: boolean
   readonly isReady: boolean
   readonly reason: string | undefined
   readonly clockWarning?: string | undefined
-  /** Its clock minus the one of this machine, to a second or so; undefined when it did not tell. */
+  /** The broker's clock minus the local clock, accurate to about a second. Undefined without a `Date` header. */
   readonly clockAheadMs: number | undefined
 }
 
@@ -30,62 +30,65 @@ export interface ClusterView {
   readonly brokers: readonly BrokerView[]
 }
 
-/** The `Date` of an answer has whole seconds, and the way takes its time. */
+/** Allows for network delay and for the one-second resolution of the `Date` header. */
 const CLOCK_APART_MS_MAX = 2_000
-/** With fewer, of a cluster or of a partition, nobody may fail. */
+/** The smallest cluster or partition that tolerates a failure. */
 export const BROKERS_WANTED = 3
 
-export function judgeCluster(cluster: ClusterView): readonly Finding[] {
+export function checkCluster(cluster: ClusterView): readonly Finding[] {
   const { controller, brokers, id } = cluster
   const findings: Finding[] = []
   if (controller === undefined)
     findings.push(
       problem(
         'cluster',
-        `Nobody controls cluster ${id}: no majority of its brokers hear each other.`,
-        'Start the brokers that are missing.',
+        `Cluster ${id} has no controller: no majority of its brokers is connected.`,
+        'Start the missing brokers.',
       ),
     )
-  else findings.push(ok('cluster', `Broker ${controller} controls cluster ${id} of ${brokers.length}.`))
-  for (const broker of brokers) findings.push(...judgeBroker(broker, controller !== undefined))
+  else
+    findings.push(
+      ok('cluster', `Broker ${controller} is the controller of cluster ${id} (size ${brokers.length}).`),
+    )
+  for (const broker of brokers) findings.push(...checkBroker(broker, controller !== undefined))
   const versions = [...new Set(brokers.map(({ version }) => version ?? 'unknown'))]
   if (versions.length > 1)
     findings.push(
       warning(
         'cluster',
         `Brokers run different versions: ${versions.join(', ')}.`,
-        'Finish the upgrade, one broker after the other.',
+        'Finish the upgrade, one broker at a time.',
       ),
     )
   if (brokers.length < BROKERS_WANTED)
     findings.push(
       warning(
         'cluster',
-        `With ${brokers.length === 1 ? 'one broker' : 'two brokers'} none may fail.`,
-        'Add brokers until there are three, on machines of their own.',
+        `A cluster of ${brokers.length === 1 ? 'one broker' : 'two brokers'} tolerates no failure.`,
+        'Run at least three brokers, on separate machines.',
       ),
     )
   return findings
 }
 
-function judgeBroker(
+function checkBroker(
   { id, url, state, reason, pendingStore, disk, own }: BrokerView,
-  isControlled: boolean,
+  hasController: boolean,
 ): readonly Finding[] {
-  if (state === 'dead' && own.hasAnswered)
+  if (state === 'dead' && own.hasResponded)
     return [
       problem(
         'cluster',
-        `Broker ${id} answers at ${url}, but the others do not hear it.`,
-        'Check that they reach its internal port, that all have one cluster secret, and its log.',
+        `Broker ${id} responds at ${url}, but the other brokers cannot reach it.`,
+        'Check its log, that its internal port is reachable, and that all brokers use the same cluster secret.',
       ),
     ]
   if (state === 'dead')
     return [
       problem(
         'cluster',
-        `Broker ${id} at ${url} is silent.`,
-        `Start it, or remove it if it is gone for good: synod broker remove ${id} --force`,
+        `Broker ${id} at ${url} is down.`,
+        `Start it. If it is permanently lost, run: synod broker remove ${id} --force`,
       ),
     ]
   const findings: Finding[] = []
@@ -93,15 +96,15 @@ function judgeBroker(
     findings.push(
       problem(
         'cluster',
-        `Broker ${id} takes part in no vote: ${inSentence(reason ?? 'its disk forgot something')}.`,
-        voteAgain(pendingStore !== undefined, isControlled),
+        `Broker ${id} is fenced and does not vote: ${inSentence(reason ?? 'its disk lost writes')}.`,
+        fencedAdvice(pendingStore !== undefined, hasController),
       ),
     )
-  if (!own.hasAnswered)
+  if (!own.hasResponded)
     findings.push(
       problem(
         'cluster',
-        `Broker ${id} does not answer at ${url}, though the others hear it.`,
+        `Broker ${id} does not respond at ${url}, although the other brokers reach it.`,
         'Check its publicUrl, and that clients can reach its public port.',
       ),
     )
@@ -109,15 +112,15 @@ function judgeBroker(
     findings.push(
       (state === 'alive' ? problem : warning)(
         'cluster',
-        `Broker ${id} is not ready: ${inSentence(own.reason ?? 'it does not say why')}.`,
+        `Broker ${id} is not ready: ${inSentence(own.reason ?? 'it gives no reason')}.`,
         'If it is starting or stopping, wait; otherwise see its log.',
       ),
     )
-  findings.push(...judgeDisk(id, disk), ...judgeClock(id, own))
+  findings.push(...checkDisk(id, disk), ...checkClock(id, own))
   return findings.length > 0 ? findings : [ok('cluster', `Broker ${id} at ${url} is ${state} and ready.`)]
 }
 
-function judgeDisk(id: string, disk: string | undefined): readonly Finding[] {
+function checkDisk(id: string, disk: string | undefined): readonly Finding[] {
   if (disk === 'full')
     return [
       problem(
@@ -133,7 +136,7 @@ function judgeDisk(id: string, disk: string | undefined): readonly Finding[] {
   return []
 }
 
-function judgeClock(id: string, own: OwnAnswer): readonly Finding[] {
+function checkClock(id: string, own: Readiness): readonly Finding[] {
   const findings: Finding[] = []
   if (own.clockWarning !== undefined)
     findings.push(
@@ -144,24 +147,24 @@ function judgeClock(id: string, own: OwnAnswer): readonly Finding[] {
     findings.push(
       warning(
         'clock',
-        `The clock of broker ${id} is ${(apartMs / 1_000).toFixed(0)} s apart from the one of this machine.`,
-        'Let both keep time with NTP: timestamps and retention go by them.',
+        `The clock of broker ${id} differs from the local clock by ${(apartMs / 1_000).toFixed(0)} s.`,
+        'Synchronize both with NTP. Timestamps and retention depend on the clock.',
       ),
     )
   return findings
 }
 
-/** Whose store forgot something stays as it is until the next start, which sets it aside and begins with an empty one. */
-function voteAgain(isUnderWay: boolean, isControlled: boolean): string {
-  // Only a majority gives votes back. Without one a start would spoil what may be the newest copy that is left.
-  if (!isControlled)
-    return 'Do not start it again before a majority of the others is there. If they are lost: docs/operations.md, "When a majority is lost for good".'
+/** A fenced broker keeps its store until the next start, which sets the store aside and creates an empty one. */
+function fencedAdvice(isUnderWay: boolean, hasController: boolean): string {
+  // Only a majority can restore the broker's votes. Without one, a restart could discard the newest remaining copy.
+  if (!hasController)
+    return 'Do not restart it until the other brokers have a majority. If they are lost, see docs/operations.md#recovering-from-a-lost-majority.'
   return isUnderWay
-    ? 'Leave it running: it learns again and is given its votes back (docs/operations.md, "a disk died").'
-    : 'Start it again: it learns everything anew and is given its votes back (docs/operations.md, "a disk died").'
+    ? 'Leave it running. It votes again when it has caught up (docs/operations.md#replacing-a-disk).'
+    : 'Restart it. It copies the data from the other brokers and then votes again (docs/operations.md#replacing-a-disk).'
 }
 
-/** Reasons are sentences of their own, or parts of one. */
+/** Removes a final period, so that the reason fits into another sentence. */
 function inSentence(reason: string): string {
   return reason.replace(/\.$/, '')
 }

@@ -1,4 +1,4 @@
-/** One thing that was looked at, in one sentence; what to do about it unless it is well. */
+/** The result of one check, with advice unless the check passed. */
 export interface Finding {
   readonly about: 'node' | 'settings' | 'folder' | 'disk' | 'ports' | 'clock' | 'cluster' | 'topics'
   readonly level: 'ok' | 'warning' | 'problem'
@@ -12,7 +12,7 @@ export function ok(about: About, sentence: string): Finding {
   return { about, level: 'ok', sentence }
 }
 
-/** It works, and may not for long or not as it should. */
+/** Something works but is degraded or at risk. */
 export function warning(about: About, sentence: string, todo: string): Finding {
   return { about, level: 'warning', sentence, todo }
 }

@@ -3,6 +3,7 @@ import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs'
 import { access, constants, open, rm, statfs } from 'node:fs/promises'
 import { dirname, join, resolve } from 'node:path'
 import { isPortFree } from '../dev/ports.ts'
+import { messageOf } from '../exit-codes.ts'
 import { bytesText } from '../output.ts'
 import { ok, problem, warning } from './finding.ts'
 import type { Finding } from './finding.ts'
@@ -11,9 +12,9 @@ const NODE_MIN = { major: 20, minor: 19 }
 /** Node 20 has had no security fixes since April 2026. */
 const SUPPORTED_MAJOR_MIN = 22
 
-/** What a broker takes for a full disk: less than this share of it is free, within these bounds. */
+/** A broker treats its disk as full when less than this share is free, clamped to these bounds. */
 const FULL = { share: 1 / 20, bytesMin: 512 * 1024 ** 2, bytesMax: 10 * 1024 ** 3 }
-/** With so many times that a disk is low. */
+/** Warn when the free space is below this multiple of that threshold. */
 const LOW_FACTOR = 2
 
 const SYNC_TRIES = 20
@@ -21,7 +22,6 @@ const SYNC_BYTES = 4_096
 /** Each acknowledgement waits for at least one sync on a majority of disks. */
 const SYNC_SLOW_MS = 20
 
-/** Checks the version of Node that runs this. */
 export function checkNode(version: string): Finding {
   const [major = 0, minor = 0] = version.replace(/^v/, '').split('.').map(Number)
   const isOld = major < NODE_MIN.major || (major === NODE_MIN.major && minor < NODE_MIN.minor)
@@ -34,39 +34,35 @@ export function checkNode(version: string): Finding {
   if (major < SUPPORTED_MAJOR_MIN)
     return warning(
       'node',
-      `Node ${version} works, but gets no security fixes any more.`,
+      `Node ${version} works, but no longer gets security fixes.`,
       'Install the current LTS.',
     )
-  return ok('node', `Node ${version} fits.`)
+  return ok('node', `Node ${version} is supported.`)
 }
 
 /**
- * Checks the folder of one broker, or the one of `synod dev`, which holds several. Nothing in it is changed. `broker` is who is to
- * run on it, if that is known.
+ * Checks a broker's data folder, or a `synod dev` folder with several brokers, without changing it. `broker` is the
+ * expected owner, if known.
  */
 export async function checkFolder(folder: string, broker?: number): Promise<readonly Finding[]> {
   const path = resolve(folder)
   const writable = existing(path)
   if (!statSync(writable).isDirectory())
-    return [problem('folder', `${writable} is no folder.`, 'Name another one with dataFolder.')]
+    return [problem('folder', `${writable} is not a folder.`, 'Set dataFolder to another path.')]
   try {
     await access(writable, constants.W_OK | constants.X_OK)
   } catch {
     return [
-      problem(
-        'folder',
-        `${writable} cannot be written by this user.`,
-        `Give it to the user that runs the broker.`,
-      ),
+      problem('folder', `${writable} cannot be written by this user.`, "Make the broker's user its owner."),
     ]
   }
-  if (writable !== path) return [ok('folder', `${path} is not there yet; the first start makes it.`)]
+  if (writable !== path) return [ok('folder', `${path} does not exist yet. The first start creates it.`)]
   const stores = storesIn(path)
-  if (stores.length === 0) return [ok('folder', `${path} holds no broker yet.`)]
+  if (stores.length === 0) return [ok('folder', `${path} holds no store yet.`)]
   return stores.map((store) => checkStore(store, store === path ? broker : undefined))
 }
 
-/** The folder itself, or the nearest one above it that is there. */
+/** The path itself, or its nearest existing parent. */
 function existing(path: string): string {
   let folder = path
   while (!existsSync(folder) && dirname(folder) !== folder) folder = dirname(folder)
@@ -86,7 +82,7 @@ function checkStore(folder: string, broker: number | undefined): Finding {
   const hasIdentity = existsSync(join(folder, 'store.json'))
   const hasJournal = existsSync(join(folder, 'journal'))
   const restore =
-    'Start the broker with this folder set aside: it becomes a member again with an empty one (docs/operations.md, "a disk died").'
+    'Move this folder away and start the broker. It rejoins with an empty store (docs/operations.md#replacing-a-disk).'
   if (!hasJournal) return problem('folder', `${folder} has lost its journal.`, restore)
   const restart = 'Keep the folder: the next start restores the file from the journal.'
   if (!hasIdentity) return warning('folder', `${folder} has lost its store.json.`, restart)
@@ -100,30 +96,30 @@ function checkStore(folder: string, broker: number | undefined): Finding {
     return problem(
       'folder',
       `${folder} holds the store of broker ${owner}, not of broker ${broker}.`,
-      'Give each broker its own data folder, and the id that it had.',
+      'Give each broker its own data folder, and keep its original id.',
     )
   if (existsSync(join(folder, 'outsider.json')))
     return warning(
       'folder',
-      `The store in ${folder} forgot something and takes part in no vote.`,
-      'Start its broker: it learns everything again from the others (docs/operations.md, "a disk died").',
+      `The store in ${folder} lost writes and is fenced.`,
+      'Start its broker. It copies the data from the other brokers (docs/operations.md#replacing-a-disk).',
     )
   return ok('folder', `${folder} holds a store.`)
 }
 
-/** Checks room and speed where the folder is or will be. */
+/** Checks the free space and sync latency of the folder's disk. */
 export async function checkDisk(folder: string): Promise<readonly Finding[]> {
   const path = existing(resolve(folder))
   if (!statSync(path).isDirectory()) return []
-  return [await checkRoom(path), await checkSync(path)]
+  return [await measureFreeSpace(path), await checkSync(path)]
 }
 
-async function checkRoom(path: string): Promise<Finding> {
+async function measureFreeSpace(path: string): Promise<Finding> {
   const { bavail, bsize, blocks } = await statfs(path)
-  return judgeRoom(path, { freeBytes: bavail * bsize, totalBytes: blocks * bsize })
+  return checkFreeSpace(path, { freeBytes: bavail * bsize, totalBytes: blocks * bsize })
 }
 
-export function judgeRoom(
+export function checkFreeSpace(
   path: string,
   { freeBytes, totalBytes }: { readonly freeBytes: number; readonly totalBytes: number },
 ): Finding {
@@ -132,7 +128,7 @@ export function judgeRoom(
   if (freeBytes < fullBytes)
     return problem('disk', `Only ${sentence}: writes are refused.`, 'Free space, or move the data folder.')
   if (freeBytes < fullBytes * LOW_FACTOR)
-    return warning('disk', `Only ${sentence}.`, 'Free space, or let old records go (retentionBytes).')
+    return warning('disk', `Only ${sentence}.`, 'Free space, or limit the size of topics (retentionBytes).')
   return ok('disk', `${sentence}.`)
 }
 
@@ -141,20 +137,16 @@ async function checkSync(path: string): Promise<Finding> {
   try {
     medianMs = await syncMs(path)
   } catch (error) {
-    const reason = error instanceof Error ? error.message : String(error)
+    const reason = messageOf(error)
     return problem(
       'disk',
       `Writing and syncing at ${path} failed: ${reason}.`,
-      'Look at the disk and its mount.',
+      'Check the disk and its mount.',
     )
   }
-  const sentence = `A write of ${SYNC_BYTES} bytes is on the disk at ${path} after ${medianMs.toFixed(2)} ms (median)`
+  const sentence = `Syncing ${SYNC_BYTES} bytes at ${path} takes ${medianMs.toFixed(2)} ms (median)`
   if (medianMs <= SYNC_SLOW_MS) return ok('disk', `${sentence}.`)
-  return warning(
-    'disk',
-    `${sentence}: every produce waits for that.`,
-    'Use a faster disk, or one with less to do.',
-  )
+  return warning('disk', `${sentence}. Every write waits for a sync.`, 'Use a faster or less busy disk.')
 }
 
 async function syncMs(path: string): Promise<number> {
@@ -182,7 +174,7 @@ export interface PortToCheck {
   readonly port: number
 }
 
-/** Checks that a broker could listen there. `broker` is the one that answers at the public port, if one does. */
+/** Checks that a broker could listen on the port. `broker` is the id that responds on the public port, if any. */
 export async function checkPort(
   { name, host, port }: PortToCheck,
   broker: string | undefined,
@@ -192,17 +184,17 @@ export async function checkPort(
   try {
     if (await isPortFree(port, host)) return ok('ports', `${name} ${place} is free.`)
   } catch (error) {
-    const reason = error instanceof Error ? error.message : String(error)
+    const reason = messageOf(error)
     return problem(
       'ports',
-      `Nobody can listen on ${name} ${place}: ${reason}.`,
+      `Cannot listen on ${name} ${place}: ${reason}.`,
       'Use an address of this machine.',
     )
   }
   if (broker !== undefined) return ok('ports', `${name} ${place} is in use, and broker ${broker} runs here.`)
   return problem(
     'ports',
-    `${name} ${place} is taken or may not be used.`,
-    'Stop what listens there, or use another port.',
+    `${name} ${place} is taken or needs privileges.`,
+    'Stop the process that listens there, or use another port.',
   )
 }

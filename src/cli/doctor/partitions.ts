@@ -33,13 +33,13 @@ const EXAMPLES_MAX = 3
 const CHECKS: readonly Check[] = [
   {
     level: problem,
-    applies: (each) => !isLed(each),
+    applies: (each) => !hasLeader(each),
     text: 'have no leader',
-    todo: 'Start the brokers that hold their replicas: synod topic show says which.',
+    todo: 'Start the brokers that hold their replicas. `synod topic show` lists them.',
   },
   {
     level: problem,
-    applies: (each) => isLed(each) && inSyncCount(each) < neededCount(each),
+    applies: (each) => hasLeader(each) && inSyncCount(each) < neededCount(each),
     text: 'refuse writes because too few replicas are in sync',
     todo: 'Start the missing brokers, add replicas, or lower minInSync of the topic.',
   },
@@ -59,21 +59,21 @@ const CHECKS: readonly Check[] = [
   {
     level: warning,
     applies: (each) =>
-      isLed(each) && inSyncCount(each) >= neededCount(each) && inSyncCount(each) < each.replicas.length,
+      hasLeader(each) && inSyncCount(each) >= neededCount(each) && inSyncCount(each) < each.replicas.length,
     text: 'have replicas that are not in sync',
-    todo: 'Wait until they caught up, and start brokers that are missing.',
+    todo: 'Start any missing brokers and wait for the replicas to catch up.',
   },
   {
     // A forced removal or a recovery leaves these behind: replicas are not added automatically when brokers return.
     level: warning,
     applies: ({ replicas }, brokerCount) => brokerCount >= BROKERS_WANTED && replicas.length < BROKERS_WANTED,
-    text: 'have fewer than three replicas, and none of those may fail',
-    todo: 'Unless it is meant so, give them more: synod partition move TOPIC PARTITION --replicas 1,2,3',
+    text: 'have fewer than three replicas and tolerate no failure',
+    todo: 'Unless that is intended, add replicas: synod partition move TOPIC PARTITION --replicas 1,2,3',
   },
 ]
 
 /** Which partitions refuse writes, and which tolerate fewer failures than they should. */
-export function judgePartitions(
+export function checkPartitions(
   partitions: readonly PartitionView[],
   brokerCount: number,
 ): readonly Finding[] {
@@ -89,10 +89,10 @@ export function judgePartitions(
   })
   return findings.length > 0
     ? findings
-    : [ok('topics', `All ${partitions.length} partitions are led and in sync.`)]
+    : [ok('topics', `All ${partitions.length} partitions have a leader and are in sync.`)]
 }
 
-function isLed({ leader }: PartitionView): boolean {
+function hasLeader({ leader }: PartitionView): boolean {
   return leader !== undefined && leader !== null
 }
 

@@ -3,9 +3,9 @@ import type { ImportedRecord } from './record-line.ts'
 /** Records of one partition that go in one request. */
 export interface Chunk {
   readonly partition: number
-  /** As for each of its records. */
+  /** See `ImportedRecord.isChosen`. All records of a chunk have the same value. */
   readonly isChosen: boolean
-  /** How many such records of the import went to this partition before. */
+  /** The number of earlier records with the same partition and `isChosen`. */
   readonly seq: number
   readonly records: readonly ImportedRecord[]
 }
@@ -13,13 +13,13 @@ export interface Chunk {
 export interface ChunkBounds {
   readonly recordsMax: number
   readonly bytesMax: number
-  /** Of all partitions together, waiting to be sent. */
+  /** Limits the buffered bytes of all partitions together. */
   readonly waitingBytesMax: number
 }
 
 /**
- * Cuts a sequence of records into requests. Where it cuts follows from the records alone, never from when they came: a
- * repeat of the same import makes the same requests, and the cluster knows them again.
+ * Splits records into requests. The boundaries depend only on the records, never on timing, so a repeated import sends
+ * the same requests and the cluster recognizes them as duplicates.
  */
 export class Chunks {
   readonly #bounds: ChunkBounds
@@ -31,7 +31,7 @@ export class Chunks {
     this.#bounds = bounds
   }
 
-  /** The chunks that are to be sent now; chunks of one partition in their order. */
+  /** Returns the chunks that are ready to send, in order within each partition. */
   add(record: ImportedRecord): readonly Chunk[] {
     const { recordsMax, bytesMax, waitingBytesMax } = this.#bounds
     const { partition, bytes } = record
@@ -49,7 +49,7 @@ export class Chunks {
     return this.#waitingBytes > waitingBytesMax ? [...cut, ...this.rest()] : cut
   }
 
-  /** Everything that still waits. */
+  /** Removes and returns all buffered records. */
   rest(): readonly Chunk[] {
     return [...this.#waiting.keys()].flatMap((partition) => this.#take(partition))
   }

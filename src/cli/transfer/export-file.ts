@@ -1,34 +1,34 @@
 import { existsSync, readFileSync } from 'node:fs'
-import { open, rename, rm } from 'node:fs/promises'
+import { open, rename, rm, writeFile } from 'node:fs/promises'
 import type { FileHandle } from 'node:fs/promises'
 import { CommandError, EXIT } from '../exit-codes.ts'
-import type { ExportRange } from './export-ranges.ts'
 
-/** How far an export came: kept beside its file until it is whole. */
+/** The records of one partition that are not exported yet. */
+export interface ExportRange {
+  readonly partition: number
+  nextOffset: number
+  /** Exclusive. */
+  readonly untilOffset: number
+}
+
+/** Stored next to the export file until the export is complete. */
 export interface ExportProgress {
   readonly topic: string
-  /** A topic that was made anew under the same name has another. */
+  /** Distinguishes a re-created topic with the same name. */
   readonly topicId: string
   readonly ranges: readonly ExportRange[]
-  /** Of the file; what stands behind was written after the progress was noted, and is written again. */
+  /** The file size at the checkpoint. Resuming truncates the file to this size. */
   readonly bytes: number
 }
 
-/** Where an export's lines go. */
-export interface ExportTarget {
-  write(lines: readonly string[]): Promise<void>
-  /** Everything that was written is safe, up to these ranges. */
-  note(ranges: readonly ExportRange[]): Promise<void>
-  /** The export is whole. */
-  finish(): Promise<void>
-  close(): Promise<void>
-}
+/** After a crash, about this many bytes at most are exported again. */
+const CHECKPOINT_BYTES = 16 * 1024 * 1024
 
 function progressFile(file: string): string {
   return `${file}.progress`
 }
 
-/** What an export that was broken off left; undefined when there is none. Errors: `dataFolder` when it cannot be read. */
+/** The progress of an interrupted export, if there is one. Errors: `dataFolder` if it is unreadable. */
 export function readProgress(file: string): ExportProgress | undefined {
   const path = progressFile(file)
   if (!existsSync(path)) return undefined
@@ -36,50 +36,36 @@ export function readProgress(file: string): ExportProgress | undefined {
     const progress = JSON.parse(readFileSync(path, 'utf8')) as ExportProgress
     if (Array.isArray(progress.ranges) && Number.isSafeInteger(progress.bytes)) return progress
   } catch {
-    // Told below, like content that is something else.
+    // Reported below, like any other invalid content.
   }
-  throw new CommandError(EXIT.dataFolder, `${path} does not say how far the export came.`, {
+  throw new CommandError(EXIT.dataFolder, `${path} is not a valid progress file.`, {
     hint: `Remove it and ${file}, and export again.`,
   })
 }
 
-/** A file that is written so that a crash at any moment leaves an export that can be resumed. */
-export class ExportFile implements ExportTarget {
+/** An export file that can be resumed after a crash at any moment. */
+export class ExportFile {
   readonly #path: string
-  readonly #topic: Pick<ExportProgress, 'topic' | 'topicId'>
   readonly #handle: FileHandle
+  #saved: ExportProgress
   #bytes: number
 
-  private constructor(
-    path: string,
-    topic: Pick<ExportProgress, 'topic' | 'topicId'>,
-    handle: FileHandle,
-    bytes: number,
-  ) {
+  private constructor(path: string, saved: ExportProgress, handle: FileHandle) {
     this.#path = path
-    this.#topic = topic
     this.#handle = handle
-    this.#bytes = bytes
+    this.#saved = saved
+    this.#bytes = saved.bytes
   }
 
-  /**
-   * A new file: one that is there already is not touched. The progress is noted before there is a file, because a file
-   * without one is taken for a whole export.
-   */
-  static async create(
-    path: string,
-    topic: Pick<ExportProgress, 'topic' | 'topicId'>,
-    ranges: readonly ExportRange[],
-  ): Promise<ExportFile> {
+  /** Never overwrites a file. Saves the progress first, because a file without progress counts as complete. */
+  static async create(path: string, progress: ExportProgress): Promise<ExportFile> {
     if (existsSync(path))
-      throw new CommandError(EXIT.usage, `${path} is there already.`, {
-        hint: 'Name another file, or go on with a broken one by --resume.',
+      throw new CommandError(EXIT.usage, `${path} already exists.`, {
+        hint: 'Choose another file, or continue an interrupted export with --resume.',
       })
-    const { topic: name, topicId } = topic
-    const progress = { topic: name, topicId, ranges, bytes: 0 }
     try {
       await writeProgress(path, progress)
-      return new ExportFile(path, progress, await open(path, 'wx'), 0)
+      return new ExportFile(path, progress, await open(path, 'wx'))
     } catch (error) {
       throw new CommandError(EXIT.dataFolder, `${path} cannot be written: ${String(error)}.`, {
         cause: error,
@@ -88,7 +74,7 @@ export class ExportFile implements ExportTarget {
   }
 
   static async resume(path: string, progress: ExportProgress): Promise<ExportFile> {
-    // One that broke off at its very beginning has no file yet.
+    // The export may have been interrupted before it created the file.
     const handle = await open(path, progress.bytes === 0 ? 'w' : 'r+').catch((error: unknown) => {
       const hint = `Remove ${progressFile(path)} to export it again.`
       throw new CommandError(EXIT.dataFolder, `${path} cannot be written: ${String(error)}.`, {
@@ -99,28 +85,38 @@ export class ExportFile implements ExportTarget {
     const { size } = await handle.stat()
     if (size < progress.bytes) {
       await handle.close()
-      throw new CommandError(EXIT.dataFolder, `${path} is shorter than it was when the export broke off.`, {
-        hint: `Remove it and ${progressFile(path)}, and export again.`,
-      })
+      throw new CommandError(
+        EXIT.dataFolder,
+        `${path} is shorter than it was when the export was interrupted.`,
+        {
+          hint: `Remove it and ${progressFile(path)}, and export again.`,
+        },
+      )
     }
     await handle.truncate(progress.bytes)
-    return new ExportFile(path, progress, handle, progress.bytes)
+    return new ExportFile(path, progress, handle)
   }
 
   async write(lines: readonly string[]): Promise<void> {
     const bytes = Buffer.from(`${lines.join('\n')}\n`)
-    // One write may take less than all of it.
+    // A write may be partial.
     for (let at = 0; at < bytes.length;) {
-      const { bytesWritten } = await this.#handle.write(bytes, at, bytes.length - at, this.#bytes)
+      const { bytesWritten } = await this.#handle.write(bytes, at, bytes.length - at, this.#bytes + at)
       at += bytesWritten
-      this.#bytes += bytesWritten
     }
+    // Count only complete writes, so that a checkpoint after a failed write excludes its partial lines.
+    this.#bytes += bytes.length
   }
 
-  async note(ranges: readonly ExportRange[]): Promise<void> {
+  get isCheckpointDue(): boolean {
+    return this.#bytes - this.#saved.bytes >= CHECKPOINT_BYTES
+  }
+
+  /** Syncs the file and saves the remaining ranges. */
+  async checkpoint(ranges: readonly ExportRange[]): Promise<void> {
     await this.#handle.datasync()
-    const { topic, topicId } = this.#topic
-    await writeProgress(this.#path, { topic, topicId, ranges, bytes: this.#bytes })
+    this.#saved = { ...this.#saved, ranges, bytes: this.#bytes }
+    await writeProgress(this.#path, this.#saved)
   }
 
   async finish(): Promise<void> {
@@ -133,15 +129,9 @@ export class ExportFile implements ExportTarget {
   }
 }
 
-/** Written beside, synced and renamed, so that it is never half there. */
+/** Replaces the progress file atomically. */
 async function writeProgress(path: string, progress: ExportProgress): Promise<void> {
-  const beside = `${progressFile(path)}.new`
-  const note = await open(beside, 'w')
-  try {
-    await note.writeFile(JSON.stringify(progress))
-    await note.datasync()
-  } finally {
-    await note.close()
-  }
-  await rename(beside, progressFile(path))
+  const draft = `${progressFile(path)}.new`
+  await writeFile(draft, JSON.stringify(progress), { flush: true })
+  await rename(draft, progressFile(path))
 }

@@ -5,9 +5,7 @@ import { LineSource } from '../line-source.ts'
 import { recordOfLine } from './record-line.ts'
 import type { ImportedRecord, Placement } from './record-line.ts'
 
-const LINES_AT_ONCE = { countMax: 1_000, bytesMax: 1024 * 1024 }
-
-/** The bytes of a file that can be read more than once; undefined for a pipe such as that of `<(zcat …)`. */
+/** The size of a regular file. Undefined for a pipe such as `<(zcat …)`, which can be read only once. */
 export function repeatableSize(file: string): number | undefined {
   try {
     const stats = statSync(file)
@@ -29,14 +27,14 @@ function unreadable(file: string, cause: unknown): CommandError {
   return new CommandError(EXIT.usage, `${file} cannot be read: ${String(cause)}.`, { cause })
 }
 
-/** Some records at a time; blank lines are none. Errors: as `recordOfLine`. */
+/** Yields records in groups and skips blank lines. Errors: as `recordOfLine`. */
 export async function* recordsOf(
   source: LineSource,
   placement: Placement,
 ): AsyncGenerator<readonly ImportedRecord[]> {
   let lineNumber = 0
   for (;;) {
-    const lines = await source.take(LINES_AT_ONCE)
+    const lines = await source.take()
     if (lines.length === 0) return
     yield lines.flatMap((line) => {
       lineNumber++
@@ -46,9 +44,8 @@ export async function* recordsOf(
 }
 
 /**
- * Reads all lines before the first is stored: what came before a line that is refused would be there twice once the import is
- * run in another way. Gives an id of the content, so that a repeat is known again, and another file under the same name is
- * not taken for one. Errors: as `recordOfLine`.
+ * Validates every line before anything is stored. Otherwise, correcting a bad line and importing again would duplicate
+ * the lines before it. Returns an import id derived from the content. Errors: as `recordOfLine`.
  */
 export async function checkFile(file: string, placement: Placement): Promise<string> {
   const hash = createHash('sha256')

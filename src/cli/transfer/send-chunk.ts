@@ -1,36 +1,33 @@
 import { callJson, ProblemError } from '../http.ts'
 import type { Output } from '../output.ts'
-import { tryAgain } from '../try-again.ts'
+import { retryFor } from '../retry.ts'
+import { postBatch, topicPath, type Receipt } from '../topic-api.ts'
 import type { Chunk } from './chunks.ts'
 import type { SingleRecord } from './record-line.ts'
 
 export interface SendTo {
   readonly url: string
-  /** Where records of the topic are produced, below the URL. */
-  readonly topicPath: string
-  /** Of records whose lines name the partition, and of those for which the import chose it. */
+  readonly topic: string
+  /** `named` is for records with an explicit partition, `chosen` for those that the import places. */
   readonly producerIds: { readonly named: string; readonly chosen: string }
   readonly retrySeconds: number
   readonly output: Output
 }
 
-interface Receipt {
-  readonly duplicate: boolean
-}
-
-export interface Sent {
-  readonly storedCount: number
-  /** Stored by an earlier run. */
-  readonly knownCount: number
+export interface Counts {
+  storedCount: number
+  /** Records that an earlier run stored. */
+  knownCount: number
 }
 
 /**
- * Stores a chunk once, however often it is sent. An earlier run may have cut its records otherwise, where its input ended: then
- * the cluster does not know the chunk again, but says how many of its records are there, and the rest is sent. Errors: 'sequence-gap' when the cluster knows less of this producer than was sent.
+ * Stores a chunk exactly once. An earlier run with shorter input may have stored only its first records. The cluster
+ * then reports the expected sequence number, and the rest is sent. Errors: 'sequence-gap' if the cluster lacks earlier
+ * records of this producer.
  */
-export async function sendChunk(chunk: Chunk, to: SendTo): Promise<Sent> {
+export async function sendChunk(chunk: Chunk, to: SendTo): Promise<Counts> {
   try {
-    const receipts = await send(chunk, to)
+    const receipts = await retryFor(to.retrySeconds, to.output, () => send(chunk, to))
     const knownCount = receipts.filter(({ duplicate }) => duplicate).length
     return { storedCount: receipts.length - knownCount, knownCount }
   } catch (error) {
@@ -60,15 +57,7 @@ async function send(chunk: Chunk, to: SendTo): Promise<readonly Receipt[]> {
     if (typeof body !== 'string') return [await sendSingle(body, chunk.partition, producer, to)]
     texts.push(body)
   }
-  const request = {
-    method: 'POST',
-    headers: { 'content-type': 'application/json', ...producer },
-    body: `{"records":[${texts.join(',')}]}`,
-  }
-  const { results } = await tryAgain(to.retrySeconds, to.output, () =>
-    callJson<{ results: readonly Receipt[] }>(to.url, `${to.topicPath}/batches`, request),
-  )
-  return results
+  return postBatch(to.url, to.topic, texts, producer)
 }
 
 function sendSingle(
@@ -80,7 +69,5 @@ function sendSingle(
   const query = new URLSearchParams({ partition: String(partition) })
   if (key !== undefined) query.set('key', key)
   const request = { method: 'POST', headers: { ...headers, ...producer }, body: value }
-  return tryAgain(to.retrySeconds, to.output, () =>
-    callJson<Receipt>(to.url, `${to.topicPath}/records?${query.toString()}`, request),
-  )
+  return callJson(to.url, `${topicPath(to.topic)}/records?${query.toString()}`, request)
 }

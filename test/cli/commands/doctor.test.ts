@@ -34,7 +34,7 @@ describe('synod doctor', () => {
     )
     const sentences = findingsOf(run).map(({ sentence }) => sentence)
     assert.ok(sentences.some((sentence) => sentence.includes('is in use, and broker 1 runs here')))
-    assert.ok(sentences.some((sentence) => sentence.includes('With one broker none may fail')))
+    assert.ok(sentences.some((sentence) => sentence.includes('A cluster of one broker tolerates no failure')))
     assert.ok(sentences.includes('There are no topics yet.'))
     const other = await runSynod(['doctor', '--url', url, '--json', '--broker-id', '2', ...settings])
     const taken = findingsOf(other).find(({ about }) => about === 'ports')
@@ -58,9 +58,9 @@ describe('synod doctor', () => {
     assert.equal(code, EXIT.refused)
     assert.match(
       out,
-      /^problem +public\.port 127\.0\.0\.1:\d+ is taken or may not be used\.\n +Stop what listens there/m,
+      /^problem +public\.port 127\.0\.0\.1:\d+ is taken or needs privileges\.\n +Stop the process that listens there/m,
     )
-    assert.match(out, /^problem +No broker answers at http:\/\/127\.0\.0\.1:2/m)
+    assert.match(out, /^problem +No broker responds at http:\/\/127\.0\.0\.1:2/m)
     assert.match(err, /^synod: \d problems? and \d warnings? found\./)
   })
 

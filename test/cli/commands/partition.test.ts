@@ -76,5 +76,5 @@ test('synod partition move --replicas starts an operation', async (t) => {
   assert.equal(`${requests[0]?.method} ${requests[0]?.url}`, 'PUT /v1/topics/orders/partitions/4/replicas')
   assert.equal(requests[0]?.body, '{"brokers":["1","2","4"]}')
   await assert.rejects(runCommand(partition, ...move), /either --leader or --replicas/)
-  await assert.rejects(runCommand(partition, ...move, '--replicas', 'one'), /ids of brokers/)
+  await assert.rejects(runCommand(partition, ...move, '--replicas', 'one'), /broker ids/)
 })

@@ -56,7 +56,7 @@ describe('synod produce', () => {
     })
     await assert.rejects(produce('hello\n', { url: cluster.url }), (error) => {
       assert.ok(error instanceof CommandError)
-      assert.match(error.message, /^It failed\. The records may be stored all the same\.$/)
+      assert.match(error.message, /^It failed\. The records may still have been stored\.$/)
       assert.doesNotMatch(error.hint ?? '', /Nothing was stored/)
       assert.equal(error.exitCode, EXIT.refused)
       return true
@@ -103,7 +103,7 @@ describe('synod produce', () => {
       produce(input, { url: cluster.url, keyField: 'id', batch: 2 }),
       (error) =>
         error instanceof CommandError &&
-        error.message === "Line 3 has no field 'id' with a text or a number for a key." &&
+        error.message === "Line 3 has no string or number field 'id' to use as the key." &&
         (error as { lines?: string[] }).lines?.[0] === 'Stored 2 records in orders (partition 0: 0 to 1).',
     )
     assert.equal(

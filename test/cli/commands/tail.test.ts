@@ -17,8 +17,18 @@ function line(partition: number, offset: number, text: string): string {
 
 function topicWith(highWatermarks: readonly (number | null)[]): unknown {
   return {
+    name: 'orders',
+    id: 't1',
     partitions: highWatermarks.map((highWatermark, partition) => ({ partition, highWatermark, logStart: 1 })),
   }
+}
+
+/** Serves the topic's description and passes stream requests to `answer`. */
+function startStreams(t: TestContext, answer: Answer, id = () => 't1'): Promise<FakeCluster> {
+  return startFakeCluster(t, (request, response) => {
+    if (request.url.includes('/stream')) answer(request, response)
+    else sendJson(response, 200, { name: 'orders', id: id(), partitions: [] })
+  })
 }
 
 /** Follows until the test ends. */
@@ -61,13 +71,25 @@ describe('synod tail', () => {
       (response) => response.write(line(0, 10, 'a') + line(1, 5, 'b') + line(0, 11, 'c')),
       (response) => response.write(line(0, 12, 'd')),
     ]
-    const cluster = await startFakeCluster(t, (_, response) => answers.shift()?.(response))
+    const cluster = await startStreams(t, (_, response) => answers.shift()?.(response))
     const { lines, notes } = follow(t, cluster, { from: 'earliest' })
     await eventually(() => assert.equal(lines.length, 3))
     cluster.breakConnections()
     await eventually(() => assert.equal(lines.length, 4))
     assert.deepEqual(streamsOf(cluster), ['from=earliest&follow=true', 'from=0@12,1@6&follow=true'])
-    assert.match(notes[0] ?? '', /^No broker answers at .* Trying again\.$/)
+    assert.match(notes[0] ?? '', /^No broker responds at .* Retrying\.$/)
+  })
+
+  test('does not resume in a topic that was deleted and created again', async (t) => {
+    let generation = 0
+    const answer: Answer = (_, response) => {
+      if (++generation > 2) sendJson(response, 400, { detail: 'The command read the new topic.' })
+      else response.end(line(0, generation, generation === 1 ? 'old' : 'new'))
+    }
+    const cluster = await startStreams(t, answer, () => (generation < 2 ? 't1' : 't2'))
+    const { lines, ended } = follow(t, cluster, { from: 'earliest' })
+    await assert.rejects(ended, /orders was deleted and created again/)
+    assert.deepEqual(lines, ['0@1 old'])
   })
 
   test('fixes latest and the last N to offsets, so that a break loses and repeats nothing', async (t) => {
@@ -102,7 +124,7 @@ describe('synod tail', () => {
       { code: 'no-leader', detail: 'There is no leader.', retryable: true },
       { code: 'topic-deleted', detail: 'The topic is gone.', retryable: false },
     ]
-    const cluster = await startFakeCluster(t, (_, response) => {
+    const cluster = await startStreams(t, (_, response) => {
       response.end(`${JSON.stringify({ problem: problems.shift() })}\n`)
     })
     const { ended, notes } = follow(t, cluster, { from: 'earliest', json: true })
@@ -110,7 +132,7 @@ describe('synod tail', () => {
       ended,
       (error) => error instanceof CommandError && error.message === 'The topic is gone.',
     )
-    assert.deepEqual(notes, ['There is no leader. Trying again.'])
+    assert.deepEqual(notes, ['There is no leader. Retrying.'])
   })
 
   test('fails at once when nobody answers at the start', async () => {

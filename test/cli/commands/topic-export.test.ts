@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
+import { open } from 'node:fs/promises'
 import { join } from 'node:path'
 import { describe, test } from 'node:test'
 import type { TestContext } from 'node:test'
@@ -67,7 +68,7 @@ describe('synod topic export', () => {
         return `t${++lookups}`
       },
     })
-    await assert.rejects(run(cluster), /created again during the export/)
+    await assert.rejects(run(cluster), /deleted and created again/)
   })
 
   test('writes each partition between the two ends, which are fixed first', async (t) => {
@@ -84,7 +85,9 @@ describe('synod topic export', () => {
 
   test('goes on where a stream broke', async (t) => {
     const cluster = await startTopic(t, { ends: [3, 1], breakAfter: 1 })
-    assert.equal((await run(cluster)).map((text) => `${text}\n`).join(''), WHOLE)
+    const printed = await run(cluster)
+    assert.equal(`${printed.slice(0, 4).join('\n')}\n`, WHOLE)
+    for (const note of printed.slice(4)) assert.match(note, /Retrying for up to 5 s\.$/)
   })
 
   test('touches no file that is there, and says how to go on', async (t) => {
@@ -97,7 +100,9 @@ describe('synod topic export', () => {
       (error) =>
         error instanceof CommandError && error.exitCode === EXIT.usage && /resume/.test(error.hint ?? ''),
     )
-    assert.deepEqual(await run(cluster, { output: file, resume: true }), [`Nothing to do: ${file} is whole.`])
+    assert.deepEqual(await run(cluster, { output: file, resume: true }), [
+      `Nothing to do: ${file} is complete.`,
+    ])
   })
 
   test('resumes what broke off, to the end that was fixed then, and drops a line that was half written', async (t) => {
@@ -110,6 +115,23 @@ describe('synod topic export', () => {
     assert.deepEqual(await run(longer, { output: file, resume: true }), [
       `Wrote 2 records of orders into ${file}.`,
     ])
+    assert.equal(readFileSync(file, 'utf8'), WHOLE)
+  })
+
+  test('resumes after the disk filled up in the middle of a write', async (t) => {
+    const file = join(tempDir(t), 'orders.ndjson')
+    const cluster = await startTopic(t, { ends: [3, 1] })
+    const handle = await open(`${file}.probe`, 'w')
+    await handle.close()
+    let writeCount = 0
+    const write = t.mock.method(Object.getPrototypeOf(handle), 'write', (bytes: Buffer) => {
+      if (writeCount++ > 0) throw new Error('ENOSPC')
+      writeFileSync(file, bytes.subarray(0, 5))
+      return { bytesWritten: 5 }
+    })
+    await assert.rejects(run(cluster, { output: file }), /ENOSPC/)
+    write.mock.restore()
+    await run(cluster, { output: file, resume: true })
     assert.equal(readFileSync(file, 'utf8'), WHOLE)
   })
 
@@ -129,6 +151,9 @@ describe('synod topic export', () => {
     writeFileSync(file, '')
     await assert.rejects(run(await startTopic(t, { ends: [3] }), { output: file, resume: true }), /shorter/)
     writeFileSync(`${file}.progress`, 'x')
-    await assert.rejects(run(await startTopic(t, { ends: [3] }), { output: file, resume: true }), /how far/)
+    await assert.rejects(
+      run(await startTopic(t, { ends: [3] }), { output: file, resume: true }),
+      /not a valid progress file/,
+    )
   })
 })

@@ -87,7 +87,7 @@ describe('synod topic import', () => {
       ['records?partition=0', '1', 'c'],
     ])
     assert.deepEqual(await run(cluster, LINES), [
-      'Stored 0 records in orders; 4 records of an earlier run were there.',
+      'Stored 0 records in orders; skipped 4 records from an earlier run.',
     ])
   })
 
@@ -95,7 +95,7 @@ describe('synod topic import', () => {
     const cluster = await startTopic(t, 1)
     await run(cluster, '{"text":"a"}\n{"text":"b"}\n')
     assert.deepEqual(await run(cluster, '{"text":"a"}\n{"text":"b"}\n{"text":"c"}\n'), [
-      'Stored 1 record in orders; 2 records of an earlier run were there.',
+      'Stored 1 record in orders; skipped 2 records from an earlier run.',
     ])
     assert.equal(cluster.requests.at(-1)?.body, '{"records":[{"text":"c","partition":0}]}')
   })
@@ -106,7 +106,7 @@ describe('synod topic import', () => {
     await run(cluster, lines.slice(0, 500).join('\n'))
     await run(cluster, lines.join('\n'))
     assert.deepEqual(await run(cluster, lines.join('\n')), [
-      'Stored 0 records in orders; 3,000 records of an earlier run were there.',
+      'Stored 0 records in orders; skipped 3,000 records from an earlier run.',
     ])
   })
 
@@ -136,7 +136,7 @@ describe('synod topic import', () => {
     cluster.partitionCount = 3
     assert.deepEqual(await run(cluster, placedByKey), ['Stored 20 records in orders.'])
     assert.deepEqual(await run(cluster, text), [
-      'Stored 0 records in orders; 20 records of an earlier run were there.',
+      'Stored 0 records in orders; skipped 20 records from an earlier run.',
     ])
   })
 

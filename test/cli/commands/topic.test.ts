@@ -76,7 +76,7 @@ describe('synod topic', () => {
   test('says so when the topic is there already', async (t) => {
     const cluster = await startFakeCluster(t, (_, response) => sendJson(response, 200, ORDERS))
     const { lines } = await runCommand(topic, 'topic', 'create', 'orders', '--url', cluster.url)
-    assert.deepEqual(lines, ['Nothing to do, there is already orders with 2 partitions.'])
+    assert.deepEqual(lines, ['orders already exists with 2 partitions.'])
   })
 
   test('shows the partitions, unknown parts as a question mark', async (t) => {

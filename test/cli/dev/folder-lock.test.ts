@@ -19,7 +19,7 @@ describe('lockFolder', () => {
       (error) =>
         error instanceof CommandError &&
         error.exitCode === EXIT.dataFolder &&
-        error.message.startsWith('Another synod dev runs on'),
+        error.message.startsWith('Another synod dev is using'),
     )
     await lock.release()
     await (await lockFolder(folder)).release()

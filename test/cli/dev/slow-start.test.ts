@@ -15,11 +15,16 @@ test('tells why a broker is not ready, each reason once, and goes on waiting', a
     ['1', 'http://127.0.0.1:2'],
     ['2', url],
   ])
-  const watch = watchSlowStart({ urls, afterMs: 0, everyMs: 5, tell: (sentence) => void told.push(sentence) })
+  const watch = watchSlowStart({
+    urls,
+    afterMs: 0,
+    everyMs: 5,
+    report: (sentence) => void told.push(sentence),
+  })
   t.after(() => watch.stop())
   await eventually(() => assert.ok(requests.length >= 3))
   const first = [
-    'Broker 1 is not ready yet: It does not answer.',
+    'Broker 1 is not ready yet: It does not respond.',
     'Broker 2 is not ready yet: Nobody is heard.',
   ]
   assert.deepEqual(told, first)

@@ -72,7 +72,7 @@ describe('Supervisor', () => {
     const [first = 0] = pids(supervisor)
     process.kill(first, 'SIGKILL')
     await eventually(() => assert.equal(events.length, 3))
-    assert.deepEqual(events[1], { kind: 'ended', id: '1', pid: first, reason: 'it was ended by SIGKILL' })
+    assert.deepEqual(events[1], { kind: 'ended', id: '1', pid: first, reason: 'it was killed by SIGKILL' })
     const [, , back] = events
     assert.ok(back?.kind === 'ready' && back.isRestart && back.pid !== first && isRunning(back.pid))
     await supervisor.stop()
@@ -117,7 +117,7 @@ describe('Supervisor', () => {
     const early = supervise(t, [fakeBroker(tempDir(t), '1', 'ends-early')])
     await assert.rejects(
       early.supervisor.start(),
-      /Broker 1 did not start: it ended with code 3; see .*broker-1\.log/,
+      /Broker 1 did not start: it exited with code 3; see .*broker-1\.log/,
     )
     const missing = supervise(t, [{ ...fakeBroker(tempDir(t), '1'), command: '/nowhere/node' }])
     await assert.rejects(missing.supervisor.start(), /Broker 1 did not start: .*ENOENT/)

@@ -1,16 +1,16 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { judgeCluster } from '../../../src/cli/doctor/cluster.ts'
-import type { BrokerView, OwnAnswer } from '../../../src/cli/doctor/cluster.ts'
+import { checkCluster } from '../../../src/cli/doctor/cluster.ts'
+import type { BrokerView, Readiness } from '../../../src/cli/doctor/cluster.ts'
 import type { Finding } from '../../../src/cli/doctor/finding.ts'
-import { judgePartitions, type PartitionView } from '../../../src/cli/doctor/partitions.ts'
+import { checkPartitions, type PartitionView } from '../../../src/cli/doctor/partitions.ts'
 
-const WELL: OwnAnswer = { hasAnswered: true, isReady: true, reason: undefined, clockAheadMs: 400 }
+const WELL: Readiness = { hasResponded: true, isReady: true, reason: undefined, clockAheadMs: 400 }
 
 function broker(
   id: string,
   changes: Partial<Omit<BrokerView, 'own'>> = {},
-  own: Partial<OwnAnswer> = {},
+  own: Partial<Readiness> = {},
 ): BrokerView {
   return { id, url: `http://b${id}`, state: 'alive', version: '1.0', ...changes, own: { ...WELL, ...own } }
 }
@@ -20,7 +20,7 @@ function told(findings: readonly Finding[]): readonly string[] {
 }
 
 function judged(controller: string | undefined, ...brokers: BrokerView[]): readonly string[] {
-  return told(judgeCluster({ id: 'c', controller, brokers }))
+  return told(checkCluster({ id: 'c', controller, brokers }))
 }
 
 describe('doctor on a cluster', () => {
@@ -29,59 +29,59 @@ describe('doctor on a cluster', () => {
   })
 
   test('names who is silent, who votes in nothing, and who controls nothing', () => {
-    const silent = broker('2', { state: 'dead' }, { hasAnswered: false })
+    const silent = broker('2', { state: 'dead' }, { hasResponded: false })
     const fenced = broker('3', { state: 'fenced', reason: 'Its disk is another one.' })
     assert.deepEqual(judged(undefined, broker('1'), silent, fenced), [
-      'problem: Nobody controls cluster c: no majority of its brokers hear each other.',
-      'problem: Broker 2 at http://b2 is silent.',
-      'problem: Broker 3 takes part in no vote: Its disk is another one.',
+      'problem: Cluster c has no controller: no majority of its brokers is connected.',
+      'problem: Broker 2 at http://b2 is down.',
+      'problem: Broker 3 is fenced and does not vote: Its disk is another one.',
     ])
   })
 
   test('does not take a broker for silent that the others do not hear', () => {
     assert.deepEqual(judged('1', broker('1'), broker('2', { state: 'dead' }), broker('3')), [
-      'problem: Broker 2 answers at http://b2, but the others do not hear it.',
+      'problem: Broker 2 responds at http://b2, but the other brokers cannot reach it.',
     ])
   })
 
   test('says that a store which forgot something waits for a start, and a new one for its votes', () => {
     const fenced = (changes: Partial<BrokerView>) =>
-      judgeCluster({
+      checkCluster({
         id: 'c',
         controller: '1',
         brokers: [broker('1'), broker('2'), broker('3', { state: 'fenced', reason: 'It lost.', ...changes })],
       }).find(({ level }) => level === 'problem')
-    assert.match(fenced({})?.sentence ?? '', /no vote: It lost\.$/)
-    assert.match(fenced({})?.todo ?? '', /^Start it again/)
+    assert.match(fenced({})?.sentence ?? '', /does not vote: It lost\.$/)
+    assert.match(fenced({})?.todo ?? '', /^Restart it/)
     assert.match(fenced({ pendingStore: 'abc' })?.todo ?? '', /^Leave it running/)
   })
 
   test('sends nobody to start a broker again whose store may be the newest copy that is left', () => {
     const broker3 = broker('3', { state: 'fenced', reason: 'It lost.' })
-    const findings = judgeCluster({ id: 'c', controller: undefined, brokers: [broker('1'), broker3] })
+    const findings = checkCluster({ id: 'c', controller: undefined, brokers: [broker('1'), broker3] })
     const fenced = findings.find(({ sentence }) => sentence.startsWith('Broker 3'))
-    assert.match(fenced?.todo ?? '', /^Do not start it again before a majority/)
+    assert.match(fenced?.todo ?? '', /^Do not restart it until the other brokers have a majority/)
   })
 
   test('names who cannot be reached by clients, is not ready, or has another clock or version', () => {
     assert.deepEqual(
       judged(
         '1',
-        broker('1', {}, { hasAnswered: false }),
+        broker('1', {}, { hasResponded: false }),
         broker('2', {}, { isReady: false, reason: 'it recovers' }),
         broker('3', { version: '2.0' }, { clockAheadMs: -7_100 }),
       ),
       [
-        'problem: Broker 1 does not answer at http://b1, though the others hear it.',
+        'problem: Broker 1 does not respond at http://b1, although the other brokers reach it.',
         'problem: Broker 2 is not ready: it recovers.',
-        'warning: The clock of broker 3 is 7 s apart from the one of this machine.',
+        'warning: The clock of broker 3 differs from the local clock by 7 s.',
         'warning: Brokers run different versions: 1.0, 2.0.',
       ],
     )
   })
 
   test('warns of a cluster in which nobody may fail', () => {
-    assert.deepEqual(judged('1', broker('1')), ['warning: With one broker none may fail.'])
+    assert.deepEqual(judged('1', broker('1')), ['warning: A cluster of one broker tolerates no failure.'])
   })
 
   const partition = (number: number, changes: Partial<PartitionView> = {}): PartitionView => ({
@@ -95,17 +95,17 @@ describe('doctor on a cluster', () => {
 
   test('warns of partitions that were left with too few replicas, where there are brokers for more', () => {
     const few = [partition(0), partition(1, { replicas: ['1', '2'], inSync: ['1', '2'] })]
-    assert.deepEqual(told(judgePartitions(few, 2)), [])
-    assert.deepEqual(told(judgePartitions(few, 3)), [
-      'warning: 1 of 2 partitions have fewer than three replicas, and none of those may fail: orders/1.',
+    assert.deepEqual(told(checkPartitions(few, 2)), [])
+    assert.deepEqual(told(checkPartitions(few, 3)), [
+      'warning: 1 of 2 partitions have fewer than three replicas and tolerate no failure: orders/1.',
     ])
   })
 
   test('counts partitions without a leader or with replicas behind, and names some', () => {
-    assert.deepEqual(told(judgePartitions([], 3)), [])
-    assert.deepEqual(told(judgePartitions([partition(0), partition(1, { inSync: null })], 3)), [])
+    assert.deepEqual(told(checkPartitions([], 3)), [])
+    assert.deepEqual(told(checkPartitions([partition(0), partition(1, { inSync: null })], 3)), [])
     const leaderless = [0, 1, 2, 3].map((number) => partition(number, { leader: null }))
-    assert.deepEqual(told(judgePartitions([...leaderless, partition(4, { inSync: ['1'] })], 3)), [
+    assert.deepEqual(told(checkPartitions([...leaderless, partition(4, { inSync: ['1'] })], 3)), [
       'problem: 4 of 5 partitions have no leader: orders/0, orders/1, orders/2, ….',
       'problem: 1 of 5 partitions refuse writes because too few replicas are in sync: orders/4.',
     ])
@@ -135,7 +135,7 @@ test('doctor reports partitions that have a leader and still refuse writes', () 
     { ...led, topic: 'b', sizeBytes: 9, config: { onFull: 'reject', retentionBytes: 9 } },
     { ...led, topic: 'c', config: { closed: true }, inSync: ['1', '2'] },
   ]
-  assert.deepEqual(told(judgePartitions(partitions, 3)), [
+  assert.deepEqual(told(checkPartitions(partitions, 3)), [
     'problem: 1 of 3 partitions refuse writes because too few replicas are in sync: a/0.',
     'problem: 1 of 3 partitions are full and refuse writes: b/0.',
     'warning: 1 of 3 partitions refuse writes because their topic is closed: c/0.',

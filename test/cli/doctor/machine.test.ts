@@ -5,7 +5,13 @@ import { createServer } from 'node:net'
 import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import { describe, test } from 'node:test'
-import { checkDisk, checkFolder, checkNode, checkPort, judgeRoom } from '../../../src/cli/doctor/machine.ts'
+import {
+  checkDisk,
+  checkFolder,
+  checkNode,
+  checkPort,
+  checkFreeSpace,
+} from '../../../src/cli/doctor/machine.ts'
 import { tempDir } from '../../support/temp-dir.ts'
 
 const GIB = 1024 ** 3
@@ -22,8 +28,8 @@ describe('doctor on this machine', () => {
     const folder = tempDir(t)
     const sentence = async (path: string): Promise<string | undefined> =>
       (await checkFolder(path))[0]?.sentence
-    assert.match((await sentence(join(folder, 'a', 'b'))) ?? '', /is not there yet/)
-    assert.match((await sentence(folder)) ?? '', /holds no broker yet/)
+    assert.match((await sentence(join(folder, 'a', 'b'))) ?? '', /does not exist yet/)
+    assert.match((await sentence(folder)) ?? '', /holds no store yet/)
     for (const name of ['broker-1', 'broker-2']) {
       mkdirSync(join(folder, name, 'journal'), { recursive: true })
       writeFileSync(join(folder, name, 'store.json'), '{}')
@@ -46,20 +52,23 @@ describe('doctor on this machine', () => {
     assert.match((await checkFolder(other))[0]?.sentence ?? '', /lost its journal/)
   })
 
-  test('sees the store of another broker, and what is no folder', async (t) => {
+  test('sees the store of another broker, and what is not a folder', async (t) => {
     const folder = tempDir(t)
     mkdirSync(join(folder, 'journal'))
     const file = join(folder, 'store.json')
     writeFileSync(file, '{"brokerId":1}')
     assert.equal((await checkFolder(folder, 1))[0]?.level, 'ok')
     assert.match((await checkFolder(folder, 2))[0]?.sentence ?? '', /of broker 1, not of broker 2\.$/)
-    assert.match((await checkFolder(join(file, 'below')))[0]?.sentence ?? '', /store\.json is no folder\.$/)
+    assert.match(
+      (await checkFolder(join(file, 'below')))[0]?.sentence ?? '',
+      /store\.json is not a folder\.$/,
+    )
     assert.deepEqual(await checkDisk(file), [])
   })
 
   test('judges room as a broker does', () => {
     const level = (freeBytes: number, totalBytes: number): string =>
-      judgeRoom('/d', { freeBytes, totalBytes }).level
+      checkFreeSpace('/d', { freeBytes, totalBytes }).level
     assert.equal(level(0.4 * GIB, 2 * GIB), 'problem')
     assert.equal(level(4 * GIB, 100 * GIB), 'problem')
     assert.equal(level(8 * GIB, 100 * GIB), 'warning')
@@ -70,7 +79,7 @@ describe('doctor on this machine', () => {
   test('measures a sync and leaves nothing behind', async (t) => {
     const folder = tempDir(t)
     const [, sync] = await checkDisk(join(folder, 'not-there'))
-    assert.match(sync?.sentence ?? '', /is on the disk at .* after \d+\.\d\d ms \(median\)/)
+    assert.match(sync?.sentence ?? '', /Syncing 4096 bytes at .* takes \d+\.\d\d ms \(median\)/)
     assert.deepEqual(readdirSync(folder), [])
   })
 

@@ -38,9 +38,9 @@ test('Tells a person that it stops, and where the data stays', async (t) => {
   const child = spawn(process.execPath, [MAIN, ...args], { stdio: ['ignore', 'pipe', 'inherit'] })
   let said = ''
   for await (const data of child.stdout.setEncoding('utf8')) {
-    const wasReady = said.includes('Ctrl-C stops everything')
+    const wasReady = said.includes('Ctrl-C stops the cluster')
     said += String(data)
-    if (!wasReady && said.includes('Ctrl-C stops everything')) child.kill('SIGINT')
+    if (!wasReady && said.includes('Ctrl-C stops the cluster')) child.kill('SIGINT')
   }
   assert.ok(said.endsWith(`  stopped; the data stays in ${folder}\n`), said)
 })

@@ -75,7 +75,7 @@ test('what topic export writes, topic import stores again, byte for byte, and on
   assert.equal(await synod('topic', 'export', 'from', '--url', url), lines)
 
   assert.equal(await synod('topic', 'import', 'to', first, '--url', url), 'Stored 3,612 records in to.\n')
-  const again = 'Stored 0 records in to; 3,612 records of an earlier run were there.\n'
+  const again = 'Stored 0 records in to; skipped 3,612 records from an earlier run.\n'
   assert.equal(await synod('topic', 'import', 'to', first, '--url', url), again)
 
   await synod('topic', 'export', 'to', '-o', second, '--url', url)

@@ -1,25 +1,25 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { NoAnswerError, ProblemError } from '../../src/cli/http.ts'
-import { tryAgain } from '../../src/cli/try-again.ts'
+import { NoResponseError, ProblemError } from '../../src/cli/http.ts'
+import { retryFor } from '../../src/cli/retry.ts'
 
-describe('tryAgain', () => {
+describe('retryFor', () => {
   test('goes on while nobody answers or the answer says that it may help', async () => {
     const notes: string[] = []
     const failures = [
-      new NoAnswerError('http://x', new Error('gone')),
-      new NoAnswerError('http://x', new Error('gone')),
+      new NoResponseError('http://x', new Error('gone')),
+      new NoResponseError('http://x', new Error('gone')),
       new ProblemError(503, { retryable: true }),
       new ProblemError(504, { sideEffects: 'possible' }),
     ]
     assert.equal(
-      await tryAgain(30, { note: (text) => void notes.push(text) }, () => {
+      await retryFor(30, { note: (text) => void notes.push(text) }, () => {
         const failure = failures.shift()
         return failure === undefined ? Promise.resolve('done') : Promise.reject(failure)
       }),
       'done',
     )
-    assert.deepEqual(notes, ['No broker answers at http://x: gone. Trying again for up to 30 s.'])
+    assert.deepEqual(notes, ['No broker responds at http://x: gone. Retrying for up to 30 s.'])
   })
 
   test('gives up at what does not pass, and when the time is over', async () => {
@@ -29,8 +29,8 @@ describe('tryAgain', () => {
       count++
       return Promise.reject(new ProblemError(404, { retryable, sideEffects: 'none' }))
     }
-    await assert.rejects(tryAgain(30, silent, refuse(false)), ProblemError)
-    await assert.rejects(tryAgain(0, silent, refuse(true)), ProblemError)
+    await assert.rejects(retryFor(30, silent, refuse(false)), ProblemError)
+    await assert.rejects(retryFor(0, silent, refuse(true)), ProblemError)
     assert.equal(count, 2)
   })
 })

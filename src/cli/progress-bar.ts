@@ -1,0 +1,15 @@
+import { SingleBar } from 'cli-progress'
+
+/** Starts a progress bar on standard error, if that is a terminal. */
+export function progressBar(format: string, total: number): SingleBar | undefined {
+  if (!process.stderr.isTTY) return undefined
+  const bar = new SingleBar({ format, stream: process.stderr, clearOnComplete: true, hideCursor: true })
+  bar.start(total, 0, { recordCount: 0 })
+  return bar
+}
+
+/** Shows `recordCount`, and a percentage if the total is known. */
+export function recordProgressBar(total: number | undefined): SingleBar | undefined {
+  if (total === undefined) return progressBar('{recordCount} records', 1)
+  return progressBar('{bar} {percentage} % | {recordCount} records | {eta_formatted}', total)
+}

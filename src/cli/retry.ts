@@ -1,0 +1,52 @@
+import { setTimeout as delay } from 'node:timers/promises'
+import { CommandError, EXIT } from './exit-codes.ts'
+import { NoResponseError, ProblemError } from './http.ts'
+import type { Output } from './output.ts'
+
+const BACKOFF_MS = { first: 100, max: 2_000 }
+
+/**
+ * Retries transient failures with exponential backoff. `attempt` must be idempotent, because a request without a
+ * response may have been executed. Gives up after `seconds` without success or a call of `onProgress`.
+ */
+export async function retryFor<Result>(
+  seconds: number,
+  output: Pick<Output, 'note'>,
+  attempt: (onProgress: () => void) => Promise<Result>,
+): Promise<Result> {
+  const isEndless = seconds === Infinity
+  let progressAtMs = performance.now()
+  let backoffMs = BACKOFF_MS.first
+  let reported: string | undefined
+  const onProgress = (): void => {
+    progressAtMs = performance.now()
+    backoffMs = BACKOFF_MS.first
+    reported = undefined
+  }
+  for (;;) {
+    try {
+      return await attempt(onProgress)
+    } catch (error) {
+      if (!isTransient(error) || performance.now() + backoffMs - progressAtMs >= seconds * 1_000) throw error
+      // Without a deadline the error is never thrown, so every new reason is printed.
+      if (error.message !== reported && (isEndless || error instanceof NoResponseError)) {
+        output.note(`${error.message} Retrying${isEndless ? '' : ` for up to ${seconds} s`}.`)
+        reported = error.message
+      }
+    }
+    await delay(backoffMs)
+    backoffMs = Math.min(backoffMs * 2, BACKOFF_MS.max)
+  }
+}
+
+/** Whether an idempotent request may succeed when it is repeated. */
+export function isTransient(error: unknown): error is CommandError {
+  if (error instanceof NoResponseError || isOutcomeUnknown(error)) return true
+  return error instanceof CommandError && error.exitCode === EXIT.tryAgain
+}
+
+/** Whether the failed request may have been executed. */
+export function isOutcomeUnknown(error: unknown): boolean {
+  if (error instanceof NoResponseError) return error.mayHaveArrived
+  return error instanceof ProblemError && error.problem.sideEffects === 'possible'
+}
