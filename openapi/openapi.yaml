@@ -1619,6 +1619,12 @@ components:
         version:
           type: string
           description: The version of the responding broker.
+        featureLevel:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: The active feature level. Absent while the broker is starting.
+          format: int64
         brokerCount:
           type: integer
           minimum: 0
@@ -1686,6 +1692,12 @@ components:
           description: A draining broker receives no new replicas.
         version:
           type: string
+        featureLevelMax:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: The highest feature level that the broker supports.
+          format: int64
         failureDomain:
           type: string
           description: A rack or zone. The replicas of a partition are spread across failure domains.
@@ -1739,6 +1751,7 @@ components:
         - state
         - membership
         - version
+        - featureLevelMax
         - failureDomain
         - leaderCount
         - replicaCount
@@ -2031,7 +2044,7 @@ paths:
               schema:
                 $ref: "#/components/schemas/Problem"
         "409":
-          description: "`topic-config-differs`"
+          description: "`topic-config-differs`, `upgrade-unfinished`"
           content:
             application/problem+json:
               schema:
@@ -2234,6 +2247,12 @@ paths:
                 $ref: "#/components/schemas/Problem"
         "404":
           description: "`topic-not-found`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "409":
+          description: "`upgrade-unfinished`"
           content:
             application/problem+json:
               schema:
@@ -5545,6 +5564,65 @@ paths:
                 $ref: "#/components/schemas/Problem"
         "409":
           description: "`reassignment-in-progress`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "503":
+          description: "`no-leader`, `no-quorum`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "504":
+          description: "`outcome-unknown`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        default:
+          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `draining`, `internal`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+  /v1/cluster/upgrade:
+    post:
+      operationId: finishUpgrade
+      tags:
+        - cluster
+      summary: Finish an upgrade
+      description: Raises the feature level to the highest one that all brokers support. Brokers cannot be downgraded afterwards.
+      responses:
+        "204":
+          description: The cluster uses that level.
+          headers:
+            Request-Id:
+              schema:
+                type: string
+                description: Identifies this request in the broker’s log.
+              required: true
+              description: Identifies this request in the broker’s log.
+            Synod-Broker:
+              schema:
+                type: string
+                description: The responding broker.
+              required: true
+              description: The responding broker.
+        "400":
+          description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "403":
+          description: "`origin-not-allowed`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "409":
+          description: "`upgrade-unfinished`"
           content:
             application/problem+json:
               schema:

@@ -81,6 +81,7 @@ export function gatewayPorts(options: {
         return options.clusterId()
       },
       controller: () => options.services()?.status.controller(),
+      featureLevel: () => options.services()?.status.featureLevel(),
       brokers: () => options.services()?.status.brokers() ?? [],
       describe: async () => services().status.describe(),
       health: options.health,
@@ -97,6 +98,7 @@ function operationsPort(services: () => Services): Ports['operations'] {
     drain: async (broker) => services().operations.drain(broker),
     remove: async (broker, isForced) => services().operations.remove(broker, isForced),
     activate: async (broker) => services().operations.activate(broker),
+    finishUpgrade: async () => services().operations.finishUpgrade(),
     cancel: async (id) => services().operations.cancel(id),
   }
 }

@@ -86,6 +86,10 @@ export class ClusterStatus {
     return this.#router.reachesLeader(group) ? paxos.leader : undefined
   }
 
+  featureLevel(): number {
+    return this.#group.metadata.level
+  }
+
   brokers(): readonly BrokerStatus[] {
     const { metadata } = this.#group
     const { leaderCounts, lags } = this.#count()

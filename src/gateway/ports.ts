@@ -183,6 +183,7 @@ export interface ClusterView {
   readonly clusterId: string
   /** Who leads the controller's group, as far as this broker knows. */
   controller(): BrokerId | undefined
+  featureLevel(): number | undefined
   brokers(): readonly BrokerState[]
   /** The same after asking each of them what it leads. */
   describe(): Promise<readonly BrokerState[]>
@@ -226,4 +227,6 @@ export interface OperationsPort {
   activate(broker: BrokerId): Promise<void>
   /** 'not-found', 'operation-ended'. */
   cancel(id: string): Promise<Operation>
+  /** 'upgrade-unfinished'. */
+  finishUpgrade(): Promise<void>
 }

@@ -48,6 +48,8 @@ export class FakeOperations implements OperationsPort {
     return Promise.resolve()
   }
 
+  async finishUpgrade(): Promise<void> {}
+
   async cancel(id: string): Promise<Operation> {
     const at = this.all.findIndex((operation) => operation.id === id)
     const operation = this.all[at]

@@ -33,6 +33,10 @@ export class FakeCluster implements ClusterView {
     return this.controllerId
   }
 
+  featureLevel(): number {
+    return 1
+  }
+
   brokers(): readonly BrokerState[] {
     return this.#brokers
   }

@@ -44,6 +44,8 @@ export interface BrokersSwarm extends Shared {
   /** What becomes of one broker's disk: it is empty, loses the end of what it had confirmed, or an old copy takes its place. */
   readonly harm: Harm
 
+  /** Entries between two checkpoints of the metadata. */
+  readonly checkpointEntries: number
   readonly heartbeatMs: number
   readonly suspectMs: number
   readonly produceTimeoutMs: number
@@ -94,6 +96,7 @@ export function drawBrokersSwarm(random: Random): BrokersSwarm {
     ...drawRot(random.fork('rot'), brokerCount),
     ...drawOperations(random.fork('operations')),
     harm: drawHarm(random.fork('harm'), brokerCount),
+    checkpointEntries: random.fork('checkpoints').pick([1, 3, Infinity]),
     ...drawTurns(random.fork('turns')),
   }
 }

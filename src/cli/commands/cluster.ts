@@ -1,5 +1,5 @@
 import type { Command } from 'commander'
-import { callJson } from '../http.ts'
+import { call, callJson } from '../http.ts'
 import type { CallOptions } from '../http.ts'
 import { table } from '../output.ts'
 import type { Output } from '../output.ts'
@@ -11,6 +11,7 @@ interface BrokerAnswer {
   readonly url: string
   readonly state: string
   readonly version?: string
+  readonly featureLevelMax?: number
   readonly leaderCount: number
 }
 
@@ -18,26 +19,47 @@ interface BrokerAnswer {
 export interface ClusterAnswer {
   readonly id: string
   readonly controller: string | undefined
+  readonly featureLevel?: number | undefined
   readonly brokers: readonly BrokerAnswer[]
 }
 
 export function addCommand(program: Command, output: Output): void {
-  withClientOptions(program.command('cluster').description('show the brokers and the controller')).action(
-    async (options: ClientOptions) => {
-      const cluster = await readCluster(options.url)
-      if (options.json === true) output.line(JSON.stringify(cluster))
-      else output.line(clusterText(cluster))
-    },
+  const command = withClientOptions(
+    program.command('cluster').description('show the brokers and the controller'),
   )
+  const show = async (text: (cluster: ClusterAnswer) => string) => {
+    const { url, json } = command.opts<ClientOptions>()
+    const cluster = await readCluster(url)
+    output.line(json === true ? JSON.stringify(cluster) : text(cluster))
+  }
+  command.action(() => show(clusterText))
+  withClientOptions(command.command('upgrade'))
+    .description('show the progress of an upgrade')
+    .option('--finish', 'raise the feature level now; brokers cannot be downgraded afterwards')
+    .action(async ({ finish }: { finish?: boolean }) => {
+      if (finish === true)
+        await call(command.opts<ClientOptions>().url, 'v1/cluster/upgrade', { method: 'POST' })
+      await show(upgradeText)
+    })
+}
+
+function upgradeText({ featureLevel, brokers }: ClusterAnswer): string {
+  const rows = brokers.map(({ id, version = '', featureLevelMax }) => [id, version, String(featureLevelMax)])
+  return `feature level ${featureLevel}\n${table(['broker', 'version', 'highest level'], rows)}`
 }
 
 /** Both answers come from the same broker, but from two moments. */
 export async function readCluster(url: string, options: CallOptions = {}): Promise<ClusterAnswer> {
   const [cluster, brokers] = await Promise.all([
-    callJson<{ id: string; controller?: string | null }>(url, 'v1/cluster', options),
+    callJson<{ id: string; controller?: string | null; featureLevel?: number }>(url, 'v1/cluster', options),
     callJson<{ items: readonly BrokerAnswer[] }>(url, 'v1/brokers', options),
   ])
-  return { id: cluster.id, controller: cluster.controller ?? undefined, brokers: brokers.items }
+  return {
+    id: cluster.id,
+    controller: cluster.controller ?? undefined,
+    featureLevel: cluster.featureLevel,
+    brokers: brokers.items,
+  }
 }
 
 function clusterText(cluster: ClusterAnswer): string {
@@ -49,5 +71,6 @@ function clusterText(cluster: ClusterAnswer): string {
     broker.id === cluster.controller ? 'controller' : '',
     broker.version ?? '',
   ])
-  return `cluster ${cluster.id}\n${table(['broker', 'url', 'state', 'leads', 'role', 'version'], rows)}`
+  const level = cluster.featureLevel === undefined ? '' : `, feature level ${cluster.featureLevel}`
+  return `cluster ${cluster.id}${level}\n${table(['broker', 'url', 'state', 'leads', 'role', 'version'], rows)}`
 }

@@ -78,6 +78,7 @@ export function checkpointRows({
   operations,
   formerRequests,
 }: Tables): Iterable<Row> {
+  if (cluster.clusterId === '') return []
   const first = [clusterRow(cluster), ...members.all().map(brokerRow)]
   const entries = Array.from(topics.all(), ({ name }) => topics.get(name)!)
   const last = [

@@ -29,6 +29,7 @@ export const CLUSTER_ENDPOINTS: readonly Endpoint[] = [
         id: ports.cluster.clusterId,
         broker: String(ports.cluster.broker),
         version: options.version,
+        featureLevel: ports.cluster.featureLevel(),
         brokerCount: brokers.length,
         aliveCount: brokers.filter(({ state }) => state === 'alive').length,
         fencedBrokers: brokers.filter(({ state }) => state === 'fenced').map(({ id }) => String(id)),

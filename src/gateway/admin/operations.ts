@@ -162,6 +162,25 @@ export const OPERATION_ENDPOINTS: readonly Endpoint[] = [
   }),
   honoEndpoint({
     route: {
+      method: 'post',
+      path: '/v1/cluster/upgrade',
+      operationId: 'finishUpgrade',
+      tags: ['cluster'],
+      summary: 'Finish an upgrade',
+      description:
+        'Raises the feature level to the highest one that all brokers support. Brokers cannot be downgraded afterwards.',
+      responses: {
+        204: { description: 'The cluster uses that level.', headers: responseHeaders },
+        ...problems('upgrade-unfinished', ...UNREACHABLE),
+      },
+    },
+    handle: async (c) => {
+      await c.env.ports.operations.finishUpgrade()
+      return c.body(null, 204)
+    },
+  }),
+  honoEndpoint({
+    route: {
       method: 'get',
       path: '/v1/operations',
       operationId: 'listOperations',

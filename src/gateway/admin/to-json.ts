@@ -76,6 +76,7 @@ export function brokerJson(broker: BrokerState): z.infer<typeof brokerSchema> {
     state: broker.state,
     membership: broker.membership === 'active' ? 'active' : 'draining',
     version: broker.version,
+    featureLevelMax: broker.levels?.max ?? 1,
     failureDomain: broker.failureDomain,
     leaderCount: broker.leaderCount,
     replicaCount: broker.replicaCount,

@@ -85,7 +85,7 @@ export const TOPIC_ENDPOINTS: readonly Endpoint[] = [
           ...INVALID_BODY,
 
           'topic-config-differs',
-
+          'upgrade-unfinished',
           'invalid-config',
           'not-enough-brokers',
           ...UNREACHABLE,
@@ -154,7 +154,7 @@ export const TOPIC_ENDPOINTS: readonly Endpoint[] = [
           ...INVALID_BODY,
 
           'etag-mismatch',
-
+          'upgrade-unfinished',
           'invalid-config',
           'not-enough-brokers',
           ...UNREACHABLE,

@@ -44,6 +44,7 @@ export const brokerSchema = z
       .describe('The new store that is waiting to replace the broker’s lost store.'),
     membership: z.enum(['active', 'draining']).describe('A draining broker receives no new replicas.'),
     version: z.string(),
+    featureLevelMax: count('The highest feature level that the broker supports.'),
     failureDomain: z
       .string()
       .describe('A rack or zone. The replicas of a partition are spread across failure domains.'),
@@ -72,6 +73,7 @@ export const clusterSchema = z
     controller: brokerIdSchema('The leader of the metadata group. Omitted while there is none.').optional(),
     broker: brokerIdSchema('The responding broker.'),
     version: z.string().describe('The version of the responding broker.'),
+    featureLevel: count('The active feature level. Absent while the broker is starting.').optional(),
     brokerCount: count('The number of brokers.'),
     aliveCount: count('The number of live brokers.'),
     fencedBrokers: z

@@ -11,6 +11,7 @@ import {
   type CommandOf,
   type Command,
 } from '../../../src/controller/metadata/commands.ts'
+import { decodeRow } from '../../../src/controller/metadata/metadata-codec.ts'
 import { Metadata } from '../../../src/controller/metadata/metadata.ts'
 import type { MetadataApplied } from '../../../src/controller/metadata/outcomes.ts'
 import { entryAt, noopAt } from '../../partition/entries.ts'
@@ -375,9 +376,16 @@ test('metadata restored from rows at any slot goes on as if it had never stopped
       const restored = new Metadata()
       restored.restore(rows.rows, { slot: slot(cut), nextOffset: 0, lastAppendedAtMs: 0 })
       assert.deepEqual(seen(restored), seen(metadata))
+      const checkpoint = metadata.allRows()
+      const atCut = rows.rows
       const restoredRows = new RowStore()
       restoredRows.put(rows.rows)
       for (const entry of log.slice(cut)) assert.deepEqual(restored.apply(entry), metadata.apply(entry))
+      assert.deepEqual(
+        [...checkpoint].map(decodeRow),
+        atCut.map(decodeRow),
+        'Later commands do not change a checkpoint.',
+      )
       rows.put(metadata.takeRows())
       restoredRows.put(restored.takeRows())
       assert.deepEqual(restoredRows.text, rows.text)

@@ -30,6 +30,7 @@ export function brokerConfig(
     leaderBalance: 'on',
     replaceAfterMs: undefined,
     upgrade: { hold: false, delayMs: 600_000 },
+    overrides: { checkpointEntries: swarm.checkpointEntries },
     memory: {
       ...memoryShares(MEMORY_BYTES_MIN),
       tailCacheBytes: swarm.tailCacheBytes,

@@ -1,3 +1,4 @@
+import { Metadata } from '../../../src/controller/metadata/metadata.ts'
 import { ENTRY_KIND } from '../../../src/paxos/state.ts'
 import { decodeTrim, encodeTrim } from '../../../src/paxos/trim/trim-body.ts'
 import { Partition } from '../../../src/partition/log/partition.ts'
@@ -9,8 +10,32 @@ import type { BrokersSwarm } from '../swarm.ts'
 const TRIMS: Partial<BrokersSwarm> = { trimEveryMs: 40, produceEveryMs: 20, retentionMs: 1_000 }
 /** The first byte of the row that holds where a record machine begins to show its records. */
 const SHOWN_ROW = 3
+/** Brokers miss enough changes of topics to need a checkpoint of the metadata. */
+const RESETS: Partial<BrokersSwarm> = {
+  brokerCount: 3,
+  crashEveryMs: 800,
+  downMeanMs: 800,
+  checkpointEntries: 1,
+  administratorCount: 2,
+  administerEveryMs: 100,
+}
 
 export const TRIM_MUTANTS: readonly BrokersMutant[] = [
+  {
+    name: 'reset-keeps-deleted',
+    about:
+      'A reset to a checkpoint of the metadata keeps the replicas of topics that were deleted meanwhile.',
+    swarm: RESETS,
+    install: () =>
+      replaced(
+        Metadata.prototype,
+        'takeResetEvents',
+        (take) =>
+          function (this: Metadata) {
+            return take.call(this).filter(({ kind }) => kind !== 'topic-deleted')
+          },
+      ),
+  },
   {
     name: 'trims-beyond',
     about: 'A trim hides one record more than it was asked to.',
