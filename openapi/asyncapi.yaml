@@ -2,7 +2,7 @@ asyncapi: 3.0.0
 info:
   title: Synod sessions
   version: 0.1.0
-  description: "Many subscriptions and produces on one WebSocket. The first frame is `welcome`. Each frame is an object whose `type` is its name. In synod.v1.json it is one text message. In synod.v1.bin it is one binary message: the length of a header (u32, big-endian), the header, which is the object, then the values of its records as they are. A client has to accept messages of up to 8388608 bytes (`welcome.limits.serverFrameBytes`). In a frame of the client, an optional field that is null counts as left out."
+  description: "A session carries many subscriptions and produce requests on one WebSocket. The first frame is `welcome`. Each frame is an object, named by its `type`. In synod.v1.json a frame is one text message. In synod.v1.bin it is one binary message: the header length (u32, big-endian), the header (the object), then the raw record values. In client frames, an optional field that is null counts as omitted. Clients must accept messages of up to 8388608 bytes (`welcome.limits.serverFrameBytes`)."
   license:
     name: Apache-2.0
     url: https://www.apache.org/licenses/LICENSE-2.0
@@ -16,14 +16,14 @@ servers:
   broker:
     host: localhost:8080
     protocol: ws
-    description: Any broker takes any request.
+    description: Any broker accepts any request.
 channels:
   session:
     address: /v1/ws
     description: |-
-      Subprotocol synod.v1.json, which is spoken if none is offered, or synod.v1.bin.
+      Subprotocol synod.v1.json (the default) or synod.v1.bin.
 
-      The broker closes with
+      Close codes:
       - 1001: the broker stops and said `goaway` before: go on at another one at once
       - 1012: the broker stops and could not say so before: go on at another one
       - 1013: the broker has no room for what comes: connect again with backoff, best at another one
@@ -36,7 +36,7 @@ channels:
       - 4506: another instance took a producer of this session over with a newer epoch: stop
       - 4507: the one subscription of the simple form has ended for good: do not connect again as before
 
-      Other codes from 4100 to 4199 ask to connect again with backoff, those from 4500 to 4599 not to.
+      After any code from 4100 to 4199, reconnect with backoff. After 4500 to 4599, do not reconnect.
     messages:
       subscribe:
         $ref: "#/components/messages/subscribe"
@@ -77,8 +77,8 @@ channels:
 operations:
   clientSends:
     action: receive
-    summary: What the broker takes.
-    description: What the broker takes.
+    summary: Frames that the client sends.
+    description: Frames that the client sends.
     channel:
       $ref: "#/channels/session"
     messages:
@@ -91,8 +91,8 @@ operations:
       - $ref: "#/channels/session/messages/binaryProduce"
   brokerSends:
     action: send
-    summary: What the broker sends.
-    description: What the broker sends.
+    summary: Frames that the broker sends.
+    description: Frames that the broker sends.
     channel:
       $ref: "#/channels/session"
     messages:

@@ -2,7 +2,7 @@ openapi: 3.1.0
 info:
   title: Synod
   version: 0.1.0
-  description: A replicated, durable message log. Produce with POST, read with GET or subscribe over WebSocket. Any broker takes any request. Failures are `application/problem+json`; `code` says what went wrong, `hint` what to try next, and /problems/{code} on any broker what it means. This document is at /docs for people to read. In request bodies, an optional field that is null counts as left out, unless its description gives null a meaning.
+  description: "A replicated, durable message log. Produce with POST, read with GET, or subscribe over WebSocket. Any broker accepts any request. Errors are `application/problem+json` documents: `code` identifies the error, `hint` says what to try next, and /problems/{code} explains it. Every broker serves this reference at /docs. In request bodies, an optional field that is null counts as omitted, unless its description gives null a meaning."
   license:
     name: Apache-2.0
     identifier: Apache-2.0
@@ -18,9 +18,9 @@ tags:
   - name: records
     description: Producing and reading
   - name: cluster
-    description: Brokers and who controls them
+    description: The cluster and its brokers
   - name: operations
-    description: Changes of where replicas are, which take their time
+    description: Long-running changes to replica placement
   - name: management
     description: Probes, metrics and this document
 components:

@@ -24,10 +24,10 @@ const REQUEST_ID_PREFIX = randomBytes(6).toString('base64url')
 const JSON_TYPES = ['application/json', 'application/merge-patch+json']
 const NO_PARAMS: readonly string[] = []
 
-/** A request whose path is not understood yet. */
-type Matching = Omit<RequestContext, 'params'> & { params: readonly string[] }
+/** The context before routing has filled in `params`. */
+type UnroutedContext = Omit<RequestContext, 'params'> & { params: readonly string[] }
 
-/** Takes each request from its head to its answer. The one place that catches, so the one that shapes problems. */
+/** Routes each request to its endpoint, and turns errors into problem documents. */
 export class Dispatcher {
   readonly #gateway: GatewayContext
   readonly #bodies: BodyReader
@@ -53,18 +53,18 @@ export class Dispatcher {
     return `${REQUEST_ID_PREFIX}-${(++this.#requestCount).toString(36)}`
   }
 
-  /** `awaitsContinue`: the client wants to hear `100 Continue` before it sends its body. Never throws. */
+  /** `awaitsContinue`: the client waits for `100 Continue` before it sends the body. Never throws. */
   dispatch(request: IncomingMessage, response: ServerResponse, awaitsContinue: boolean): void {
     const requestId = this.newRequestId()
     const [path, search] = splitTarget(request.url ?? '/')
-    const { ports, options, closing, answers, ingests } = this.#gateway
+    const { ports, options, closing, responses, ingests } = this.#gateway
     const host = request.headers.host ?? 'localhost'
-    // Written out: copies of whole objects were a twentieth of the leader's work.
-    const context: Matching = {
+    // No spread here: copying objects cost 5% of the leader's CPU time.
+    const context: UnroutedContext = {
       ports,
       options,
       closing,
-      answers,
+      responses,
       ingests,
       requestId,
       path,
@@ -81,7 +81,7 @@ export class Dispatcher {
   async #handle(
     request: IncomingMessage,
     response: ServerResponse,
-    { context, awaitsContinue }: { readonly context: Matching; readonly awaitsContinue: boolean },
+    { context, awaitsContinue }: { readonly context: UnroutedContext; readonly awaitsContinue: boolean },
   ): Promise<void> {
     if (request.rawHeaders.length > REQUEST_HEADERS_MAX * 2)
       throw new SynodError('headers-too-large', `The request has ${request.rawHeaders.length / 2} headers.`, {
@@ -89,7 +89,7 @@ export class Dispatcher {
       })
     if (request.headers.host === undefined && request.httpVersion === '1.1')
       throw new SynodError('malformed-request', 'The request has no Host header.', {
-        hint: 'HTTP/1.1 demands one: Host: localhost:8080.',
+        hint: 'HTTP/1.1 requires one, such as Host: localhost:8080.',
       })
     const method = request.method ?? 'GET'
     this.#origins.admit(request, response)
@@ -137,7 +137,7 @@ export class Dispatcher {
     return this.#bodies.read(request, response, { bytesMax, code, awaitsContinue })
   }
 
-  /** Answers with the problem, unless the client is gone or an answer has begun. */
+  /** Sends the error as a problem, unless the client has disconnected or the response has started. */
   #fail(request: IncomingMessage, response: ServerResponse, context: RequestContext, error: unknown): void {
     if (error instanceof ClientGone || response.destroyed) return
     if (!(error instanceof SynodError))
@@ -156,7 +156,7 @@ export class Dispatcher {
   }
 }
 
-/** Path and query of a request target, which may also be a whole address. */
+/** Splits a request target, which may be an absolute URL. */
 function splitTarget(target: string): [path: string, search: string] {
   const local = target.startsWith('/') ? target : target.replace(/^https?:\/\/[^/?#]*/i, '')
   const mark = local.indexOf('?')
@@ -186,12 +186,12 @@ interface Match {
 }
 
 interface PathEntry {
-  /** Undefined stands for a placeholder. */
+  /** Undefined marks a path parameter. */
   readonly segments: readonly (string | undefined)[]
   readonly routes: Map<string, Omit<Match, 'params'>>
 }
 
-/** Which operation a request is for, from the very declarations that make the document. */
+/** Finds the endpoint for a method and path. */
 export class RouteTable {
   readonly #byLength = new Map<number, PathEntry[]>()
 
@@ -219,7 +219,7 @@ export class RouteTable {
     return { endpoint: route.endpoint, queryNames: route.queryNames, params }
   }
 
-  /** The methods of a path; none when there is nothing at it. */
+  /** The methods that a path supports. Empty if the path is unknown. */
   methods(path: string): readonly string[] {
     const entry = this.#find(path.split('/'))
     return entry === undefined ? [] : allowOf(entry)
@@ -262,7 +262,7 @@ function decode(segment: string): string {
     return decodeURIComponent(segment)
   } catch {
     throw new SynodError('malformed-request', `'${segment.slice(0, 200)}' is not percent-encoded UTF-8.`, {
-      hint: 'Write a plain percent sign as %25.',
+      hint: 'Write a literal percent sign as %25.',
     })
   }
 }

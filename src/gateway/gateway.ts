@@ -25,33 +25,32 @@ import {
 import { BodyReader } from './server/request.ts'
 import { createSubscribeUpgrade, type SubscribeUpgrade } from './ws/subscribe.ts'
 
-/** What must be said; the rest has defaults. */
 export type GatewaySettings = Partial<GatewayOptions> & Pick<GatewayOptions, 'version' | 'metrics' | 'log'>
 
 export interface Gateway {
-  /** Begins to take requests; port 0 takes any free one. Errors: those of the socket, such as EADDRINUSE. */
+  /** Port 0 picks a free port. Rejects with socket errors such as EADDRINUSE. */
   listen(address: { readonly host: string; readonly port: number }): Promise<{ readonly port: number }>
-  /** Takes no new connections, lets what is under way end for `drainMs`, then cuts it off. Resolves when all is closed. */
+  /** Stops accepting connections, waits up to `drainMs` for running requests, then closes all connections. */
   close(options: { readonly drainMs: number }): Promise<void>
   /** Open WebSocket subscriptions. */
   readonly subscriberCount: number
-  /** Bytes of request bodies that are held now, lines of ingests and frames of sessions among them. */
+  /** Bytes of request bodies, ingest lines and session frames that are currently in memory. */
   readonly inFlightBytes: number
 }
 
-/** How often, while closing, connections that became idle are looked for. */
+/** How often idle connections are closed during shutdown. */
 const IDLE_CHECK_MS = 50
-/** After so much silence TCP itself asks whether the other side is there. */
+/** The idle time after which TCP sends keep-alive probes. */
 const KEEP_ALIVE_PROBE_MS = 30_000
-/** Connections that are closed at once are told so often. */
-const DROPPED_TOLD_MS = 60_000
+/** The minimum interval between warnings about dropped connections. */
+const DROP_WARNING_MS = 60_000
 
-/** What the world sees of a broker: one server for HTTP and WebSocket. */
+/** Creates the broker's public server for HTTP and WebSocket. */
 export function createGateway(ports: Ports, settings: GatewaySettings): Gateway {
   return new HttpGateway(ports, { ...DEFAULT_GATEWAY_OPTIONS, ...settings })
 }
 
-/** Newer versions of Node ask which offers to take; in older ones each comes as an upgrade, to be withdrawn. */
+/** Newer Node versions ask which upgrades to accept. Older ones need `withdrawUpgrade`. */
 interface UpgradeChoice {
   readonly shouldUpgradeCallback: (request: IncomingMessage) => boolean
 }
@@ -67,25 +66,25 @@ class HttpGateway implements Gateway {
   readonly #ingests: ByteBudget
   readonly #bodies: BodyReader
   readonly #dispatcher: Dispatcher
-  readonly #watch: ConnectionTracker
+  readonly #connections: ConnectionTracker
   readonly #unfinished: ByteBudget
   readonly #server: Server
   readonly #subscribe: SubscribeUpgrade
   readonly #sweep: NodeJS.Timeout
-  #toldDroppedAtMs = -Infinity
+  #warnedAtMs = -Infinity
 
   constructor(ports: Ports, options: GatewayOptions) {
     this.#options = options
-    // Every stream and every wait listens here, so the usual limit of listeners does not mean a leak.
+    // Every stream and long poll listens to this signal, so many listeners do not indicate a leak.
     setMaxListeners(0, this.#closing.signal)
-    this.#watch = new ConnectionTracker(options.responseStallMs)
+    this.#connections = new ConnectionTracker(options.responseStallMs)
     this.#budget = new ByteBudget(options.inFlightBytesMax)
     this.#bodies = new BodyReader(options, this.#budget, () => performance.now())
-    const answers = new ByteBudget(options.responseBytesMax)
+    const responses = new ByteBudget(options.responseBytesMax)
     this.#ingests = new ByteBudget(options.ingestBytesMax)
     const ingests = this.#ingests
     this.#unfinished = new ByteBudget(options.sessionUnfinishedBytesMax)
-    const context: GatewayContext = { ports, options, closing: this.#closing.signal, answers, ingests }
+    const context: GatewayContext = { ports, options, closing: this.#closing.signal, responses, ingests }
     const origins = new OriginGuard(context)
     this.#dispatcher = new Dispatcher(context, this.#bodies, origins)
     const newRequestId = (): string => this.#dispatcher.newRequestId()
@@ -107,8 +106,8 @@ class HttpGateway implements Gateway {
     })
     const { headersTimeoutMs, lingerMs } = options
     this.#server = this.#createServer({
-      watch: this.#watch,
-      isAwaited: (request) => this.#bodies.isReading(request),
+      connections: this.#connections,
+      isReadingBody: (request) => this.#bodies.isReading(request),
       broker,
       headersTimeoutMs,
       lingerMs,
@@ -116,7 +115,7 @@ class HttpGateway implements Gateway {
     })
     this.#sweep = setInterval(() => {
       this.#bodies.sweep()
-      this.#watch.sweep()
+      this.#connections.sweep()
     }, options.sweepMs)
     this.#sweep.unref()
   }
@@ -134,62 +133,60 @@ class HttpGateway implements Gateway {
     const settings: ServerOptions & UpgradeChoice = {
       shouldUpgradeCallback: isWebSocketUpgrade,
       headersTimeout: options.headersTimeoutMs,
-      // Bodies have a timer of their own: node's would also end streams, which have no end.
+      // Node's timeout would also end long-running ingests. BodyReader times out all other bodies.
       requestTimeout: 0,
       connectionsCheckingInterval: options.sweepMs,
       keepAliveTimeout: options.keepAliveMs,
-      // Node would answer without a word; the dispatcher has some.
+      // Node would send an empty 400. The dispatcher sends a problem document.
       requireHostHeader: false,
       noDelay: true,
-      // Who waits for an answer may be gone without a word.
+      // Detects clients that vanish while they wait for a response.
       keepAlive: true,
       keepAliveInitialDelay: KEEP_ALIVE_PROBE_MS,
     }
     const server = createServer(settings)
-    // Who ends its side after the last request still waits for the answer. Node has this without a type or an option.
+    // A client may half-close after its last request and still expect the response. Node has no public option for this.
     Object.assign(server, { httpAllowHalfOpen: true })
     server.maxHeadersCount = REQUEST_HEADERS_MAX
     server.maxConnections = options.connectionsMax
-    server.on('drop', () => this.#tellDropped())
+    server.on('drop', () => this.#warnDropped())
     server.maxRequestsPerSocket = 0
     server.on('request', (request, response) => this.#take(request, response, false))
     server.on('checkContinue', (request, response) => this.#take(request, response, true))
-    // What else a client expects is not known here, and may be left out of account (RFC 9110 section 10.1.1).
+    // Other expectations may be ignored (RFC 9110, 10.1.1).
     server.on('checkExpectation', (request, response) => this.#take(request, response, false))
     server.on('clientError', (error, socket) => handleConnectionError(error, socket, errorParts))
     server.on('upgrade', (request: IncomingMessage, socket: Duplex, head: Buffer) => {
-      if (this.#watch.isBroken(socket)) socket.destroy()
+      if (this.#connections.isBroken(socket)) socket.destroy()
       else if (isWebSocketUpgrade(request)) {
-        // No error of HTTP is answered on it any more.
-        this.#watch.breaks(socket)
+        // HTTP errors must no longer be written to this socket.
+        this.#connections.markBroken(socket)
         this.#subscribe(request, socket, head)
       } else withdrawUpgrade(server, request, socket, head)
     })
     return server
   }
 
-  /** Node closes what is beyond the bound without a word to the client. */
-  #tellDropped(): void {
+  /** Node silently drops connections above the limit, so only the log shows them. */
+  #warnDropped(): void {
     const now = performance.now()
-    if (now - this.#toldDroppedAtMs < DROPPED_TOLD_MS) return
-    this.#toldDroppedAtMs = now
+    if (now - this.#warnedAtMs < DROP_WARNING_MS) return
+    this.#warnedAtMs = now
     const { connectionsMax, log } = this.#options
-    log.warn(
-      { connectionsMax },
-      'As many clients are connected as this broker takes: more are closed at once.',
-    )
+    log.warn({ connectionsMax }, 'The connection limit is reached. New connections are closed immediately.')
   }
 
   #take(request: IncomingMessage, response: ServerResponse, awaitsContinue: boolean): void {
-    // Read all the same: a client that sends all before it reads would not see the answer.
-    if (this.#watch.isBroken(request.socket)) return void request.resume()
+    // Discard the body: a client that reads only after sending everything would otherwise miss the error.
+    if (this.#connections.isBroken(request.socket)) return void request.resume()
     const dispatch = (): void => this.#dispatcher.dispatch(request, response, awaitsContinue)
-    const earlier = this.#watch.begin(request, response)
-    // Produces that are pipelined share a sync. All else waits for its turn, so that a connection costs one answer.
+    const earlier = this.#connections.begin(request, response)
+    // Pipelined produce requests run concurrently to share an fsync. Other requests wait for the previous response, so
+    // that a connection buffers only one.
     if (earlier === undefined || request.method === 'POST') return dispatch()
     void earlier.then(() => {
-      const isRefused = this.#watch.isBroken(request.socket) && !request.complete
-      if (!request.socket.destroyed && !isRefused) dispatch()
+      const isRejected = this.#connections.isBroken(request.socket) && !request.complete
+      if (!request.socket.destroyed && !isRejected) dispatch()
     })
   }
 

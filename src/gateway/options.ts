@@ -1,6 +1,6 @@
 import { NO_STAGES, type Stages } from '../observability/stages.ts'
 
-/** What the gateway writes to the log with. The broker's logger fits. */
+/** The part of the broker's logger that the gateway uses. */
 export interface GatewayLog {
   info(fields: Readonly<Record<string, unknown>>, message: string): void
   warn(fields: Readonly<Record<string, unknown>>, message: string): void
@@ -8,50 +8,49 @@ export interface GatewayLog {
 }
 
 export interface GatewayOptions {
-  /** A produce to an unknown topic creates it with the defaults. */
+  /** Producing to an unknown topic creates it with default settings. */
   readonly autoCreateTopics: boolean
-  /** Origins of browsers that may call, as `https://host[:port]`; the word `loopback` stands for every local one. */
+  /** Allowed browser origins, as `https://host[:port]`. `loopback` allows all local origins. */
   readonly allowedOrigins: readonly string[]
-  /** Topics that pages of every origin may produce to and read, pages opened from a file among them. */
+  /** Topics that any web page may produce to and read, including pages opened from a file. */
   readonly anyOriginTopics: readonly string[]
-  /** The log answers 'outcome-unknown' after this; the gateway does so itself a second later. */
+  /** The log reports 'outcome-unknown' after this time. The gateway's own timeout is one second longer. */
   readonly produceTimeoutMs: number
   /** Key, value and headers of one record. A topic's own setting may be lower. */
   readonly recordBytesMax: number
   /** The body of one produce request. */
   readonly requestBytesMax: number
-  /** The body of a request that administers topics. */
+  /** The body of an admin request. */
   readonly adminBytesMax: number
-  /** Bodies of all requests that are under way; beyond it 'overloaded'. */
+  /** All request bodies in memory. Further requests get 'overloaded'. */
   readonly inFlightBytesMax: number
-  /** Whole bodies of produces, and frames of sessions, that are being stored; beyond it 'overloaded'. */
+  /** All produce requests and frames that are waiting to be stored. Further ones get 'overloaded'. */
   readonly storingBytesMax: number
-  /** Lines of one ingest that have no receipt yet; beyond it no more of its body is read. */
+  /** Unacknowledged lines of one ingest. At the limit, the broker stops reading its body. */
   readonly ingestWindowBytesMax: number
-  /** Lines of all ingests, unfinished ones included; beyond it no more of any body is read. */
+  /** Lines of all ingests, including partial lines. At the limit, the broker stops reading from all of them. */
   readonly ingestBytesMax: number
-  /** A chunked ingest that sends no record for this long gets the response head early. */
+  /** A chunked ingest that sends no record for this long gets the response headers early. */
   readonly ingestSilenceMs: number
-  /** Pages and records that were read and have not left yet, of all requests; beyond it 'overloaded'. */
+  /** All pages and records that were read but not yet sent. Further reads get 'overloaded'. */
   readonly responseBytesMax: number
   readonly connectionsMax: number
   readonly headersTimeoutMs: number
-  /** A body that has not ended after this ends the request. */
   readonly bodyTimeoutMs: number
-  /** A body that brings less than `bodyBytesPerSecondMin` after the first `bodyGraceMs` ends the request. */
+  /** After this time, a body must arrive at `bodyBytesPerSecondMin` or faster. */
   readonly bodyGraceMs: number
   readonly bodyBytesPerSecondMin: number
-  /** How often slow bodies and headers, and answers that stand still, are looked for. */
+  /** How often the gateway checks for slow requests and stalled responses. */
   readonly sweepMs: number
-  /** An answer with bytes waiting of which none leaves for so long is given up. */
+  /** A connection is closed if its response makes no progress for this long. */
   readonly responseStallMs: number
   readonly keepAliveMs: number
-  /** How long, and for how many bytes, a body that is already refused is still read, so that the client sees the answer. */
+  /** Limits for discarding the body of a rejected request, which lets the client receive the response. */
   readonly lingerMs: number
   readonly lingerBytesMax: number
-  /** One frame of a client in a WebSocket session: has room for what the body of a batch may hold. */
+  /** One client frame of a WebSocket session. Must be large enough for a full batch. */
   readonly sessionFrameBytesMax: number
-  /** Frames of all sessions that have begun and not ended, beyond the first 64 KiB of each. */
+  /** All partly received session frames, not counting the first 64 KiB of each. */
   readonly sessionUnfinishedBytesMax: number
   /** Open WebSocket subscriptions and sessions. */
   readonly subscribersMax: number

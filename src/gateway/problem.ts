@@ -1,87 +1,75 @@
 import { SynodError, type ErrorCode } from '../errors.ts'
 
-/** What a code means to who called: the one translation between the inside and HTTP. */
+/** How an error code appears in HTTP. */
 export interface ProblemKind {
   readonly status: number
   readonly title: string
-  /** Whether sending the same request again may succeed and does no harm by itself. */
+  /** Whether retrying the same request is safe and may succeed. */
   readonly retryable: boolean
   /** Whether the request may have changed something although it failed. */
   readonly sideEffects: 'none' | 'possible'
 }
 
-const refused = (status: number, title: string): ProblemKind => ({
-  status,
-  title,
-  retryable: false,
-  sideEffects: 'none',
-})
-const later = (status: number, title: string): ProblemKind => ({
-  status,
-  title,
-  retryable: true,
-  sideEffects: 'none',
-})
-const unknown = (status: number, title: string): ProblemKind => ({
-  status,
-  title,
-  retryable: false,
-  sideEffects: 'possible',
-})
+const kindOf =
+  (retryable: boolean, sideEffects: ProblemKind['sideEffects']) =>
+  (status: number, title: string): ProblemKind => ({ status, title, retryable, sideEffects })
+const permanent = kindOf(false, 'none')
+const retryable = kindOf(true, 'none')
+const uncertain = kindOf(false, 'possible')
 
 export const PROBLEMS = {
-  'malformed-request': refused(400, 'The request is not valid HTTP'),
-  'malformed-json': refused(400, 'The body is not valid JSON'),
-  'unknown-field': refused(400, 'The body has a field that is not known'),
-  'invalid-field': refused(400, 'A field of the body has a value that does not fit'),
-  'unknown-parameter': refused(400, 'The query has a parameter that is not known'),
-  'invalid-parameter': refused(400, 'A parameter has a value that does not fit'),
-  'invalid-offset': refused(400, 'The start position is not valid'),
-  'invalid-cursor': refused(400, 'The cursor is not valid'),
-  'origin-not-allowed': refused(403, 'Pages of this origin may not call'),
-  'producer-fenced': refused(403, 'A newer epoch of this producer is at work'),
-  'topic-not-found': refused(404, 'The topic does not exist'),
-  'partition-not-found': refused(404, 'The topic has no such partition'),
-  'not-found': refused(404, 'There is nothing at this address'),
-  'offset-trimmed': refused(410, 'The records at this offset were trimmed'),
-  'topic-deleted': refused(410, 'The topic was deleted'),
-  'method-not-allowed': refused(405, 'This address has no such method'),
-  'not-acceptable': refused(406, 'The answer has no such form'),
-  'request-timeout': later(408, 'The request did not end in time'),
-  'unsupported-media-type': refused(415, 'The body has a content type that does not fit'),
-  'upgrade-required': refused(426, 'This address speaks WebSocket'),
-  'headers-too-large': refused(431, 'The headers are too large'),
-  'topic-config-differs': refused(409, 'The topic exists and is different'),
-  'sequence-gap': refused(409, 'The producer left out a sequence number'),
-  'topic-closed': refused(409, 'The topic takes no more records'),
-  'not-a-replica': refused(409, 'The broker holds no replica of the partition'),
-  'reassignment-in-progress': refused(409, 'The replicas are being moved already'),
-  'would-lose-quorum': refused(409, 'A majority or the only copy would be lost'),
-  'operation-ended': refused(409, 'The operation has ended'),
-  'upgrade-unfinished': refused(409, 'The cluster’s upgrade is not finished'),
-  'offset-mismatch': refused(412, 'The partition does not end at the expected offset'),
-  'etag-mismatch': refused(412, 'The topic was changed since'),
-  'offset-out-of-range': refused(416, 'The offset is beyond the last record'),
-  'record-too-large': refused(413, 'The record is too large'),
-  'batch-too-large': refused(413, 'The request is too large'),
-  'invalid-config': refused(422, 'The settings do not fit'),
-  'idempotency-key-reused': refused(422, 'The idempotency key was used for another request'),
-  'not-enough-brokers': refused(422, 'The cluster has too few brokers'),
-  'topic-full': later(507, 'The topic is full'),
-  'disk-full': later(507, 'The disk is full'),
-  'no-leader': later(503, 'The partition has no leader'),
-  'no-quorum': later(503, 'The partition has no majority'),
-  'not-enough-in-sync': later(503, 'Too few replicas are in sync'),
-  overloaded: later(503, 'The broker has too much to do'),
-  draining: later(503, 'The broker is about to stop'),
-  internal: unknown(500, 'Something went wrong inside the broker'),
-  'outcome-unknown': unknown(504, 'It is not known whether the records were stored'),
-  'replica-behind': later(504, 'This replica is behind'),
-  'replica-damaged': later(503, 'This replica repairs what its disk lost'),
-  'partial-append': unknown(503, 'Some partitions stored their part and others did not'),
+  'malformed-request': permanent(400, 'The request is not valid HTTP'),
+  'malformed-json': permanent(400, 'The body is not valid JSON'),
+  'unknown-field': permanent(400, 'The body has an unknown field'),
+  'invalid-field': permanent(400, 'A field has an invalid value'),
+  'unknown-parameter': permanent(400, 'The query has an unknown parameter'),
+  'invalid-parameter': permanent(400, 'A parameter has an invalid value'),
+  'invalid-offset': permanent(400, 'The position is not valid'),
+  'invalid-cursor': permanent(400, 'The cursor is not valid'),
+  'origin-not-allowed': permanent(403, 'This origin is not allowed'),
+  'producer-fenced': permanent(403, 'A newer epoch has fenced this producer'),
+  'topic-not-found': permanent(404, 'The topic does not exist'),
+  'partition-not-found': permanent(404, 'The topic has no such partition'),
+  'not-found': permanent(404, 'The resource does not exist'),
+  'offset-trimmed': permanent(410, 'The records at this offset were trimmed'),
+  'topic-deleted': permanent(410, 'The topic was deleted'),
+  'method-not-allowed': permanent(405, 'The method is not allowed'),
+  'not-acceptable': permanent(406, 'The requested format is not available'),
+  'request-timeout': retryable(408, 'The request arrived too slowly'),
+  'unsupported-media-type': permanent(415, 'The content type is not supported'),
+  'upgrade-required': permanent(426, 'This endpoint requires WebSocket'),
+  'headers-too-large': permanent(431, 'The headers are too large'),
+  'topic-config-differs': permanent(409, 'The topic exists with different settings'),
+  'sequence-gap': permanent(409, 'The producer skipped a sequence number'),
+  'topic-closed': permanent(409, 'The topic is closed for writes'),
+  'not-a-replica': permanent(409, 'The broker holds no replica of the partition'),
+  'reassignment-in-progress': permanent(409, 'The replicas are already being moved'),
+  'would-lose-quorum': permanent(409, 'A majority or the only copy would be lost'),
+  'operation-ended': permanent(409, 'The operation has ended'),
+  'upgrade-unfinished': permanent(409, 'The cluster’s upgrade is not finished'),
+  'offset-mismatch': permanent(412, 'The partition does not end at the expected offset'),
+  'etag-mismatch': permanent(412, 'The topic has changed'),
+  'offset-out-of-range': permanent(416, 'The offset is beyond the last record'),
+  'record-too-large': permanent(413, 'The record is too large'),
+  'batch-too-large': permanent(413, 'The request is too large'),
+  'invalid-config': permanent(422, 'The settings are not valid'),
+  'idempotency-key-reused': permanent(422, 'The idempotency key was used for another request'),
+  'not-enough-brokers': permanent(422, 'The cluster has too few brokers'),
+  'topic-full': retryable(507, 'The topic is full'),
+  'disk-full': retryable(507, 'The disk is full'),
+  'no-leader': retryable(503, 'The partition has no leader'),
+  'no-quorum': retryable(503, 'The partition has no majority'),
+  'not-enough-in-sync': retryable(503, 'Too few replicas are in sync'),
+  overloaded: retryable(503, 'The broker is overloaded'),
+  draining: retryable(503, 'The broker is shutting down'),
+  internal: uncertain(500, 'The broker had an internal error'),
+  'outcome-unknown': uncertain(504, 'The records may or may not have been stored'),
+  'replica-behind': retryable(504, 'This replica is behind'),
+  'replica-damaged': retryable(503, 'This replica is repairing corrupt entries'),
+  'partial-append': uncertain(503, 'Only some partitions stored their records'),
 } as const satisfies Record<ErrorCode, ProblemKind>
 
-/** RFC 9457, and the same object in a stream's last line and at a WebSocket's handshake. */
+/** A problem document (RFC 9457). Streams and WebSockets report errors with the same object. */
 export interface Problem {
   readonly type: string
   readonly title: string
@@ -97,51 +85,86 @@ export interface Problem {
   readonly [fact: string]: unknown
 }
 
-/** What to try when whoever threw did not say. */
-const HINTS: Partial<Record<ErrorCode, string>> = {
+/**
+ * The general advice for each code, used in responses and on the page /problems/{code}. A SynodError needs its own
+ * hint only if it can be more specific.
+ */
+const HINTS: Readonly<Record<ErrorCode, string>> = {
+  'malformed-request': 'Send the same request with `curl -v`, and compare it with what your client sends.',
+  'malformed-json':
+    'Send the body with `curl --data-binary @file`: `curl -d` removes line breaks, and shells remove quotes.',
+  'unknown-field': 'Correct or remove the fields that `errors` lists.',
+  'invalid-field': 'Correct the fields that `errors` lists.',
+  'unknown-parameter': 'Correct or remove the parameter. See /docs for the valid names.',
+  'invalid-parameter': 'Correct the value. See /docs for the valid values.',
+  'invalid-offset':
+    'Use an offset (single partition only), 0@17,1@12, earliest, latest, -10, time:RFC3339 or cursor:….',
+  'invalid-cursor': 'Send the cursor or page token unchanged, or start again from the beginning.',
+  'origin-not-allowed':
+    'Add the origin to allowedOrigins, or set publicUrl to the broker’s own name. Clients other than browsers ' +
+    'can omit the Origin header.',
   'producer-fenced':
-    'Stop this producer: another one with the same Producer-Id and a higher Producer-Epoch took over.',
-  'offset-trimmed': 'Read again with from=earliest, or from the logStart given here.',
-  'topic-deleted': 'List what there is with GET /v1/topics.',
-  'topic-not-found': 'List what there is with GET /v1/topics.',
-  'topic-config-differs':
-    'Compare `differences` with GET on the same address, and change the topic with PATCH.',
-  'sequence-gap': 'Send the record with the sequence number of Producer-Expected-Seq next.',
-  'topic-closed': 'Open it again with PATCH and {"config":{"closed":false}}.',
-  'not-a-replica': 'Choose one of the replicas that GET /v1/topics/{topic} shows.',
-  'reassignment-in-progress': 'Wait for it, or cancel it: GET /v1/operations lists what runs.',
-  'would-lose-quorum': 'Bring the other brokers back first: GET /v1/brokers shows who is missing.',
-  'operation-ended': 'Look at what it came to with GET /v1/operations/{id}.',
+    'Stop this producer. To take over again, restart it with a higher Producer-Epoch and Producer-Seq 0.',
+  'topic-not-found': 'Check the name with GET /v1/topics, or create the topic with PUT.',
+  'partition-not-found': 'GET /v1/topics/{topic} lists the partitions. PATCH can add more.',
+  'not-found': 'See /docs or /openapi.yaml for all endpoints. Topics are under /v1/topics.',
+  'offset-trimmed':
+    'Continue at `logStart` or from=earliest. To keep records longer, raise retentionMs or retentionBytes.',
+  'topic-deleted': 'Check GET /v1/topics. If the topic was created again, read it with from=earliest.',
+  'method-not-allowed': 'Use one of the methods in the Allow header.',
+  'not-acceptable': 'Send `Accept: */*` to get the default format.',
+  'request-timeout': 'Send the request again without pauses. On a slow connection, send smaller requests.',
+  'unsupported-media-type':
+    'Use the Content-Type given in /docs. To store arbitrary bytes as one record, use POST …/records.',
+  'upgrade-required': 'Use a WebSocket client such as wscat, or read over plain HTTP with GET …/stream.',
+  'headers-too-large':
+    'In a browser the cause is usually cookies, which all ports of a host share: clear them, or use another ' +
+    'host name (127.0.0.1 instead of localhost). Otherwise shorten the URL or the longest header.',
+  'topic-config-differs': 'See `differences`. Change the topic with PATCH, or choose another name.',
+  'sequence-gap': 'Resend the records, starting at `expectedSeq` (also in Producer-Expected-Seq).',
+  'topic-closed': 'Reopen the topic with PATCH and {"config":{"closed":false}}.',
+  'not-a-replica': 'Choose a replica from GET /v1/topics/{topic}, or move a replica to the broker first.',
+  'reassignment-in-progress': 'Wait for the running operation, or cancel it. GET /v1/operations lists it.',
+  'would-lose-quorum': 'Bring the missing brokers back first. See GET /v1/brokers or `synod doctor`.',
+  'operation-ended': 'GET /v1/operations/{id} shows the result. To undo a move, start the reverse move.',
   'upgrade-unfinished': 'Upgrade all brokers, then run: synod cluster upgrade --finish',
-  'offset-mismatch': 'Read what was appended since, then send again with the Expected-Offset given here.',
-  'etag-mismatch': 'GET the topic again and send its new ETag as If-Match.',
-  'offset-out-of-range': 'Read again with from=latest, or from the highWatermark given here.',
-  'idempotency-key-reused': 'Use a new Idempotency-Key for every new request.',
-  'not-enough-brokers': 'Ask for a lower replicationFactor, or look at GET /v1/brokers.',
-  'invalid-config': 'Compare with the settings that GET /v1/topics/{topic} shows.',
-  'topic-full': 'Raise retentionBytes with PATCH, or read and trim.',
-  'disk-full': 'Free space on the broker’s disk: see diskFreeBytes in GET /v1/brokers.',
-  'not-enough-in-sync': 'Try again; GET …/partitions/{p}/paxos shows who lags.',
-  overloaded: 'Try again after the time given, with fewer requests at once.',
-  draining: 'Try again on another broker: GET /v1/brokers lists them.',
-  'no-leader': 'Try again; GET …/partitions/{p}/paxos shows the election.',
-  'no-quorum': 'Try again; GET /v1/brokers shows which brokers are missing.',
-  'replica-behind': 'Try again, or ask another broker: GET /v1/brokers lists them.',
-  'replica-damaged': 'Try again, or ask another broker: GET /v1/brokers lists them.',
+  'offset-mismatch':
+    'Read the new records, and check whether your own earlier attempt is among them. If not, retry with ' +
+    '`highWatermark` as Expected-Offset.',
+  'etag-mismatch': 'GET the topic again, and send its new ETag as If-Match, including the quotes.',
+  'offset-out-of-range': 'Continue at `highWatermark` or from=latest. Use `wait` to wait for new records.',
+  'record-too-large': 'Split the value, or store it elsewhere and produce its URL.',
+  'batch-too-large': 'Send smaller requests. Several concurrent batches are as fast as one large batch.',
+  'invalid-config': 'Compare the request with the current settings in GET /v1/topics/{topic}.',
+  'idempotency-key-reused':
+    'Use a new Idempotency-Key, such as a UUID, for each request. Reuse a key only for retries.',
+  'not-enough-brokers': 'Lower replicationFactor, or add brokers. GET /v1/brokers lists the current ones.',
+  'topic-full': 'Raise retentionBytes, set onFull to "trim", or trim records with `synod topic trim`.',
+  'disk-full': 'Free disk space, trim or delete topics, or add brokers. GET /v1/brokers shows the disks.',
+  'no-leader': 'Retry shortly. If the error persists, GET …/partitions/{p}/paxos shows the election.',
+  'no-quorum': 'Bring the missing brokers back, then retry. See GET /v1/brokers or `synod doctor`.',
+  'not-enough-in-sync': 'Retry, or lower minInSync. GET …/partitions/{p}/paxos shows which replicas lag.',
+  overloaded: 'Retry with backoff and fewer concurrent requests, or use another broker.',
+  draining: 'Retry on another broker. GET /v1/brokers lists them.',
+  internal: 'Retry reads and idempotent writes. If the error persists, give the requestId to your operator.',
   'outcome-unknown':
-    'Send it again with an Idempotency-Key from the start; without one, look with GET …/records first.',
+    'Check with GET …/records before you retry. Send an Idempotency-Key from the first attempt on to make ' +
+    'retries safe.',
+  'replica-behind': 'Retry, or use another broker. GET /v1/brokers lists them.',
+  'replica-damaged': 'Retry, or use another broker. If the error persists, bring the missing brokers back.',
   'partial-append':
-    'Look at `results`; send again what failed, or all of it if it had an Idempotency-Key from the start.',
-  internal: 'Try again; if it persists, give the requestId to who runs the brokers.',
+    'Resend the records that have a problem in `results`. If the request had an Idempotency-Key, resend it ' +
+    'unchanged instead.',
 }
 
-const SAME_AGAIN =
-  'Send the same request again: its idempotency fields make sure that nothing is stored twice (an Idempotency-Key: for 10 minutes by default).'
+const IDEMPOTENT_RETRY_HINT =
+  'Retry the same request. Its idempotency headers prevent duplicates (an Idempotency-Key does so for 10 ' +
+  'minutes by default).'
 const DEFAULT_RETRY_AFTER_MS = 1_000
 
 /**
- * Shapes any error. What is not a SynodError is 'internal', without a word about the inside: log it where it is caught.
- * `isIdempotent`: the request carried idempotency fields, so that sending it again is safe even if it was stored.
+ * Converts any error. Errors other than SynodError become 'internal' without details, so the caller must log them.
+ * `isIdempotent`: the request had idempotency headers, so a retry is safe even if it was stored.
  */
 export function toProblem(
   error: unknown,
@@ -152,27 +175,26 @@ export function toProblem(
   const known = error instanceof SynodError ? error : undefined
   const code = known?.code ?? 'internal'
   const kind: ProblemKind = PROBLEMS[code]
-  const isSafeAgain = isIdempotent && kind.sideEffects === 'possible'
-  const status = code === 'partial-append' ? gravestStatus(known?.facts['results']) : kind.status
+  const isSafeToRetry = isIdempotent && kind.sideEffects === 'possible'
+  const status = code === 'partial-append' ? worstStatus(known?.facts['results']) : kind.status
   const retryAfterMs = known?.retryAfterMs ?? (status === 503 ? DEFAULT_RETRY_AFTER_MS : undefined)
   return {
     ...known?.facts,
     type: `/problems/${code}`,
     title: kind.title,
     status,
-    detail: known?.message ?? 'The broker failed to answer this request.',
+    detail: known?.message ?? 'The broker failed to process this request.',
     instance,
     code,
-    retryable: kind.retryable || isSafeAgain,
+    retryable: kind.retryable || isSafeToRetry,
     sideEffects: kind.sideEffects,
-    hint:
-      known?.hint ?? (isSafeAgain ? SAME_AGAIN : (HINTS[code] ?? 'The API is described at /openapi.yaml.')),
+    hint: known?.hint ?? (isSafeToRetry ? IDEMPOTENT_RETRY_HINT : HINTS[code]),
     requestId,
     ...(retryAfterMs === undefined ? {} : { retryAfterMs }),
   }
 }
 
-/** Headers that say the same as the problem, for clients that look there. */
+/** Repeats parts of the problem as headers, for clients that ignore the body. */
 export function problemHeaders(problem: Problem): Record<string, string> {
   const headers: Record<string, string> = {
     'Content-Type': 'application/problem+json',
@@ -185,7 +207,7 @@ export function problemHeaders(problem: Problem): Record<string, string> {
   return headers
 }
 
-/** Which of two failures matters more: not knowing (504, 500), then not being able to, then the rest. */
+/** Ranks failures: an unknown outcome (504, 500) is worst, then unavailability (503), then the rest. */
 export function severity(status: number): number {
   if (status === 504) return 1_000
   if (status === 500) return 999
@@ -193,17 +215,10 @@ export function severity(status: number): number {
   return status
 }
 
-/** `results` of a partial append: a receipt or a problem each. */
-function gravestStatus(results: unknown): number {
-  let gravest: number = PROBLEMS['partial-append'].status
-  let highest = -1
-  for (const result of Array.isArray(results) ? results : []) {
-    const status = statusOf(result)
-    if (status === undefined || severity(status) <= highest) continue
-    highest = severity(status)
-    gravest = status
-  }
-  return gravest
+/** Each of the `results` of a partial append is a receipt or a problem. */
+function worstStatus(results: unknown): number {
+  const statuses = (Array.isArray(results) ? results : []).flatMap((result) => statusOf(result) ?? [])
+  return statuses.sort((a, b) => severity(b) - severity(a))[0] ?? PROBLEMS['partial-append'].status
 }
 
 function statusOf(result: unknown): number | undefined {

@@ -259,7 +259,7 @@ function locationOf({ id }: Operation) {
   return { Location: `/v1/operations/${id}` }
 }
 
-/** Error: `code` for a number that no broker can have. */
+/** Throws `code` if the number is not a valid broker id. */
 function namedBroker(text: string, code: ErrorCode = 'not-found'): BrokerId {
   const id = Number(text)
   if (id >= 1 && id <= BROKER_ID_MAX) return brokerId(id)

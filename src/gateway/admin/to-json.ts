@@ -7,7 +7,7 @@ import type { brokerSchema, operationSchema, paxosSchema } from '../api/cluster-
 import type { partitionSchema, topicChangeSchema, topicSchema, topicSummarySchema } from '../api/schemas.ts'
 import type { BrokerState, PartitionState, PaxosState } from '../ports.ts'
 
-/** Answers as the document has them: brokers' ids are texts, and what is not known is left out. */
+/** Converts to the API's JSON. Broker ids are strings, and `JSON.stringify` omits undefined fields. */
 
 /** Includes the id, because revisions start again when a topic is deleted and created again. */
 export function etagOf(topic: Topic): string {
@@ -35,7 +35,7 @@ export function topicSummaryJson(topic: Topic): z.infer<typeof topicSummarySchem
   }
 }
 
-/** The settings that a body names: those that it leaves out are no members at all. */
+/** Drops undefined settings, so that they do not overwrite current values. */
 export function configChange(config: z.infer<typeof topicChangeSchema>['config']): Partial<TopicConfig> {
   return Object.fromEntries(Object.entries(config ?? {}).filter(([, value]) => value !== undefined))
 }
@@ -88,7 +88,6 @@ export function brokerJson(broker: BrokerState): z.infer<typeof brokerSchema> {
   }
 }
 
-/** An operation as the document has it: what does not apply is left out. */
 export function operationJson(operation: Operation): z.infer<typeof operationSchema> {
   const { id, subject, state, stepsDone, stepsTotal, startedAtMs, endedAtMs, problem } = operation
   return {

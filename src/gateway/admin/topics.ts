@@ -204,7 +204,7 @@ async function describe({ ports }: RequestContext, topic: Topic) {
   return topicJson(topic, await ports.topics.describe(topic))
 }
 
-/** The topic, and the revision that If-Match demands of it, if any. Errors: 'topic-not-found', 'etag-mismatch'. */
+/** Finds the topic, and the revision that If-Match requires. Errors: 'topic-not-found', 'etag-mismatch'. */
 async function findToChange(
   context: RequestContext,
   header: string | undefined,
@@ -215,12 +215,10 @@ async function findToChange(
   if (ifMatch === '*') return { name }
   const [, id, revision] = /^"(.+)-(\d{1,16})"$/.exec(ifMatch) ?? []
   if (id === topic.id) return { name, ifRevision: Number(revision) }
-  throw new SynodError('etag-mismatch', `If-Match ${ifMatch.slice(0, 80)} is not an ETag of this topic.`, {
-    hint: 'Send the ETag of GET /v1/topics/{topic} as it is, with its quotes.',
-  })
+  throw new SynodError('etag-mismatch', `If-Match ${ifMatch.slice(0, 80)} is not an ETag of this topic.`)
 }
 
-/** Where the next page of topics begins. Opaque, so that it may become something else. */
+/** The token is opaque, so that its format can change. */
 function encodePageToken(lastName: string): string {
   return Buffer.from(lastName, 'utf8').toString('base64url')
 }
@@ -229,7 +227,5 @@ function encodePageToken(lastName: string): string {
 function decodePageToken(token: string): string {
   const name = Buffer.from(token, 'base64url').toString('utf8')
   if (TOPIC_NAME.test(name) && encodePageToken(name) === token) return name
-  throw new SynodError('invalid-cursor', `'${token.slice(0, 80)}' is no page token.`, {
-    hint: 'Send the nextPageToken of the page before, as it is.',
-  })
+  throw new SynodError('invalid-cursor', `'${token.slice(0, 80)}' is not a page token.`)
 }

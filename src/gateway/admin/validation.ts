@@ -7,7 +7,6 @@ import { withoutUnsetFields } from '../records/unset-fields.ts'
 
 /** Errors in the structure of a body are reported before errors in its values. */
 const PRIORITY = ['unknown-field', 'invalid-field', 'invalid-config'] as const
-const SEE_DOCS = 'See /docs for the valid values.'
 
 interface FieldError {
   readonly pointer: string
@@ -26,7 +25,10 @@ export function validateBody(schema: z.ZodObject, body: Buffer, isRequired: bool
   if (result.success) return result.data
   const errors = result.error.issues.flatMap((issue) => fieldErrors(issue, 'config' in schema.shape))
   const first = errors.reduce((a, b) => (PRIORITY.indexOf(b.code) < PRIORITY.indexOf(a.code) ? b : a))
-  const hint = first.code === 'unknown-field' ? unknownFieldHint(schema, first.pointer) : SEE_DOCS
+  const hint =
+    first.code === 'unknown-field'
+      ? unknownFieldHint(schema, first.pointer)
+      : 'See /docs for the valid values.'
   throw new SynodError(first.code, first.detail, { hint, facts: { errors } })
 }
 

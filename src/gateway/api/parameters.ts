@@ -36,7 +36,7 @@ export const recordParams = partitionParams.extend({
     }),
 })
 
-/** A whole number in the query. The document calls it an integer; on the wire it is a text like every parameter. */
+/** An integer query parameter: a string on the wire, and an integer in the OpenAPI document. */
 export function integerParameter(
   description: string,
   bounds: { readonly min: number; readonly max: number; readonly default?: number },

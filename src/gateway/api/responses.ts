@@ -4,14 +4,14 @@ import type { ErrorCode } from '../../errors.ts'
 import { PROBLEMS } from '../problem.ts'
 import { problemSchema } from './schemas.ts'
 
-/** What any request may be answered, told with a status of its own in every operation … */
+/** Errors that any request can cause. Each operation documents them by status. */
 const ALWAYS_CODES = [
   'malformed-request',
   'unknown-parameter',
   'invalid-parameter',
   'origin-not-allowed',
 ] as const
-/** … and what only a broker or a connection in trouble answers. */
+/** Errors of a struggling broker or connection. They are documented as the `default` response. */
 const RARE_CODES = ['request-timeout', 'headers-too-large', 'overloaded', 'draining', 'internal'] as const
 export const COMMON_CODES: readonly ErrorCode[] = [...ALWAYS_CODES, ...RARE_CODES]
 
@@ -23,8 +23,8 @@ interface ProblemResponse {
 }
 
 /**
- * The failures of an operation, by status. Typed as `default` alone: handlers never build a problem, they throw, so no
- * handler's type has to know them.
+ * The error responses of a route, by status. The type hides the statuses, because handlers throw errors instead of
+ * returning them.
  */
 export function problems(...codes: readonly ErrorCode[]): { readonly default: ProblemResponse } {
   const byStatus = new Map<number, string[]>()

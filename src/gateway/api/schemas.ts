@@ -13,8 +13,8 @@ import { BATCH_RECORDS_MAX } from '../records/batch-body.ts'
 const INTEGER_MAX = Number.MAX_SAFE_INTEGER
 
 /**
- * The bounds of its length hold for texts and lists alone. By itself zod 4.6.7 compares whatever has a `length`, though it is no
- * text, and throws a TypeError where that is an object which is no number, instead of saying what does not fit.
+ * Restricts length checks to strings and arrays. zod 4.6.7 applies them to any value with a `length` property, and
+ * throws a TypeError if that property is an object that cannot be converted to a number.
  */
 export function bounded<Schema extends z.ZodType>(schema: Schema): Schema {
   for (const check of schema._zod.def.checks ?? [])
@@ -22,7 +22,7 @@ export function bounded<Schema extends z.ZodType>(schema: Schema): Schema {
   return schema
 }
 
-/** Every number that counts something stays exact in every client. */
+/** A non-negative integer that every client can represent exactly. */
 export function count(description: string, bounds: { readonly min?: number; readonly max?: number } = {}) {
   return z
     .number()
@@ -35,7 +35,7 @@ export function count(description: string, bounds: { readonly min?: number; read
 export const time = (description: string) =>
   z.string().openapi({ description, format: 'date-time', example: '2026-01-31T12:00:00.000Z' })
 
-/** Ids are texts, brokers' too. */
+/** All ids in the API are strings. */
 export const brokerIdSchema = (description: string) => z.string().openapi({ description, example: '1' })
 
 export const topicNameSchema = z

@@ -1,8 +1,8 @@
 import { SynodError } from '../../errors.ts'
 
 /**
- * Which of the offered media types the client prefers by its Accept header (RFC 9110, 12.5.1); of equals the first offered.
- * Errors: 'not-acceptable'.
+ * The offered type that the Accept header prefers (RFC 9110, 12.5.1). The first one wins a tie. Errors:
+ * 'not-acceptable'.
  */
 export function preferredType<Type extends string>(
   accept: string | undefined,
@@ -18,8 +18,8 @@ export function preferredType<Type extends string>(
     bestWeight = weight
   }
   if (best !== undefined) return best
-  throw new SynodError('not-acceptable', `There is no form '${(accept ?? '').slice(0, 100)}' of this page.`, {
-    hint: `It has the forms ${offered.join(', ')}.`,
+  throw new SynodError('not-acceptable', `This page is not available as '${(accept ?? '').slice(0, 100)}'.`, {
+    hint: `Accept one of: ${offered.join(', ')}.`,
   })
 }
 
@@ -34,7 +34,7 @@ function rangeOf(text: string): Range {
   return { type, weight: weight >= 0 && weight <= 1 ? weight : 0 }
 }
 
-/** That of the range that says most about the type; 0 when none fits. */
+/** The weight of the most specific matching range, or 0. */
 function weightOf(type: string, ranges: readonly Range[]): number {
   const group = `${type.split('/', 1)[0]}/*`
   for (const wanted of [type, group, '*/*']) {

@@ -31,7 +31,7 @@ function exampleOf(name: string): object {
   return payload === undefined ? {} : { examples: [{ name, payload }] }
 }
 
-/** The AsyncAPI document of the session, with the schemas that the broker reads frames with. */
+/** The AsyncAPI document, built from the schemas that parse the frames. */
 export function asyncapiDocument(): object {
   return {
     asyncapi: '3.0.0',
@@ -39,23 +39,23 @@ export function asyncapiDocument(): object {
       title: 'Synod sessions',
       version: VERSION,
       description:
-        'Many subscriptions and produces on one WebSocket. The first frame is `welcome`. Each frame is an object whose ' +
-        '`type` is its name. In synod.v1.json it is one text message. In synod.v1.bin it is one binary message: the length of ' +
-        'a header (u32, big-endian), the header, which is the object, then the values of its records as they are. ' +
-        `A client has to accept messages of up to ${SERVER_FRAME_BYTES_MAX} bytes (\`welcome.limits.serverFrameBytes\`). ` +
-        'In a frame of the client, an optional field that is null counts as left out.',
+        'A session carries many subscriptions and produce requests on one WebSocket. The first frame is ' +
+        '`welcome`. Each frame is an object, named by its `type`. In synod.v1.json a frame is one text message. ' +
+        'In synod.v1.bin it is one binary message: the header length (u32, big-endian), the header (the object), ' +
+        'then the raw record values. In client frames, an optional field that is null counts as omitted.' +
+        ` Clients must accept messages of up to ${SERVER_FRAME_BYTES_MAX} bytes (\`welcome.limits.serverFrameBytes\`).`,
       license: { name: 'Apache-2.0', url: 'https://www.apache.org/licenses/LICENSE-2.0' },
       contact: { name: 'Synod' },
       tags: [{ name: 'records', description: 'Producing and reading' }],
     },
     defaultContentType: 'application/json',
     servers: {
-      broker: { host: 'localhost:8080', protocol: 'ws', description: 'Any broker takes any request.' },
+      broker: { host: 'localhost:8080', protocol: 'ws', description: 'Any broker accepts any request.' },
     },
     channels: {
       session: {
         address: '/v1/ws',
-        description: `Subprotocol synod.v1.json, which is spoken if none is offered, or synod.v1.bin.\n\n${closeCodesText()}`,
+        description: `Subprotocol synod.v1.json (the default) or synod.v1.bin.\n\n${closeCodesText()}`,
         messages: Object.fromEntries(
           [...CLIENT_MESSAGES, ...SERVER_MESSAGES].map((name) => [
             name,
@@ -65,8 +65,8 @@ export function asyncapiDocument(): object {
       },
     },
     operations: {
-      clientSends: operation('receive', 'What the broker takes.', CLIENT_MESSAGES),
-      brokerSends: operation('send', 'What the broker sends.', SERVER_MESSAGES),
+      clientSends: operation('receive', 'Frames that the client sends.', CLIENT_MESSAGES),
+      brokerSends: operation('send', 'Frames that the broker sends.', SERVER_MESSAGES),
     },
     components: {
       messages: Object.fromEntries(
@@ -89,8 +89,8 @@ function closeCodesText(): string {
   const names = Object.keys(CLOSE_CODE) as (keyof typeof CLOSE_CODE)[]
   const lines = names.map((name) => `- ${CLOSE_CODE[name]}: ${CLOSE_REASONS[name]}`)
   const ranges =
-    'Other codes from 4100 to 4199 ask to connect again with backoff, those from 4500 to 4599 not to.'
-  return `The broker closes with\n${lines.join('\n')}\n\n${ranges}`
+    'After any code from 4100 to 4199, reconnect with backoff. After 4500 to 4599, do not reconnect.'
+  return `Close codes:\n${lines.join('\n')}\n\n${ranges}`
 }
 
 function operation(action: 'send' | 'receive', description: string, names: readonly string[]): object {
@@ -103,7 +103,7 @@ function operation(action: 'send' | 'receive', description: string, names: reado
   }
 }
 
-/** These schemas of the OpenAPI document, with all that they refer to. */
+/** The named schemas, and all schemas that they reference. */
 function schemasOf(roots: readonly string[]): Record<string, unknown> {
   const { components } = openapiDocument([]) as { components: { schemas: Record<string, unknown> } }
   const found = new Map<string, unknown>()

@@ -11,10 +11,11 @@ const INFO = {
     title: 'Synod',
     version: VERSION,
     description:
-      'A replicated, durable message log. Produce with POST, read with GET or subscribe over WebSocket. Any broker takes ' +
-      'any request. Failures are `application/problem+json`; `code` says what went wrong, `hint` what to try next, and ' +
-      '/problems/{code} on any broker what it means. This document is at /docs for people to read. In request bodies, an ' +
-      'optional field that is null counts as left out, unless its description gives null a meaning.',
+      'A replicated, durable message log. Produce with POST, read with GET, or subscribe over WebSocket. Any ' +
+      'broker accepts any request. Errors are `application/problem+json` documents: `code` identifies the ' +
+      'error, `hint` says what to try next, and /problems/{code} explains it. Every broker serves this ' +
+      'reference at /docs. In request bodies, an optional field that is null counts as omitted, unless its ' +
+      'description gives null a meaning.',
     license: { name: 'Apache-2.0', identifier: 'Apache-2.0' },
     contact: { name: 'Synod' },
   },
@@ -23,17 +24,16 @@ const INFO = {
   tags: [
     { name: 'topics', description: 'Topics and their partitions' },
     { name: 'records', description: 'Producing and reading' },
-    { name: 'cluster', description: 'Brokers and who controls them' },
-    { name: 'operations', description: 'Changes of where replicas are, which take their time' },
+    { name: 'cluster', description: 'The cluster and its brokers' },
+    { name: 'operations', description: 'Long-running changes to replica placement' },
     { name: 'management', description: 'Probes, metrics and this document' },
   ],
 }
 
-/** The OpenAPI document, from the same declarations that the server validates with. */
 export function openapiDocument(endpoints: readonly Endpoint[]): object {
   const app = new OpenAPIHono()
   for (const { route } of endpoints) if (route.hide !== true) app.openAPIRegistry.registerPath(route)
-  // Frames stand in no operation, but generators of clients are to have their types.
+  // No operation references the frames, but generated clients need their types.
   for (const [name, frame] of Object.entries({ ...CLIENT_FRAMES, ...SERVER_FRAMES, ...BINARY_FRAMES }))
     app.openAPIRegistry.register(frameSchemaName(name), frame)
   return app.getOpenAPI31Document(INFO)

@@ -5,7 +5,7 @@ import { asyncapiDocument } from './asyncapi.ts'
 import { openapiDocument, toYaml } from './document.ts'
 import { ENDPOINTS } from './endpoints.ts'
 
-/** `npm run openapi`: writes the documents that are checked in. The argument is the folder, else openapi. */
+/** `npm run openapi`: writes the checked-in documents to the given folder (default: openapi). */
 const folder = process.argv[2] ?? 'openapi'
 for (const [name, text] of [
   ['openapi.yaml', toYaml(openapiDocument(ENDPOINTS))],

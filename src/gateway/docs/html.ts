@@ -1,20 +1,17 @@
 import { createHash } from 'node:crypto'
 
-/** HTML that is safe to stand in a page as it is. */
+/** HTML that is already escaped. */
 export interface Html {
   readonly html: string
 }
 
-/** Texts in the template are code of this program; what is put in is escaped, unless it is HTML already. */
-export function html(
-  parts: TemplateStringsArray,
-  ...values: readonly (string | number | Html | readonly Html[])[]
-): Html {
+/** A template tag that escapes every value that is not already `Html`. */
+export function html(parts: TemplateStringsArray, ...values: readonly (Content | readonly Html[])[]): Html {
   const [first = '', ...others] = parts
   return { html: others.reduce((text, part, index) => text + htmlOf(values[index] ?? '') + part, first) }
 }
 
-function htmlOf(value: string | number | Html | readonly Html[]): string {
+function htmlOf(value: Content | readonly Html[]): string {
   if (typeof value === 'string') return escaped(value)
   if (typeof value === 'number') return String(value)
   return 'html' in value ? value.html : value.map((each) => each.html).join('')
@@ -28,12 +25,31 @@ function escaped(text: string): string {
     .replaceAll('"', '&quot;')
 }
 
-/** A sentence with `code` in it. */
-export function prose(text: string): Html {
-  const pieces = text
-    .split('`')
-    .map((piece, index) => (index % 2 === 1 ? html`<code>${piece}</code>` : html`${piece}`))
+/** Renders text with `code` spans. */
+export function prose(text: string, renderCode = (code: string) => html`<code>${code}</code>`): Html {
+  const pieces = text.split('`').map((piece, index) => (index % 2 === 1 ? renderCode(piece) : html`${piece}`))
   return html`${pieces}`
+}
+
+type Content = string | number | Html
+
+export function table(headings: readonly string[], rows: readonly (readonly Content[])[]): Html {
+  const head = headings.map((heading) => html`<th>${heading}</th>`)
+  const body = rows.map((cells) => cells.map((cell) => html`<td>${cell}</td>`))
+  return html`<table>
+    ${[head, ...body].map(
+      (cells) =>
+        html`<tr>
+          ${cells}
+        </tr>`,
+    )}
+  </table>`
+}
+
+export interface PageFormats {
+  readonly html: string
+  readonly markdown: string
+  readonly json: string
 }
 
 const STYLE = `
@@ -49,8 +65,8 @@ summary{cursor:pointer}.method{display:inline-block;font-weight:700;min-width:4.
 `
 
 /**
- * Nothing runs and nothing is fetched: the one style is named by what it holds. Connections are for the person at the console,
- * who tries there what the manual shows.
+ * Allows no scripts or external resources, only the inline style. Connections are allowed so that users can try the
+ * documented examples in the browser console.
  */
 export const PAGE_POLICY = [
   "default-src 'none'",
@@ -61,7 +77,7 @@ export const PAGE_POLICY = [
   "frame-ancestors 'none'",
 ].join('; ')
 
-/** Put in as a whole: its hash counts every space. */
+/** Kept out of the template, because reformatting would change the style's hash. */
 const STYLE_ELEMENT: Html = { html: `<style>${STYLE}</style>` }
 
 export function page(title: string, body: Html): string {

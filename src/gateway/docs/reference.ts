@@ -1,7 +1,6 @@
-import { html, page, prose } from './html.ts'
-import type { Html } from './html.ts'
-import { boundsText, typeHtml } from './schema-text.ts'
-import type { Schema } from './schema-text.ts'
+import { html, page, prose, table, type Html } from './html.ts'
+import { problemLink } from './problem-pages.ts'
+import { boundsText, typeHtml, type Schema } from './schema-text.ts'
 
 /** The part of an OpenAPI document that the reference shows. */
 export interface ApiDocument {
@@ -31,18 +30,18 @@ interface Parameter {
 
 type Content = Readonly<Record<string, { readonly schema?: Schema }>>
 
-interface PlacedOperation extends Operation {
+interface RoutedOperation extends Operation {
   readonly method: string
   readonly path: string
 }
 
 const HOST = 'http://localhost:8080'
 
-/** The whole API on one page, made of the document alone. */
+/** Renders the OpenAPI document as one page. */
 export function referencePage(document: ApiDocument): string {
   const { info, tags = [], paths, components } = document
   const operations = Object.entries(paths).flatMap(([path, methods]) =>
-    Object.entries(methods).map(([method, operation]): PlacedOperation => ({ ...operation, method, path })),
+    Object.entries(methods).map(([method, operation]): RoutedOperation => ({ ...operation, method, path })),
   )
   const sections = tags.map(({ name, description = '' }) => {
     const own = operations.filter((operation) => operation.tags?.[0] === name)
@@ -65,7 +64,7 @@ export function referencePage(document: ApiDocument): string {
   )
 }
 
-function operationHtml(operation: PlacedOperation): Html {
+function operationHtml(operation: RoutedOperation): Html {
   const { operationId = '', method, path, summary = '', description = '' } = operation
   const { parameters = [], requestBody, responses = {} } = operation
   const body =
@@ -73,6 +72,11 @@ function operationHtml(operation: PlacedOperation): Html {
       ? html``
       : html`<h4>Body</h4>
           <p>${contentHtml(requestBody.content)}${requestBody.required === true ? '' : ' (optional)'}</p>`
+  const rows = Object.entries(responses).map(([status, { description: text = '', content = {} }]) => [
+    status,
+    contentHtml(content),
+    'application/problem+json' in content ? prose(text, problemLink) : prose(text),
+  ])
   return html`<details id="${operationId}">
     <summary>
       <span class="method">${method.toUpperCase()}</span> <code>${path}</code> ${prose(summary)}
@@ -80,63 +84,21 @@ function operationHtml(operation: PlacedOperation): Html {
     <p>${prose(description)}</p>
     <pre><code>${curlText(operation)}</code></pre>
     ${parametersHtml(parameters)}${body}
-    <h4>Answers</h4>
-    <table>
-      <tr>
-        <th>Status</th>
-        <th>Body</th>
-        <th></th>
-      </tr>
-      ${Object.entries(responses).map(responseHtml)}
-    </table>
+    <h4>Responses</h4>
+    ${table(['Status', 'Body', 'Description'], rows)}
   </details>`
 }
 
 function parametersHtml(parameters: readonly Parameter[]): Html {
   if (parameters.length === 0) return html``
-  const rows = parameters.map(
-    ({ name, in: place, required, description, schema = {} }) =>
-      html`<tr>
-        <td><code>${name}</code></td>
-        <td>${place}${required === true ? ', required' : ''}</td>
-        <td>${typeHtml(schema)}</td>
-        <td>${prose(`${description ?? schema.description ?? ''} ${boundsText(schema)}`)}</td>
-      </tr>`,
-  )
+  const rows = parameters.map(({ name, in: location, required, description, schema = {} }) => [
+    html`<code>${name}</code>`,
+    required === true ? `${location}, required` : location,
+    typeHtml(schema),
+    prose(`${description ?? schema.description ?? ''} ${boundsText(schema)}`),
+  ])
   return html`<h4>Parameters</h4>
-    <table>
-      <tr>
-        <th>Name</th>
-        <th>In</th>
-        <th>Type</th>
-        <th></th>
-      </tr>
-      ${rows}
-    </table>`
-}
-
-type Response = readonly [
-  status: string,
-  response: { readonly description?: string; readonly content?: Content },
-]
-
-function responseHtml([status, { description = '', content }]: Response): Html {
-  const isProblem = Object.hasOwn(content ?? {}, 'application/problem+json')
-  return html`<tr>
-    <td>${status}</td>
-    <td>${contentHtml(content)}</td>
-    <td>${isProblem ? codesHtml(description) : prose(description)}</td>
-  </tr>`
-}
-
-/** Each code in backticks leads to its page. */
-function codesHtml(description: string): Html {
-  const pieces = description
-    .split('`')
-    .map((piece, index) =>
-      index % 2 === 1 ? html`<a href="/problems/${piece}"><code>${piece}</code></a>` : html`${piece}`,
-    )
-  return html`${pieces}`
+    ${table(['Name', 'In', 'Type', 'Description'], rows)}`
 }
 
 function contentHtml(content: Content | undefined): Html {
@@ -145,27 +107,18 @@ function contentHtml(content: Content | undefined): Html {
 }
 
 function schemaHtml(name: string, { description, properties, required = [], ...schema }: Schema): Html {
-  const rows = Object.entries(properties ?? {}).map(
-    ([property, each]) =>
-      html`<tr>
-        <td><code>${property}</code>${required.includes(property) ? ', always' : ''}</td>
-        <td>${typeHtml(each)}</td>
-        <td>${prose(`${each.description ?? ''} ${boundsText(each)}`)}</td>
-      </tr>`,
-  )
-  const table =
-    rows.length === 0
-      ? html`<p>${typeHtml(schema)}</p>`
-      : html`<table>
-          ${rows}
-        </table>`
+  const rows = Object.entries(properties ?? {}).map(([property, each]) => [
+    html`<code>${property}</code>${required.includes(property) ? ', required' : ''}`,
+    typeHtml(each),
+    prose(`${each.description ?? ''} ${boundsText(each)}`),
+  ])
   return html`<h3 id="schema-${name}">${name}</h3>
     <p>${prose(description ?? '')}</p>
-    ${table}`
+    ${rows.length === 0 ? html`<p>${typeHtml(schema)}</p>` : table([], rows)}`
 }
 
-/** A line that can be tried: what the path needs is filled with examples. */
-function curlText({ method, path, parameters = [], requestBody }: PlacedOperation): string {
+/** A curl command, with example values for the path parameters. */
+function curlText({ method, path, parameters = [], requestBody }: RoutedOperation): string {
   const filled = path.replaceAll(/\{(\w+)\}/g, (_, name: string) => {
     const example = parameters.find((parameter) => parameter.name === name)?.schema?.example
     return typeof example === 'string' || typeof example === 'number' ? String(example) : `{${name}}`

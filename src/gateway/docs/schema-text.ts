@@ -1,5 +1,4 @@
-import { html } from './html.ts'
-import type { Html } from './html.ts'
+import { html, type Html } from './html.ts'
 
 /** The part of a JSON Schema that the API's document uses. */
 export interface Schema {
@@ -25,12 +24,12 @@ export interface Schema {
   readonly allOf?: readonly Schema[]
 }
 
-/** Above this a bound says only what any client's numbers can hold. */
+/** This maximum only reflects the precision of JSON numbers, so it is not shown. */
 const SAFE_MAX = Number.MAX_SAFE_INTEGER
-/** As many values of an enumeration are named in a table; the rest stands in the document. */
+/** Longer enumerations are truncated. */
 const ENUM_SHOWN_MAX = 12
 
-/** What kind of value it is, with links to schemas that have a name. */
+/** The type of a value, with links to named schemas. */
 export function typeHtml(schema: Schema | undefined): Html {
   if (schema === undefined) return html`any`
   if (schema.$ref !== undefined) {
@@ -50,21 +49,15 @@ export function typeHtml(schema: Schema | undefined): Html {
   return html`${typeof type === 'string' ? type : type.join(' or ')}${schema.format === undefined ? '' : ` (${schema.format})`}`
 }
 
-/** What else is said of a value: its default, its bounds. */
-export function boundsText({
-  default: standard,
-  minimum,
-  maximum,
-  maxLength,
-  maxItems,
-  pattern,
-}: Schema): string {
+/** The default and the limits of a value. */
+export function boundsText(schema: Schema): string {
+  const { default: byDefault, minimum, maximum, maxLength, maxItems, pattern } = schema
   return [
-    standard === undefined ? undefined : `Default: ${JSON.stringify(standard)}.`,
+    byDefault === undefined ? undefined : `Default: ${JSON.stringify(byDefault)}.`,
     minimum === undefined ? undefined : `At least ${minimum}.`,
     maximum === undefined || maximum >= SAFE_MAX ? undefined : `At most ${maximum}.`,
     maxLength === undefined ? undefined : `At most ${maxLength} characters.`,
-    maxItems === undefined ? undefined : `At most ${maxItems}.`,
+    maxItems === undefined ? undefined : `At most ${maxItems} items.`,
     pattern === undefined ? undefined : `Pattern: \`${pattern}\`.`,
   ]
     .filter((text) => text !== undefined)

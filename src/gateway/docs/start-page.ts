@@ -1,20 +1,16 @@
 import type { RequestContext } from '../server/context.ts'
-import { html, page } from './html.ts'
-import type { PageFormats } from './problem-pages.ts'
+import { html, page, table, type PageFormats } from './html.ts'
 
 const ADDRESSES = [
-  ['/docs', 'the whole API, to read'],
-  ['/openapi.yaml', 'the same, to generate a client'],
-  ['/problems', 'what each error means and what to do'],
-  ['/v1/topics', 'the topics'],
-  ['/v1/cluster', 'the brokers and who leads'],
-  ['/metrics', 'for Prometheus'],
+  ['/docs', 'API reference'],
+  ['/openapi.yaml', 'OpenAPI document, for generating clients'],
+  ['/problems', 'error codes and what to do about them'],
+  ['/v1/topics', 'list of topics'],
+  ['/v1/cluster', 'cluster status'],
+  ['/metrics', 'Prometheus metrics'],
 ] as const
 
-/**
- * What a person or a program finds at the address of a broker alone: lines to try, as this client would send them, and
- * where to read on. `makesTopics`: producing to an unknown topic creates it.
- */
+/** The page at `/`: commands to try against this broker, and links. */
 export function startPage({ host, options: { version, autoCreateTopics } }: RequestContext): PageFormats {
   const topic = `//${host}/v1/topics/greetings`
   const steps: readonly (readonly [about: string, line: string])[] = [
@@ -22,10 +18,11 @@ export function startPage({ host, options: { version, autoCreateTopics } }: Requ
     ['Store a record:', `curl -d hello http:${topic}/records`],
     ['Read it, then wait for more:', `curl -N 'http:${topic}/stream?from=earliest'`],
     [
-      `In the console of a browser, at http://${host}:`,
+      `In a browser console at http://${host}:`,
       `new WebSocket('ws:${topic}/subscribe?from=earliest').onmessage = (e) => console.log(e.data)`,
     ],
   ]
+  const links = ADDRESSES.map(([path, about]) => [html`<a href="${path}">${path}</a>`, about])
   return {
     html: page(
       'Synod',
@@ -35,15 +32,7 @@ export function startPage({ host, options: { version, autoCreateTopics } }: Requ
             html`<p>${about}</p>
               <pre><code>${line}</code></pre>`,
         )}
-        <table>
-          ${ADDRESSES.map(
-            ([path, about]) =>
-              html`<tr>
-                <td><a href="${path}">${path}</a></td>
-                <td>${about}</td>
-              </tr>`,
-          )}
-        </table>`,
+        ${table([], links)}`,
     ),
     markdown: [
       `# Synod ${version}`,

@@ -45,7 +45,6 @@ const pageShape = {
   }),
 }
 
-/** Of what never changes. */
 const cacheHeaders = responseHeaders.extend({
   ETag: z.string().optional().describe('Present if the response never changes.'),
   'Cache-Control': z.string().optional(),

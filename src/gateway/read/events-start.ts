@@ -1,10 +1,10 @@
 import { SynodError } from '../../errors.ts'
-import type { Ports } from '../ports.ts'
+import type { Timers } from '../../time/clock.ts'
+import type { FreshnessOf } from '../follow/read-level.ts'
 import { resolveCursor, resolvePlan } from '../follow/resolve-plan.ts'
 import { CURSOR_PREFIX } from '../follow/start-position.ts'
 import { findTarget, type ReadTarget, type TargetRequest } from '../follow/target.ts'
-import type { Timers } from '../../time/clock.ts'
-import type { FreshnessOf } from '../follow/read-level.ts'
+import type { Ports } from '../ports.ts'
 
 /** Why an event stream cannot continue at its cursor. */
 interface Reset {
@@ -27,15 +27,15 @@ interface StartParts {
   readonly freshnessOf: FreshnessOf
 }
 
-/** Errors that mean that a cursor belongs to another log than the current one. */
+/** Errors that show that the cursor belongs to a different log. */
 const RESTARTS = {
   'topic-deleted': 'The topic was deleted and created again. Its former records are gone.',
   'offset-out-of-range': 'The topic ends before the cursor, as after a restore from a backup.',
 } as const
 
 /**
- * Finds where an event stream begins. An EventSource cannot choose another cursor, so one that has gone stale leads to the first
- * record that is left, with a reset. Errors: those of `findTarget` and `resolvePlan`.
+ * Finds where an event stream starts. An EventSource cannot choose another cursor, so a stale cursor causes a reset to
+ * the earliest record. Errors: those of `findTarget` and `resolvePlan`.
  */
 export async function findEventsStart(parts: StartParts, request: TargetRequest): Promise<EventsStart> {
   const { ports, timers, freshnessOf } = parts
@@ -53,7 +53,7 @@ export async function findEventsStart(parts: StartParts, request: TargetRequest)
       freshnessOf,
     )
     if (lost === 0) return { target, starts }
-    const detail = `${lost === 1 ? '1 record was' : `${lost} records were`} trimmed before this stream got there.`
+    const detail = `${lost === 1 ? '1 record was' : `${lost} records were`} trimmed before this stream could read them.`
     return { target, starts, reset: { reason: 'offset-trimmed', lost, detail } }
   } catch (error) {
     const reason = error instanceof SynodError ? error.code : undefined

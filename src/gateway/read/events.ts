@@ -11,24 +11,23 @@ import type { ReadTarget } from '../follow/target.ts'
 import { draining, toProblem, type Problem } from '../problem.ts'
 import { recordJson } from '../records/record-json.ts'
 import type { RequestContext } from '../server/context.ts'
-import { leaving } from '../server/http-connection.ts'
+import { disconnectSignal } from '../server/http-connection.ts'
 import type { Query } from '../server/request.ts'
 import { redirected, streamHeaders } from '../server/response.ts'
 import { findEventsStart, type EventsStart } from './events-start.ts'
 import { streamRecords, type StreamInput } from './stream-records.ts'
 
-/** With an id of up to 8 KiB a record, a chunk is to stay small. */
+/** Chunks are small, because each record gets an event id of up to 8 KiB. */
 const CHUNK_BYTES_MAX = 64 * 1024
 const RETRY_MS = 1_000
 const HEADERS = streamHeaders('text/event-stream')
-/** Not retryable in general, but an open page should outlast them: the topic may be created a moment later. */
-const OUTLASTED: readonly ErrorCode[] = ['topic-not-found', 'topic-deleted', 'internal']
+/** Not retryable in general, but an open page should keep trying: the topic may be created a moment later. */
+const RECONNECT_CODES: readonly ErrorCode[] = ['topic-not-found', 'topic-deleted', 'internal']
 
 /**
- * GET /v1/topics/{topic}/events: server-sent events, one record each. The id of an event is the cursor after it.
- *
- * An EventSource reconnects when a stream ends, but stops for good at any status other than 200. So it gets a failure that may pass
- * as an event `problem`, as every client does once the head is sent. Other failures reject with a SynodError.
+ * Sends one server-sent event per record. Its id is the cursor after the record.
+ * An EventSource reconnects when a stream ends, but stops permanently at any status other than 200. It therefore gets
+ * transient failures as a `problem` event, as all clients do once the headers are sent. Other failures are thrown.
  */
 export async function handleEvents(
   request: IncomingMessage,
@@ -43,7 +42,7 @@ export async function handleEvents(
     const problem = toProblem(error, requestId, path)
     if (!response.headersSent) {
       const isEventSource = request.headers.accept?.includes('text/event-stream') === true
-      if (!isEventSource || !(problem.retryable || OUTLASTED.includes(problem.code))) throw error
+      if (!isEventSource || !(problem.retryable || RECONNECT_CODES.includes(problem.code))) throw error
       response.writeHead(200, HEADERS)
     }
     if (!(error instanceof SynodError)) options.log.error({ error, requestId }, 'A stream failed')
@@ -69,15 +68,16 @@ async function follow(
 ): Promise<void> {
   const { ports, host } = context
   const parts = { ports, timers, freshnessOf: freshnessOf(request, query) }
-  const asked = { topicName: context.params[0] ?? '', partition: query.get('partition'), host }
-  const find = (from: string | undefined) => findEventsStart(parts, { ...asked, from, fallback: 'latest' })
+  const requested = { topicName: context.params[0] ?? '', partition: query.get('partition'), host }
+  const find = (from: string | undefined) =>
+    findEventsStart(parts, { ...requested, from, fallback: 'latest' })
   let start = await find(fromOf(request, query))
   if (redirected(response, context, { query, topic: start.target.topic, partitions: start.starts.keys() }))
     return
   if (context.closing.aborted) throw draining()
   response.writeHead(200, HEADERS)
   if (request.method === 'HEAD') return void response.end()
-  const left = leaving(response)
+  const left = disconnectSignal(response)
   while (!response.destroyed) {
     const { target, starts } = start
     const events = new Events(target, starts)
@@ -111,7 +111,7 @@ function firstEvent({ reset, starts }: EventsStart, cursor: string): string {
   return `id: ${cursor}\nevent: reset\ndata: ${jsonLine({ ...reset, resumeFrom, cursor })}\n`
 }
 
-/** Records as events, with the place after each of them. */
+/** Encodes records as events, and tracks the cursor. */
 class Events {
   readonly #target: ReadTarget
   readonly #places: Map<number, number>
@@ -127,7 +127,7 @@ class Events {
   }
 
   *of({ partition, batches, fromOffset }: Chunk): Generator<string> {
-    // Partitions that were added are followed from their first record, whichever of them has one first.
+    // The cursor must have no gaps: new partitions below this one start at offset 0.
     for (let added = this.#places.size; this.#target.isWholeTopic && added < partition; added++)
       this.#places.set(added, 0)
     for (const batch of batches) {

@@ -9,7 +9,7 @@ export interface PageBounds {
   readonly bytesMax: number
 }
 
-/** How large a page may be. Errors: 'invalid-parameter'. */
+/** Errors: 'invalid-parameter'. */
 export function pageBounds(query: Query): PageBounds {
   return {
     recordsMax: wholeNumber(query, 'limit', PAGE_RECORDS) ?? PAGE_RECORDS.default,
@@ -22,7 +22,7 @@ export function pageWaitMs(query: Query): number {
   return duration(query, 'wait', WAIT_MS_MAX) ?? 0
 }
 
-/** The records of a page as far as they fit: up to both bounds, but one record always. */
+/** Collects the records of a page up to its limits. The first record always fits. */
 export class PageLines {
   readonly #bounds: PageBounds
   readonly lines: string[] = []
@@ -37,7 +37,7 @@ export class PageLines {
     return this.#isFull
   }
 
-  /** Neither bytes nor anything else ended the page before it had all the records that it may have. */
+  /** The page has reached its record limit. */
   get hasAllRecords(): boolean {
     return this.lines.length === this.#bounds.recordsMax
   }
@@ -50,7 +50,7 @@ export class PageLines {
     return this.#bounds.recordsMax - this.lines.length
   }
 
-  /** Whether the record has its place in the page. */
+  /** Returns false if the record does not fit. */
   add(line: string): boolean {
     const byteCount = this.#byteCount + Buffer.byteLength(line)
     if (this.hasAllRecords || (this.lines.length > 0 && byteCount > this.#bounds.bytesMax)) {

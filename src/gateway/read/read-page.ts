@@ -12,9 +12,9 @@ import { findTarget, type ReadTarget } from '../follow/target.ts'
 import type { Freshness, ReadResult } from '../ports.ts'
 import { recordJson } from '../records/record-json.ts'
 import { bytesOf, reserveUntilSent, takeBytes } from '../server/byte-budget.ts'
-import { cacheHeaders, isNotModified, type Unchanging } from '../server/caching.ts'
+import { cacheHeaders, isNotModified, type ImmutableRange } from '../server/caching.ts'
 import type { RequestContext } from '../server/context.ts'
-import { leaving } from '../server/http-connection.ts'
+import { disconnectSignal } from '../server/http-connection.ts'
 import type { Query } from '../server/request.ts'
 import { redirected, sendJson, sendResponse } from '../server/response.ts'
 import { pageBounds, PageLines, pageWaitMs, type PageBounds } from './page-bounds.ts'
@@ -42,7 +42,7 @@ export async function readPage(
   const freshness = wanted(partition)
   const untilOffset = await endOf(context, target, { until: query.get('until'), freshness })
   const longestWaitMs = fromOffset < untilOffset ? waitMs : 0
-  const signal = longestWaitMs === 0 ? undefined : leaving(response, context.closing)
+  const signal = longestWaitMs === 0 ? undefined : disconnectSignal(response, context.closing)
   const read = (longestMs: number) =>
     context.ports.log.read({
       topic,
@@ -55,7 +55,7 @@ export async function readPage(
     })
   try {
     const result = await read(longestWaitMs).catch((error: unknown) => {
-      // A wait that is cut short, by the broker's own end or the client's, still has an answer: nothing came.
+      // If a shutdown or half-close interrupts the wait, respond with the records that are available now.
       if (signal?.aborted === true && !response.destroyed && !(error instanceof SynodError)) return read(0)
       throw error
     })
@@ -69,44 +69,44 @@ export async function readPage(
     if (response.destroyed) return
     if (isNotModified(request, page.headers))
       return sendResponse(response, { status: 304, headers: page.headers, body: '' })
-    reserveUntilSent(context.answers, response, page.body.length)
+    reserveUntilSent(context.responses, response, page.body.length)
     sendJson(response, 200, page.body, page.headers)
   } catch (error) {
     if (!response.destroyed) throw error
   }
 }
 
-/** What was read is held only until it is a page. Errors: 'overloaded'. */
+/** Reserves memory for the read result while the page is encoded. Errors: 'overloaded'. */
 export async function encode<Encoded>(
   context: RequestContext,
   result: ReadResult,
   page: () => Encoded,
 ): Promise<Encoded> {
   const byteCount = bytesOf(result)
-  takeBytes(context.answers, byteCount)
+  takeBytes(context.responses, byteCount)
   try {
     await READER_TURNS.enter(byteCount)
     return page()
   } finally {
-    context.answers.give(byteCount)
+    context.responses.give(byteCount)
   }
 }
 
-/** The one partition that is read, and the offset that `from` means in it. Errors: those of the log. */
+/** Resolves `from`. Errors: those of the log. */
 async function startOf(
   { ports }: RequestContext,
   { topic, plan }: ReadTarget,
   freshnessOf: FreshnessOf,
 ): Promise<[partition: number, fromOffset: number]> {
   const [start, ...more] = plan
-  invariant(start !== undefined && more.length === 0, 'A page of a partition reads that one.')
+  invariant(start !== undefined && more.length === 0, 'A partition page must read exactly one partition.')
   const [partition, position] = start
   const isOffset = position.kind === 'offset'
   if (isOffset) return [partition, position.offset]
   return [partition, await ports.log.resolve(topic, partition, position, freshnessOf(partition))]
 }
 
-/** Where `until` ends the page; without it nothing but its bounds does. Errors: 'invalid-offset', those of the log. */
+/** Resolves `until`, or returns infinity without it. Errors: 'invalid-offset', those of the log. */
 async function endOf(
   { ports }: RequestContext,
   { topic, plan }: ReadTarget,
@@ -115,14 +115,14 @@ async function endOf(
   if (until === undefined) return Number.POSITIVE_INFINITY
   const partitions = [...plan.keys()]
   const [end] = parseFrom(until, { topic, partitions, fallback: 'latest' })
-  invariant(end !== undefined, 'A page of a partition reads that one.')
+  invariant(end !== undefined, 'A partition page must read exactly one partition.')
   const [partition, position] = end
   return position.kind === 'offset'
     ? position.offset
     : ports.log.resolve(topic, partition, position, freshness)
 }
 
-/** Both ends were named as offsets, so the address means the same records whenever it is asked. */
+/** Whether both ends are offsets, so that the URL always means the same range. */
 function isFixed({ topic, plan }: ReadTarget, query: Query): boolean {
   const until = query.get('until')
   if (until === undefined) return false
@@ -134,13 +134,10 @@ interface PageSource {
   readonly range: { readonly fromOffset: number; readonly untilOffset: number; readonly isFixed: boolean }
   readonly result: ReadResult
   readonly bounds: PageBounds
-  readonly caching: Pick<Unchanging, 'clusterId' | 'namesTopicId'>
+  readonly caching: Pick<ImmutableRange, 'clusterId' | 'namesTopicId'>
 }
 
-/**
- * A page whose both ends are fixed, and which is whole, stays as it is for ever. So it leaves out what does change: the high
- * watermark and the log's start.
- */
+/** A complete page with fixed ends is cacheable, so it omits the high watermark and log start, which change. */
 function pageOf(
   topic: Topic,
   partition: number,
@@ -154,22 +151,22 @@ function pageOf(
     nextOffset = record.offset + 1
   }
   const isWhole = page.hasAllRecords || (nextOffset === untilOffset && nextOffset > fromOffset)
-  const isUnchanging = range.isFixed && isWhole
-  const upToDate = nextOffset >= (isUnchanging ? untilOffset : Math.min(untilOffset, result.highWatermark))
+  const isImmutable = range.isFixed && isWhole
+  const upToDate = nextOffset >= (isImmutable ? untilOffset : Math.min(untilOffset, result.highWatermark))
   const places = new Map([[partition, nextOffset]])
   const cursor = encodeCursor({ topicId: topic.id, isWholeTopic: false, places, turn: 0 })
   const live = `"highWatermark":${result.highWatermark},"logStart":${result.logStart},`
   return {
     body:
-      `{"records":[${page.lines.join(',')}],"nextOffset":${nextOffset},${isUnchanging ? '' : live}` +
+      `{"records":[${page.lines.join(',')}],"nextOffset":${nextOffset},${isImmutable ? '' : live}` +
       `"upToDate":${upToDate},"cursor":"${cursor}"}`,
-    headers: isUnchanging
+    headers: isImmutable
       ? cacheHeaders({ ...caching, topicId: topic.id, partition, fromOffset, nextOffset })
       : {},
   }
 }
 
-/** The records of the batches from an offset on: the first batch may begin before it. */
+/** Skips the records before `fromOffset`, which the first batch may contain. */
 export function* recordsFrom(result: ReadResult, fromOffset: number): Generator<StoredRecord> {
   for (const batch of result.batches) {
     for (const record of batch.records) if (record.offset >= fromOffset) yield record

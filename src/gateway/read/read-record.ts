@@ -50,15 +50,15 @@ export async function readRecord(
     Object.assign(headers, cacheHeaders({ ...range, clusterId, namesTopicId: false }))
     if (isNotModified(request, headers)) return sendResponse(response, { status: 304, headers, body: '' })
   }
-  // The value is a view of its batch, which so stays whole.
-  reserveUntilSent(context.answers, response, bytesOf(result))
+  // The value is a view of its batch, and keeps the whole batch in memory.
+  reserveUntilSent(context.responses, response, bytesOf(result))
   sendResponse(response, { status, headers, body: record.value })
 }
 
 function offsetOf(text: string): number {
   const offset = /^\d{1,16}$/.test(text) ? Number(text) : Number.NaN
   if (Number.isSafeInteger(offset)) return offset
-  throw new SynodError('invalid-parameter', `'${text.slice(0, 80)}' is not the number of a record.`, {
+  throw new SynodError('invalid-parameter', `'${text.slice(0, 80)}' is not an offset.`, {
     hint: 'Records are numbered from 0 in each partition.',
   })
 }
@@ -68,7 +68,7 @@ function headersOf(partition: number, record: StoredRecord): OutgoingHttpHeaders
     'Record-Partition': String(partition),
     'Record-Offset': String(record.offset),
     'Record-Timestamp': timeText(record.timestampMs),
-    // A value is anybody's HTML: shown from this origin it must not run.
+    // A value may be untrusted HTML, which must not run in the broker's origin.
     'Content-Security-Policy': "sandbox; default-src 'none'",
   }
   if (record.key !== undefined) headers['Record-Key'] = encodeURIComponent(record.key)

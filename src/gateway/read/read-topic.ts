@@ -1,23 +1,23 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 
 import { SynodError } from '../../errors.ts'
+import { SYSTEM_CLOCK } from '../../time/clock.ts'
 import { encodeCursor } from '../follow/cursor.ts'
-import { recordJson } from '../records/record-json.ts'
+import { freshnessOf, type FreshnessOf } from '../follow/read-level.ts'
 import { resolvePlan } from '../follow/resolve-plan.ts'
+import { awaitAny, readInTurns, type PartitionResult, type TurnReads } from '../follow/round-robin-reads.ts'
 import { CURSOR_PREFIX } from '../follow/start-position.ts'
 import { findTarget, type ReadTarget } from '../follow/target.ts'
-import { SYSTEM_CLOCK } from '../../time/clock.ts'
-import { awaitAny, readInTurns, type PartitionResult, type TurnReads } from '../follow/round-robin-reads.ts'
+import { recordJson } from '../records/record-json.ts'
 import { reserveUntilSent } from '../server/byte-budget.ts'
+import type { RequestContext } from '../server/context.ts'
+import { disconnectSignal } from '../server/http-connection.ts'
 import type { Query } from '../server/request.ts'
 import { redirected, sendJson } from '../server/response.ts'
-import { leaving } from '../server/http-connection.ts'
-import type { RequestContext } from '../server/context.ts'
-import { freshnessOf, type FreshnessOf } from '../follow/read-level.ts'
-import { PageLines, pageBounds, pageWaitMs, type PageBounds } from './page-bounds.ts'
+import { pageBounds, PageLines, pageWaitMs, type PageBounds } from './page-bounds.ts'
 import { encode, recordsFrom } from './read-page.ts'
 
-/** GET /v1/topics/{topic}/records: a page over all partitions, which take turns from page to page. */
+/** GET /v1/topics/{topic}/records: a page from all partitions, visited round-robin. */
 export async function readTopic(
   request: IncomingMessage,
   response: ServerResponse,
@@ -40,11 +40,11 @@ export async function readTopic(
   const reads: TurnReads = { topic: target.topic, places, turn: target.turn, freshnessOf: wanted }
   let page = await fill(context, reads, bounds)
   if (page.isEmpty && waitMs > 0) {
-    await awaitAny(log, reads, { waitMs, signal: leaving(response, context.closing) })
+    await awaitAny(log, reads, { waitMs, signal: disconnectSignal(response, context.closing) })
     if (!response.destroyed) page = await fill(context, reads, bounds)
   }
   if (response.destroyed) return
-  reserveUntilSent(context.answers, response, page.body.length)
+  reserveUntilSent(context.responses, response, page.body.length)
   sendJson(response, 200, page.body)
 }
 
@@ -53,12 +53,12 @@ function fromOf(query: Query): string | undefined {
   const cursor = query.get('cursor')
   if (cursor === undefined) return from
   if (from === undefined) return `${CURSOR_PREFIX}${cursor}`
-  throw new SynodError('invalid-parameter', "'from' and 'cursor' both say where to begin.", {
-    hint: 'Send the cursor of the page before alone.',
+  throw new SynodError('invalid-parameter', "'from' and 'cursor' cannot be combined.", {
+    hint: 'Send only the cursor of the previous page.',
   })
 }
 
-/** Offsets are tried out when their partition is read. */
+/** Resolves the start positions. Plain offsets are validated later, when their partition is read. */
 async function placesOf(
   { ports }: RequestContext,
   { topic, plan }: ReadTarget,
@@ -90,7 +90,7 @@ async function fill(
     places.set(read.partition, nextOffset)
     upToDate &&= nextOffset >= read.result.highWatermark
     if (!page.isFull) continue
-    // Whose first record found no room comes first in the next page: behind others it might never find any.
+    // A partition whose first record did not fit goes first on the next page. Otherwise it could starve.
     const isServed = nextOffset > read.fromOffset
     turn = isServed ? (read.partition + 1) % topic.partitions.length : read.partition
     upToDate &&= places.size === 1
@@ -101,7 +101,7 @@ async function fill(
   return { body, isEmpty: page.lines.length === 0 }
 }
 
-/** The offset after the last record that has its place in the page. */
+/** Adds the records that fit, and returns the next offset. */
 function take(
   page: PageLines,
   topicName: string,

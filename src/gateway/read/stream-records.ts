@@ -10,7 +10,7 @@ import type { RequestContext } from '../server/context.ts'
 import { drained } from '../server/drain-monitor.ts'
 import type { Query } from '../server/request.ts'
 
-/** Pieces of a chunk that wait to be written; beyond it the rest is not even encoded. */
+/** Encoding pauses while this many bytes are waiting to be sent. */
 const WAITING_BYTES_MAX = 1024 * 1024
 const HEARTBEAT_MS = 15_000
 
@@ -22,17 +22,17 @@ export interface StreamInput {
 export interface StreamOptions {
   readonly context: RequestContext
   readonly timers: Timers
-  /** What is written for a chunk; asked for the next piece only when there is room for it. */
+  /** Encodes a chunk lazily: the next piece is requested only when the buffer has room. */
   readonly pieces: (chunk: Chunk) => Iterable<Buffer | string>
   /** Aborts when the client leaves; undefined for a stream that ends by itself. */
   readonly left: AbortSignal | undefined
-  /** Written whenever nothing else was for 15 s. */
+  /** Written after every `HEARTBEAT_MS` without data. */
   readonly heartbeat: string
 }
 
 /**
- * Writes what the follower reads as fast as the client takes it, until either ends. The caller sends the head and ends the response.
- * Resolves with the problem that stopped the reading, if any.
+ * Writes the follower's records as fast as the client reads, until either side ends. The caller sends the headers and
+ * ends the response. Resolves with the problem that stopped the stream, if any.
  */
 export async function streamRecords(
   follower: TopicFollower,
@@ -46,7 +46,7 @@ export async function streamRecords(
   left?.addEventListener('abort', stop)
   if (left?.aborted === true || context.closing.aborted) stop()
   context.closing.addEventListener('abort', stop)
-  const pulse = startPulse(response, options)
+  const heartbeat = startHeartbeat(response, options)
   try {
     for (let chunk = await follower.next(); chunk !== undefined; chunk = await follower.next()) {
       const readAtMs = performance.now()
@@ -55,7 +55,7 @@ export async function streamRecords(
       if (response.destroyed) break
       await write(response, options.pieces(chunk))
       context.options.stages.fanOut(performance.now() - readAtMs)
-      pulse.start()
+      heartbeat.start()
     }
     if (context.closing.aborted) throw draining()
     return undefined
@@ -64,7 +64,7 @@ export async function streamRecords(
       context.options.log.error({ error, requestId: context.requestId }, 'A stream failed')
     return toProblem(error, context.requestId, context.path)
   } finally {
-    pulse.stop()
+    heartbeat.stop()
     follower.stop()
     context.closing.removeEventListener('abort', stop)
     response.off('close', stop)
@@ -83,15 +83,15 @@ async function write(response: ServerResponse, pieces: Iterable<Buffer | string>
     response.cork()
   }
   response.uncork()
-  // Asked only now: newer versions of Node drain while they uncork.
+  // Check after uncorking, because newer Node versions drain during `uncork`.
   if (response.writableNeedDrain) await drained(response)
 }
 
 /**
- * Clients and proxies take silence for the end, and a connection whose client is gone breaks only when something is written. One
- * that does not read what it has is left alone.
+ * Clients and proxies time out idle streams, and only a write detects a dead client. No heartbeat is added to a full
+ * buffer.
  */
-function startPulse(response: ServerResponse, { timers, heartbeat }: StreamOptions): Ticker {
+function startHeartbeat(response: ServerResponse, { timers, heartbeat }: StreamOptions): Ticker {
   const ticker = new Ticker(timers, HEARTBEAT_MS, () => {
     if (!response.destroyed && !response.writableNeedDrain) response.write(heartbeat)
   })

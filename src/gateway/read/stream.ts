@@ -9,7 +9,7 @@ import { findTarget, type ReadTarget } from '../follow/target.ts'
 import type { Log } from '../ports.ts'
 import { draining } from '../problem.ts'
 import type { RequestContext } from '../server/context.ts'
-import { leaving } from '../server/http-connection.ts'
+import { disconnectSignal } from '../server/http-connection.ts'
 import { choice } from '../server/request.ts'
 import { abortWithProblem, redirected, streamHeaders } from '../server/response.ts'
 import { streamRecords, type StreamInput } from './stream-records.ts'
@@ -17,10 +17,8 @@ import { streamRecords, type StreamInput } from './stream-records.ts'
 const CHUNK_BYTES_MAX = 256 * 1024
 
 /**
- * GET /v1/topics/{topic}/stream: NDJSON, one record a line, as it arrives; `follow=false` ends at what was readable when
- * it began. A blank line comes every 15 s in which no record did. Rejects with a SynodError as long as nothing was sent; later
- * failures abort it after a line {"problem"}. `context.params[0]` is the topic's name. A client that takes nothing of what
- * waits is the server's socket timeout's matter, as for every answer; here it only stops the reading.
+ * Streams records as NDJSON. Throws until the headers are sent; later failures abort the response after a problem line.
+ * A client that stops reading pauses the stream, and ConnectionTracker eventually disconnects it.
  */
 export async function handleStream(
   request: IncomingMessage,
@@ -60,14 +58,14 @@ export async function handleStream(
     context,
     timers,
     pieces: (chunk) => lines(topicName, chunk),
-    left: follows ? leaving(response) : undefined,
+    left: follows ? disconnectSignal(response) : undefined,
     heartbeat: '\n',
   })
   if (problem === undefined) response.end()
   else abortWithProblem(response, problem, context.options)
 }
 
-/** The high watermarks of this moment, for the partitions that are read. */
+/** The current high watermarks of the requested partitions. */
 function endsOf(
   log: Log,
   { topic, plan }: ReadTarget,

@@ -4,10 +4,10 @@ import { SynodError } from '../../errors.ts'
 import { invariant } from '../../types/invariant.ts'
 import type { ReadResult } from '../ports.ts'
 
-/** Bytes that may be held at once, over all requests. */
+/** A memory limit that all requests share. */
 export class ByteBudget {
   readonly bytesMax: number
-  /** As many as there are connections, whose number is bounded. */
+  /** Bounded by the connection limit. */
   readonly #waiting = new Set<() => void>()
   #taken = 0
 
@@ -16,9 +16,9 @@ export class ByteBudget {
     this.bytesMax = bytesMax
   }
 
-  /** Whether the bytes fitted. They are taken only then. */
+  /** Reserves the bytes. Returns false, and reserves nothing, if they do not fit. */
   take(byteCount: number): boolean {
-    invariant(byteCount >= 0, 'Nobody takes fewer than no bytes.')
+    invariant(byteCount >= 0, 'A reservation must not be negative.')
     if (this.#taken + byteCount > this.bytesMax) return false
     this.#taken += byteCount
     return true
@@ -26,14 +26,14 @@ export class ByteBudget {
 
   give(byteCount: number): void {
     this.#taken -= byteCount
-    invariant(this.#taken >= 0, 'Nobody gives back more bytes than were taken.')
+    invariant(this.#taken >= 0, 'More bytes were released than reserved.')
     if (byteCount === 0) return
     const waiting = [...this.#waiting]
     this.#waiting.clear()
     for (const call of waiting) call()
   }
 
-  /** Calls back once when bytes are given back. Whoever waits may find that others were faster. */
+  /** Calls back once, when bytes are released. Another waiter may take them first. */
   onRoom(call: () => void): void {
     this.#waiting.add(call)
   }
@@ -47,37 +47,34 @@ export class ByteBudget {
   }
 }
 
-/** What a read brought into memory, whole batches. */
+/** The memory that a read result holds. It always consists of whole batches. */
 export function bytesOf(result: ReadResult): number {
   return result.batches.reduce((sum, batch) => sum + batch.byteLength, 0)
 }
 
-/**
- * Counts what an answer holds against the budget of all answers: a client that asks and does not read must cost its place,
- * not the broker's memory. Errors: 'overloaded' when there is no room; nothing is taken then.
- */
-export function takeBytes(answers: ByteBudget, byteCount: number): void {
-  if (answers.take(byteCount)) return
-  throw new SynodError('overloaded', `All ${answers.bytesMax} bytes for answers under way are taken.`)
+/** Reserves memory for a response, so that clients that never read cannot exhaust it. Errors: 'overloaded'. */
+export function takeBytes(responses: ByteBudget, byteCount: number): void {
+  if (responses.take(byteCount)) return
+  throw new SynodError('overloaded', `All ${responses.bytesMax} bytes for pending responses are in use.`)
 }
 
-/** As `takeBytes`; the bytes are given back when the answer has left or the client is gone. */
-export function reserveUntilSent(answers: ByteBudget, response: ServerResponse, byteCount: number): void {
-  takeBytes(answers, byteCount)
-  response.once('close', () => answers.give(byteCount))
+/** Like `takeBytes`, and releases the bytes when the response is sent or the client disconnects. */
+export function reserveUntilSent(responses: ByteBudget, response: ServerResponse, byteCount: number): void {
+  takeBytes(responses, byteCount)
+  response.once('close', () => responses.give(byteCount))
 }
 
 const RETRY_AFTER_MS = 1_000
-/** Once the bound was reached, only this part of it is used for a while. */
+/** After the limit is reached, only this share of it is available for `STRICT_MS`. */
 const STRICT_SHARE = 1 / 4
 const STRICT_MS = 5_000
 
 /**
- * Bytes of produces that are being stored. What comes beyond the bound is refused before its body is looked at, on a connection
- * that stays: at several times the capacity refusing must cost far less than storing, and what was let in must not wait behind
- * all the rest. Many producers that wait for their answers fit into the bound and are only slower for it. Whoever reaches it does
- * not wait for answers, so a long queue would stay long: it costs throughput, since what waits leaves the processor's caches,
- * and time. So for some seconds a short one has to do. One that is large by itself says nothing of the others.
+ * Admission control for writes: limits the bytes that are waiting to be stored. Excess requests are rejected before
+ * their body is parsed, because under overload rejecting must be much cheaper than storing.
+ * Producers that wait for their responses stay below the limit. If it is reached, the producers are not waiting, and
+ * the queue would stay long. That adds latency and lowers throughput (queued data leaves the CPU caches), so the limit
+ * is reduced for a few seconds. A single large request does not trigger this.
  */
 export class Admission {
   readonly #bytesMax: number
@@ -91,21 +88,21 @@ export class Admission {
     this.#nowMs = nowMs
   }
 
-  /** One that is larger than the bound is let in alone. Errors: 'overloaded'. */
+  /** A request larger than the limit is admitted if it is the only one. Errors: 'overloaded'. */
   check(byteCount: number): void {
     const nowMs = this.#nowMs()
     const isStrict = nowMs < this.#strictUntilMs
     const bytesMax = isStrict ? this.#bytesMax * STRICT_SHARE : this.#bytesMax
     if (this.#bytes === 0 || this.#bytes + byteCount <= bytesMax) return
-    // Not prolonged by what is refused in the meantime: producers that would fit in again should find out.
+    // Rejections do not extend the strict period, so producers that fit the full limit get it back.
     const isOneOfMany = byteCount <= this.#bytesMax * STRICT_SHARE
     if (!isStrict && isOneOfMany) this.#strictUntilMs = nowMs + STRICT_MS
-    throw new SynodError('overloaded', `${this.#bytes} bytes are being stored, and no more are taken.`, {
+    throw new SynodError('overloaded', `The write queue is full (${this.#bytes} bytes).`, {
       retryAfterMs: RETRY_AFTER_MS,
     })
   }
 
-  /** Returns what is to be called when it is stored. Errors: as `check`. */
+  /** Returns a function to call when the write has finished. Errors: 'overloaded'. */
   enter(byteCount: number): () => void {
     this.check(byteCount)
     this.#bytes += byteCount
@@ -116,7 +113,7 @@ export class Admission {
     }
   }
 
-  /** No more than one produce is being stored. */
+  /** At most one write is in progress. */
   get isCalm(): boolean {
     return this.#count <= 1
   }

@@ -2,30 +2,30 @@ import type { GatewayOptions } from '../options.ts'
 import type { Ports } from '../ports.ts'
 import type { ByteBudget } from './byte-budget.ts'
 
-/** What every handler has at hand. One for the life of a gateway. */
+/** State that all handlers of a gateway share. */
 export interface GatewayContext {
   readonly ports: Ports
   readonly options: GatewayOptions
-  /** Aborts when the gateway closes, so that answers without an end come to one. */
+  /** Aborts when the gateway closes, to end streams and long polls. */
   readonly closing: AbortSignal
-  /** What pages and records that are being answered hold in memory. */
-  readonly answers: ByteBudget
-  /** What the lines of ingests hold in memory. */
+  /** Memory for pages and records that have not been sent yet. */
+  readonly responses: ByteBudget
+  /** Memory for ingest lines. */
   readonly ingests: ByteBudget
 }
 
 /**
- * One request on its way. The headers that every answer has (Request-Id, Synod-Broker, Cache-Control, CORS, nosniff) are set on the
- * response before a handler sees it; the produce calls give all but CORS themselves.
+ * The context of one request. The dispatcher sets the CORS headers and `commonHeaders` before it calls a handler. Only
+ * the record and batch handlers write `commonHeaders` themselves.
  */
 export interface RequestContext extends GatewayContext {
   readonly requestId: string
   /** The path of the request, without the query: the `instance` of its problems. */
   readonly path: string
-  /** What stands behind the question mark, undecoded; empty when there is none. */
+  /** The raw query string, without the question mark. */
   readonly search: string
-  /** What the path's placeholders hold, decoded, in the order of the path. */
+  /** The decoded path parameters, in order. */
   readonly params: readonly string[]
-  /** The Host header, for hints that can be copied. */
+  /** The Host header, for commands in hints. */
   readonly host: string
 }

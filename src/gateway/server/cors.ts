@@ -17,20 +17,21 @@ const EXPOSED = [
   'Record-Partition',
   'Record-Timestamp',
   'Record-Key',
-  // The headers that a producer gave to a record come under names of its own.
+  // Producers choose the names of record headers.
   '*',
 ].join(', ')
 const PREFLIGHT_SECONDS = 600
 const HEADER_LIST = /^[\w!#$%&'*+.^`|~, -]{1,2048}$/
-/** What `anyOriginTopics` opens of a topic: producing and reading, but no administration. */
+/** The paths that `anyOriginTopics` allows: producing and reading, but no administration. */
 const RECORDS_PATH = /^\/v1\/topics\/([^/?]+)\/(?:records|events|subscribe)(?:\?|$)/
-/** A client can invent origins without end, so only this many are logged in an hour. */
+/** A client can invent any number of origins, so only this many are logged per hour. */
 const WARNINGS_MAX = 100
 const HOUR_MS = 3_600_000
 
 /**
- * Decides which web pages may call, for HTTP and WebSocket alike. It refuses all others before anything happens: CORS alone would
- * only keep them from reading the result. Browsers hide the refusal from the page, so each refused origin is logged once.
+ * Decides which web pages may use the API, over HTTP or WebSocket. Other origins are rejected before the request runs,
+ * because CORS alone would only hide the response. Browsers hide the rejection from the page, so each rejected origin
+ * is logged once.
  */
 export class OriginGuard {
   readonly #gateway: Pick<GatewayContext, 'ports' | 'options'>
@@ -61,21 +62,21 @@ export class OriginGuard {
       origin === 'null' || origin.startsWith('file:')
         ? 'A page opened from a file can use only the topics in anyOriginTopics (--any-origin-topics). Add the topic there, or ' +
           'serve the page from an origin in allowedOrigins.'
-        : `Add it to allowedOrigins (--allowed-origins ${origin}). If the client is not a browser, leave out the Origin header ` +
+        : `Add it to allowedOrigins (--allowed-origins ${origin}). If the client is not a browser, omit the Origin header ` +
           "instead (Python's websocket-client: suppress_origin=True)."
-    this.#refuse({ origin }, `Pages of '${origin}' may not call this broker.`, hint)
+    this.#reject({ origin }, `The origin '${origin}' is not allowed.`, hint)
   }
 
   /**
-   * Stops DNS rebinding. Browsers send no Origin when a page reads from its own host, so a page whose name now points at the loopback
-   * could read everything. On other addresses, names are the network's concern.
+   * Prevents DNS rebinding. Browsers omit Origin on same-origin reads, so a page whose host name now resolves to the
+   * loopback address could read everything. Host names on other interfaces are not checked.
    */
   #checkHost({ method, headers, socket }: IncomingMessage): void {
     if ((method !== 'GET' && method !== 'HEAD') || headers.host === undefined) return
     if (!isUnknownHost(headers.host, () => this.#rules()) || !isLoopback(socket.localAddress)) return
     const host = headers.host.slice(0, 200)
-    const hint = 'Call it by its address, or start it with this name in publicUrl or allowedOrigins.'
-    this.#refuse({ host }, `This broker does not know the name '${host}'.`, hint)
+    const hint = 'Use the broker’s IP address, or add this name to publicUrl or allowedOrigins.'
+    this.#reject({ host }, `This broker does not know the host name '${host}'.`, hint)
   }
 
   #rules(): OriginRules {
@@ -84,7 +85,7 @@ export class OriginGuard {
     return { allowed: this.#gateway.options.allowedOrigins, publicUrl: self?.publicUrl }
   }
 
-  #refuse(facts: Readonly<Record<string, string>>, detail: string, hint: string): never {
+  #reject(facts: Readonly<Record<string, string>>, detail: string, hint: string): never {
     if (this.#warned.size === WARNINGS_MAX && performance.now() - this.#warnedSinceMs > HOUR_MS) {
       this.#warned.clear()
       this.#warnedSinceMs = performance.now()
@@ -100,7 +101,7 @@ export class OriginGuard {
   }
 }
 
-/** Answers OPTIONS, with what a browser asks before it sends. The origin was admitted. */
+/** Responds to OPTIONS, including CORS preflights. The caller has checked the origin. */
 export function sendOptions(
   request: IncomingMessage,
   response: ServerResponse,
@@ -110,24 +111,24 @@ export function sendOptions(
   if (request.headers.origin !== undefined) {
     response.setHeader('Access-Control-Allow-Methods', methods.join(', '))
     response.setHeader('Access-Control-Max-Age', PREFLIGHT_SECONDS)
-    const asked = request.headers['access-control-request-headers']
-    if (typeof asked === 'string' && HEADER_LIST.test(asked))
-      response.setHeader('Access-Control-Allow-Headers', asked)
+    const requested = request.headers['access-control-request-headers']
+    if (typeof requested === 'string' && HEADER_LIST.test(requested))
+      response.setHeader('Access-Control-Allow-Headers', requested)
   }
   response.writeHead(204)
   response.end()
 }
 
 export interface OriginRules {
-  /** Origins as `https://host[:port]`; the word `loopback` stands for every local one. */
+  /** Origins as `https://host[:port]`. `loopback` allows all local origins. */
   readonly allowed: readonly string[]
   /** Where clients reach this broker, if known. */
   readonly publicUrl: string | undefined
 }
 
 /**
- * Whether a page of this origin may call: it is listed, or it came from this very server. A name that merely points
- * here does not make an origin its own (DNS rebinding): only an address, localhost or the public URL's host does.
+ * An origin is allowed if it is listed or is this server itself. Because of DNS rebinding, only an IP address,
+ * localhost or the host of the public URL counts as this server.
  */
 export function isOriginAllowed(origin: string, host: string | undefined, rules: OriginRules): boolean {
   if (rules.allowed.includes(origin)) return true
@@ -140,23 +141,23 @@ export function isOriginAllowed(origin: string, host: string | undefined, rules:
   return isLocalhost(name) || isIP(name) !== 0 || url.hostname === publicHost
 }
 
-/** Last parts of names that nobody can buy: they mean this machine or its network. */
-const PRIVATE_ENDINGS = new Set(['localhost', 'local', 'internal', 'test'])
+/** Reserved top-level domains, which an attacker cannot register. */
+const PRIVATE_TLDS = new Set(['localhost', 'local', 'internal', 'test'])
 
 /**
- * Whether the Host header has a name that a stranger may have made to point here (DNS rebinding): no address, none of the network's own
- * and none that the broker was told. `rules` are asked for last, since they cost more than all else.
+ * Whether an attacker could control the name in the Host header: it is not an IP address, a private name or a
+ * configured name. `rules` is a function because computing them is the expensive part.
  */
 export function isUnknownHost(host: string, rules: () => OriginRules): boolean {
   const name = host.replace(/:\d*$/, '').toLowerCase()
   const dot = name.lastIndexOf('.')
-  if (dot === -1 || PRIVATE_ENDINGS.has(name.slice(dot + 1))) return false
+  if (dot === -1 || PRIVATE_TLDS.has(name.slice(dot + 1))) return false
   if (isIP(name.replace(/^\[|\]$/g, '')) !== 0) return false
   const { allowed, publicUrl } = rules()
   return ![publicUrl, ...allowed].some((url) => hostOf(url) === name)
 }
 
-/** The browser's form of an origin, or undefined for `null`, other schemes and anything with a path. */
+/** Parses an origin in canonical form. Undefined for `null`, other schemes, or a URL with a path. */
 function originUrl(origin: string): URL | undefined {
   if (!/^https?:\/\/[^/?#@\\]+$/.test(origin) || !URL.canParse(origin)) return undefined
   const url = new URL(origin)

@@ -5,9 +5,8 @@ import type { Writable } from 'node:stream'
 export const SWEEP_GAP_MS_MAX = 10_000
 
 /**
- * Whether bytes still leave a socket. A slow reader is fine as long as some do; only one that takes none is given up.
- * `writeQueueSize` is what Node's own socket timeout looks at: it falls while a single large write is taken in pieces,
- * which no public counter shows.
+ * Detects whether a socket is still sending, to distinguish a slow reader from a stalled one. Like Node's socket
+ * timeout, it uses the private `writeQueueSize`: no public counter shows progress within one large write.
  */
 export class DrainMonitor {
   readonly #socket: Socket
@@ -23,7 +22,9 @@ export class DrainMonitor {
     return this.#socket.writableLength
   }
 
-  /** True if some byte left since the last call. `ignoredBytes`: written so far and no sign of life, like pings. */
+  /**
+   * Whether any byte was sent since the last call. `ignoredBytes`: the total of bytes that do not count, such as pings.
+   */
   moved(ignoredBytes = 0): boolean {
     const queuedBytes = queueOf(this.#socket)
     const sentBytes = this.#socket.bytesWritten - this.#socket.writableLength - ignoredBytes
@@ -39,7 +40,7 @@ function queueOf(socket: Socket): number {
   return handle?.writeQueueSize ?? 0
 }
 
-/** Resolves when what was written has left the buffer, or when the reader is gone. */
+/** Resolves when the stream has drained or closed. */
 export function drained(sink: Writable): Promise<void> {
   return new Promise((resolve) => {
     const settle = (): void => {

@@ -7,21 +7,21 @@ import { PauseDetector } from '../../time/pause-detector.ts'
 import { problemHeaders, toProblem } from '../problem.ts'
 import { DrainMonitor, SWEEP_GAP_MS_MAX } from './drain-monitor.ts'
 
-/** Requests of one connection that were read and are not answered. Nobody pipelines so many in good faith. */
+/** The maximum number of pipelined requests per connection. Legitimate clients stay far below it. */
 export const PENDING_RESPONSES_MAX = 1_000
 
 interface Connection {
-  /** Answers that are due, the oldest first. */
-  readonly due: Set<ServerResponse>
+  /** Oldest first. */
+  readonly pending: Set<ServerResponse>
   latest: ServerResponse | undefined
-  readonly outflow: DrainMonitor
-  /** When it was last seen that a byte had left, or that none waited. */
+  readonly drain: DrainMonitor
+  /** When the connection last made progress or had nothing to send. */
   movedAtMs: number
 }
 
 /**
- * Counts the answers that are due on each connection, and ends those connections whose client stopped reading. Node's
- * socket timeout does not do that: it starts anew with every byte that the client sends.
+ * Tracks the pending responses of each connection, and closes connections whose client has stopped reading. Node's
+ * socket timeout cannot do that, because every received byte restarts it.
  */
 export class ConnectionTracker {
   readonly #connections = new Map<Duplex, Connection>()
@@ -34,27 +34,27 @@ export class ConnectionTracker {
   }
 
   /**
-   * The promise resolves when all earlier answers have left; undefined when there is none. It never does when the connection
-   * ends before, and is forgotten with it.
+   * Registers a response. Returns undefined if no earlier response is pending, otherwise a promise that resolves when
+   * they have all been sent. The promise may never resolve if the connection closes first.
    */
   begin(request: IncomingMessage, response: ServerResponse): Promise<void> | undefined {
     const { socket } = request
     const connection = this.#connections.get(socket) ?? this.#open(socket)
-    const { due, latest } = connection
+    const { pending, latest } = connection
     connection.latest = response
-    due.add(response)
-    response.once('close', () => due.delete(response))
-    if (due.size > PENDING_RESPONSES_MAX) socket.destroy()
-    if (latest === undefined || !due.has(latest)) return undefined
+    pending.add(response)
+    response.once('close', () => pending.delete(response))
+    if (pending.size > PENDING_RESPONSES_MAX) socket.destroy()
+    if (latest === undefined || !pending.has(latest)) return undefined
     return new Promise((resolve) => latest.once('close', resolve))
   }
 
   #open(socket: Socket): Connection {
-    const outflow = new DrainMonitor(socket)
+    const drain = new DrainMonitor(socket)
     const connection = {
-      due: new Set<ServerResponse>(),
+      pending: new Set<ServerResponse>(),
       latest: undefined,
-      outflow,
+      drain,
       movedAtMs: performance.now(),
     }
     this.#connections.set(socket, connection)
@@ -62,52 +62,52 @@ export class ConnectionTracker {
     return connection
   }
 
-  /** True at the first call for a connection: one error breaks it, and more follow from what else arrives. */
-  breaks(socket: Duplex): boolean {
+  /** Returns true on the first call for a socket. Later parser errors only follow from the first one. */
+  markBroken(socket: Duplex): boolean {
     if (this.#broken.has(socket)) return false
     this.#broken.add(socket)
     return true
   }
 
-  /** What else comes on it was refused with the error: it must not be done. */
+  /** Requests that arrive on a broken connection have already been rejected and must not run. */
   isBroken(socket: Duplex): boolean {
     return this.#broken.has(socket)
   }
 
-  /** The answer to the request that was understood last. */
+  /** The response to the most recently parsed request. */
   latestOn(socket: Duplex): ServerResponse | undefined {
     return this.#connections.get(socket)?.latest
   }
 
-  /** The answers that are due on this connection, the oldest first. */
-  dueOn(socket: Duplex): readonly ServerResponse[] {
-    return [...(this.#connections.get(socket)?.due ?? [])]
+  /** Oldest first. */
+  pendingOn(socket: Duplex): readonly ServerResponse[] {
+    return [...(this.#connections.get(socket)?.pending ?? [])]
   }
 
-  /** Ends the connections of which nothing has left for too long though something waits. An answer may well wait for events. */
+  /** Closes stalled connections. A response that has nothing to send, such as a long poll, is not stalled. */
   sweep(): void {
     const nowMs = performance.now()
     const wasPaused = this.#pauses.check(nowMs) > 0
     for (const [socket, connection] of this.#connections) {
-      const { due, outflow } = connection
-      const isWaiting = due.size > 0 && outflow.waitingBytes > 0
-      if (outflow.moved() || !isWaiting || wasPaused) connection.movedAtMs = nowMs
+      const { pending, drain } = connection
+      const isWaiting = pending.size > 0 && drain.waitingBytes > 0
+      if (drain.moved() || !isWaiting || wasPaused) connection.movedAtMs = nowMs
       else if (nowMs - connection.movedAtMs >= this.#responseStallMs) socket.destroy()
     }
   }
 }
 
 /**
- * Aborts when the client is gone, or has ended its side of the connection: it may still take an answer, but one that has left looks
- * the same. So nothing that may never come is waited for any more. Aborts with `closing` too, if that is given. (`AbortSignal.any` would
- * leave something behind on a signal that lives long, for each request.)
+ * Aborts when the client disconnects or half-closes, or when `closing` aborts. A half-closed client may still read, but
+ * it looks the same as one that has left, so open-ended waits must stop.
+ * `AbortSignal.any` is avoided: it would leak memory on the long-lived `closing` signal with each request.
  */
-export function leaving(response: ServerResponse, closing?: AbortSignal): AbortSignal {
+export function disconnectSignal(response: ServerResponse, closing?: AbortSignal): AbortSignal {
   const { socket } = response.req
   const left = new AbortController()
   const abort = (): void => left.abort()
   if (socket.readableEnded || response.destroyed || closing?.aborted === true) abort()
-  // It tells of its end no more, so what follows would stay for good.
+  // No 'close' event will follow, so the listeners below would leak.
   if (response.destroyed) return left.signal
   socket.once('end', abort)
   closing?.addEventListener('abort', abort)
@@ -127,27 +127,21 @@ const PARSER_HINTS: Readonly<Record<string, string>> = {
   HPE_INVALID_HEADER_TOKEN: 'A header has a space in its name, or a control character such as a line break.',
 }
 
-/** What node's parser or its timers object to, in our words. */
+/** Translates an error of Node's HTTP parser or header timeout. */
 function connectionError(error: ConnectionError, headersTimeoutMs: number): SynodError {
   if (error.code === 'HPE_HEADER_OVERFLOW')
-    return new SynodError('headers-too-large', 'The headers have more than 16 KiB.', {
-      hint:
-        'In a browser the cause is usually cookies, which all ports of a host share: clear them, or use another host name ' +
-        '(127.0.0.1 instead of localhost). Otherwise shorten the URL or the longest header.',
-    })
+    return new SynodError('headers-too-large', 'The headers exceed 16 KiB.')
   if (error.code === 'ERR_HTTP_REQUEST_TIMEOUT')
-    return new SynodError('request-timeout', `The headers did not end within ${headersTimeoutMs} ms.`, {
-      hint: 'Send them at once.',
-    })
+    return new SynodError('request-timeout', `The headers did not arrive within ${headersTimeoutMs} ms.`)
   return new SynodError('malformed-request', 'The request is not valid HTTP/1.1.', {
-    hint: PARSER_HINTS[error.code ?? ''] ?? 'Try the same with curl -v and compare.',
+    hint: PARSER_HINTS[error.code ?? ''],
   })
 }
 
 export interface ConnectionErrorParts {
-  readonly watch: ConnectionTracker
-  /** Its body is still awaited, and nothing was done before that. */
-  isAwaited(request: IncomingMessage): boolean
+  readonly connections: ConnectionTracker
+  /** The body is still being buffered, so the request has had no effect. */
+  isReadingBody(request: IncomingMessage): boolean
   readonly broker: string
   readonly headersTimeoutMs: number
   readonly lingerMs: number
@@ -157,36 +151,37 @@ export interface ConnectionErrorParts {
 type ConnectionError = Error & { readonly code?: string }
 
 /**
- * Answers what never became a request, or broke inside its body, with a problem as well; after what came before it and was
- * understood: that may have changed something, and must not be told that it was malformed.
+ * Sends a problem for bytes that cannot be parsed. Earlier valid requests get their responses first: they may have
+ * stored records, so they must not be reported as malformed.
  */
 export function handleConnectionError(
   error: ConnectionError,
   socket: Duplex,
   parts: ConnectionErrorParts,
 ): void {
-  if (error.code !== 'ERR_HTTP_REQUEST_TIMEOUT') return breakOff(error, socket, parts)
-  // After this process stood still node looks at the time before it reads what has come: only who is still silent then is late.
-  const latest = parts.watch.latestOn(socket)
+  if (error.code !== 'ERR_HTTP_REQUEST_TIMEOUT') return failConnection(error, socket, parts)
+  // After a process pause, Node checks timeouts before it reads buffered input. Let it read first.
+  const latest = parts.connections.latestOn(socket)
   setImmediate(() => {
-    if (parts.watch.latestOn(socket) === latest) breakOff(error, socket, parts)
+    if (parts.connections.latestOn(socket) === latest) failConnection(error, socket, parts)
   })
 }
 
-function breakOff(error: ConnectionError, socket: Duplex, parts: ConnectionErrorParts): void {
-  if (!parts.watch.breaks(socket)) return
-  const due = parts.watch.dueOn(socket)
-  const understood = due.findLast((response) => response.req.complete)
-  if (understood === undefined || due.some((response) => response.headersSent)) refuse(error, socket, parts)
-  else understood.once('close', () => refuse(error, socket, parts))
+function failConnection(error: ConnectionError, socket: Duplex, parts: ConnectionErrorParts): void {
+  if (!parts.connections.markBroken(socket)) return
+  const pending = parts.connections.pendingOn(socket)
+  const lastValid = pending.findLast((response) => response.req.complete)
+  if (lastValid === undefined || pending.some((response) => response.headersSent))
+    reject(error, socket, parts)
+  else lastValid.once('close', () => reject(error, socket, parts))
 }
 
-function refuse(error: ConnectionError, socket: Duplex, parts: ConnectionErrorParts): void {
-  const [begun, ...more] = parts.watch.dueOn(socket)
-  // Nobody is told that nothing was done of a request that is being worked on, and an answer that has begun cannot be followed by another.
-  const isUnderWay =
-    begun !== undefined && (more.length > 0 || begun.headersSent || !parts.isAwaited(begun.req))
-  if (!socket.writable || error.code === 'ECONNRESET' || isUnderWay) {
+function reject(error: ConnectionError, socket: Duplex, parts: ConnectionErrorParts): void {
+  const [begun, ...more] = parts.connections.pendingOn(socket)
+  // The problem would claim that a running request had no effect, or would corrupt a response that has started.
+  const isRunning =
+    begun !== undefined && (more.length > 0 || begun.headersSent || !parts.isReadingBody(begun.req))
+  if (!socket.writable || error.code === 'ECONNRESET' || isRunning) {
     socket.destroy()
     return
   }
@@ -209,8 +204,8 @@ function refuse(error: ConnectionError, socket: Duplex, parts: ConnectionErrorPa
 }
 
 /**
- * Node hands any request with an Upgrade header over as an upgrade, also the offer of HTTP/2 that some clients make with
- * every first request. Such a request is put back on the connection without the offer, to be answered as usual.
+ * Node treats every request with an Upgrade header as an upgrade, including the HTTP/2 offer that some clients send.
+ * This puts the request back on the connection without the offer, so that it is served normally.
  */
 export function withdrawUpgrade(
   server: Server,

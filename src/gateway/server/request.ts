@@ -9,8 +9,8 @@ export type Query = ReadonlyMap<string, string>
 const EMPTY: Query = new Map()
 
 /**
- * Parameters that tools add without being asked: cache busters (jQuery's `_`, the `r` of EventSource polyfills) and link tracking.
- * Every endpoint ignores them, so no parameter of the API may have one of these names.
+ * Parameters that tools add automatically: cache busters (jQuery's `_`, the `r` of EventSource polyfills) and link
+ * tracking. Every endpoint ignores them, so the API must not use these names.
  */
 const ADDED_BY_TOOLS =
   /^(?:_[a-z]*|r|t|ts|cb|nocache|cachebust(?:er)?|evs_preamble|utm_\w+|fbclid|gclid)(?:=|$)/i
@@ -26,10 +26,7 @@ export function withoutToolParameters(search: string): string {
     .join('&')
 }
 
-/**
- * Decodes what stands behind the question mark. A parameter that is not known is an error, because a client that
- * misspells one would otherwise get another answer than it asked for; so is one given twice.
- */
+/** Parses a query string. Rejects unknown and repeated parameters, so that a typo cannot silently change the result. */
 export function parseQuery(search: string, known: readonly string[]): Query {
   if (search === '') return EMPTY
   const query = new Map<string, string>()
@@ -43,8 +40,8 @@ export function parseQuery(search: string, known: readonly string[]): Query {
         hint: unknownNameHint(name, known),
       })
     if (query.has(name))
-      throw new SynodError('invalid-parameter', `The parameter '${name}' is given twice.`, {
-        hint: `Give '${name}' once.`,
+      throw new SynodError('invalid-parameter', `The parameter '${name}' appears twice.`, {
+        hint: `Send '${name}' once.`,
       })
     query.set(name, equals === -1 ? '' : decode(part.slice(equals + 1)))
   }
@@ -57,12 +54,12 @@ function decode(text: string): string {
     return decodeURIComponent(text.replaceAll('+', ' '))
   } catch {
     throw new SynodError('invalid-parameter', `'${text}' is not percent-encoded UTF-8.`, {
-      hint: 'Write a plain percent sign as %25; curl does it with -G --data-urlencode.',
+      hint: 'Write a literal percent sign as %25, or use curl -G --data-urlencode.',
     })
   }
 }
 
-/** A whole number of the query within bounds, or undefined when it is not given. */
+/** An integer parameter, or undefined if it is absent. */
 export function wholeNumber(
   query: Query,
   name: string,
@@ -72,24 +69,24 @@ export function wholeNumber(
   if (text === undefined) return undefined
   const value = /^\d{1,16}$/.test(text) ? Number(text) : Number.NaN
   if (value >= bounds.min && value <= bounds.max) return value
-  throw new SynodError('invalid-parameter', `'${text}' does not fit the parameter '${name}'.`, {
-    hint: `${name} is a whole number from ${bounds.min} to ${bounds.max}.`,
+  throw new SynodError('invalid-parameter', `'${text}' is not a valid value for '${name}'.`, {
+    hint: `${name} must be an integer from ${bounds.min} to ${bounds.max}.`,
   })
 }
 
-/** A span of time: `20s`, `500ms`, or a plain number of seconds. Milliseconds, or undefined when it is not given. */
+/** A duration (`20s`, `500ms`, or plain seconds) in milliseconds, or undefined if it is absent. */
 export function duration(query: Query, name: string, maxMs: number): number | undefined {
   const text = query.get(name)
   if (text === undefined) return undefined
   const match = /^(\d{1,9})(ms|s)?$/.exec(text)
   const valueMs = match === null ? Number.NaN : Number(match[1]) * (match[2] === 'ms' ? 1 : 1000)
   if (valueMs <= maxMs) return valueMs
-  throw new SynodError('invalid-parameter', `'${text}' does not fit the parameter '${name}'.`, {
-    hint: `${name} is a time of at most ${maxMs / 1000}s, as ${name}=20s or ${name}=500ms.`,
+  throw new SynodError('invalid-parameter', `'${text}' is not a valid value for '${name}'.`, {
+    hint: `${name} must be a duration of at most ${maxMs / 1000}s, such as ${name}=20s or ${name}=500ms.`,
   })
 }
 
-/** One of a few words, or undefined when it is not given. */
+/** One of `words`, or undefined if the parameter is absent. */
 export function choice<Word extends string>(
   query: Query,
   name: string,
@@ -99,19 +96,19 @@ export function choice<Word extends string>(
   if (text === undefined) return undefined
   const word = words.find((candidate) => candidate === text)
   if (word !== undefined) return word
-  throw new SynodError('invalid-parameter', `'${text}' does not fit the parameter '${name}'.`, {
-    hint: `${name} is one of: ${words.join(', ')}.`,
+  throw new SynodError('invalid-parameter', `'${text}' is not a valid value for '${name}'.`, {
+    hint: `${name} must be one of: ${words.join(', ')}.`,
   })
 }
 
-/** The client went away before its body ended: there is nobody to answer. */
+/** The client disconnected before its body was complete, so no response is needed. */
 export class ClientGone extends Error {
   override readonly name = 'ClientGone'
 }
 
 export interface Body {
   readonly bytes: Buffer
-  /** Gives the bytes back to the budget. To be called once, when nothing of the request is held any more. */
+  /** Returns the bytes to the budget. Call it once, when the body is no longer referenced. */
   release(): void
 }
 
@@ -140,21 +137,21 @@ export function hasBody(request: IncomingMessage): boolean {
   return headers['transfer-encoding'] !== undefined || (headers['content-length'] ?? '0') !== '0'
 }
 
-/** Errors: 'unsupported-media-type' for a body that would have to be unpacked first: it is stored and parsed as it comes. */
+/** Errors: 'unsupported-media-type' for a compressed body. The gateway never decompresses. */
 export function checkEncoding({ headers }: IncomingMessage): void {
   const encoding = headers['content-encoding'] ?? 'identity'
   if (encoding.trim().toLowerCase() === 'identity') return
   throw new SynodError('unsupported-media-type', `The body has the encoding '${encoding.slice(0, 100)}'.`, {
-    hint: 'Leave out Content-Encoding: unpack the body, or say what it is with Content-Type: application/gzip.',
+    hint: 'Omit Content-Encoding. Decompress the body, or store it as is with Content-Type: application/gzip.',
   })
 }
 
-/** Reads bodies that must end, within bounds of size, time and memory. One for all requests of a gateway. */
+/** Buffers request bodies within limits on size, time and total memory. One instance serves all requests. */
 export class BodyReader {
   readonly #limits: BodyLimits
   readonly #budget: ByteBudget
   readonly #nowMs: () => number
-  /** As many as there are connections, whose number is bounded. */
+  /** Bounded by the connection limit. */
   readonly #readings = new Map<IncomingMessage, Reading>()
 
   constructor(limits: BodyLimits, budget: ByteBudget, nowMs: () => number) {
@@ -163,7 +160,7 @@ export class BodyReader {
     this.#nowMs = nowMs
   }
 
-  /** Errors: what `tooLarge` says, 'request-timeout', 'overloaded', ClientGone. */
+  /** Errors: `bounds.code`, 'request-timeout', 'overloaded', ClientGone. */
   read(request: IncomingMessage, response: ServerResponse, bounds: BodyBounds): Promise<Body> {
     if (!hasBody(request)) return Promise.resolve({ bytes: Buffer.alloc(0), release: () => undefined })
     const declared = request.headers['content-length']
@@ -196,18 +193,18 @@ export class BodyReader {
       const gone = (): void => fail(new ClientGone('The client went away before its body ended.'))
       this.#readings.set(request, reading)
       request.on('data', take).on('end', end).on('close', gone).on('error', gone)
-      // A body that broke off while nobody listened emits nothing more.
+      // A request that was aborted before the listeners were added emits no more events.
       if (request.destroyed && !request.readableEnded) gone()
     })
   }
 
-  /** Ends the readings of clients that are too slow. To be called about every second. */
+  /** Times out slow bodies. Call it about once per second. */
   sweep(): void {
     const nowMs = this.#nowMs()
     for (const reading of this.#readings.values()) {
       const elapsedMs = nowMs - reading.startedAtMs
       if (elapsedMs < this.#limits.bodyTimeoutMs && !this.#isTooSlow(reading, elapsedMs)) continue
-      const detail = `The body did not end: ${reading.byteCount} bytes came in ${Math.round(elapsedMs)} ms.`
+      const detail = `The body timed out: ${reading.byteCount} bytes arrived in ${Math.round(elapsedMs)} ms.`
       reading.fail(
         new SynodError('request-timeout', detail, {
           hint: `Send the whole body within ${this.#limits.bodyTimeoutMs} ms and without long pauses.`,
@@ -220,20 +217,13 @@ export class BodyReader {
     return this.#readings.has(request)
   }
 
-  get readingCount(): number {
-    return this.#readings.size
-  }
-
   #isTooSlow(reading: Reading, elapsedMs: number): boolean {
     const countedMs = elapsedMs - this.#limits.bodyGraceMs
     return countedMs > 0 && reading.byteCount < (countedMs / 1000) * this.#limits.bodyBytesPerSecondMin
   }
 
   #overloaded(): SynodError {
-    return new SynodError(
-      'overloaded',
-      `All ${this.#budget.bytesMax} bytes for requests under way are taken.`,
-    )
+    return new SynodError('overloaded', `All ${this.#budget.bytesMax} bytes for request bodies are in use.`)
   }
 }
 

@@ -7,7 +7,7 @@ import { problemHeaders, type Problem } from '../problem.ts'
 import type { RequestContext } from './context.ts'
 import { choice, hasBody, type Query } from './request.ts'
 
-export interface Answer {
+export interface FullResponse {
   readonly status: number
   readonly headers: OutgoingHttpHeaders
   readonly body: string | Uint8Array
@@ -25,7 +25,6 @@ export function commonHeaders({ requestId, ports }: Pick<RequestContext, 'reques
   }
 }
 
-/** Sets them on the response, for whoever answers with `writeHead` or `sendResponse`. */
 export function setCommonHeaders(
   response: ServerResponse,
   context: Pick<RequestContext, 'requestId' | 'ports'>,
@@ -33,21 +32,18 @@ export function setCommonHeaders(
   for (const [name, value] of Object.entries(commonHeaders(context))) response.setHeader(name, value)
 }
 
-/**
- * The answer of a produce, all headers in one piece: node takes twice the time for headers that were set before. Nothing else
- * is answered so often.
- */
+/** Sends a produce response with all headers in one call. Node takes twice as long with `setHeader`. */
 export function sendProduced(
   response: ServerResponse,
   context: RequestContext,
-  { status, headers, body }: Answer & { readonly body: string },
+  { status, headers, body }: FullResponse & { readonly body: string },
 ): void {
   const all = { ...commonHeaders(context), ...headers, 'Content-Type': 'application/json' }
   sendResponse(response, { status, headers: all, body })
 }
 
-/** Sends a whole answer. To HEAD node sends the headers alone. */
-export function sendResponse(response: ServerResponse, { status, headers, body }: Answer): void {
+/** Sends a complete response. For HEAD, Node omits the body. */
+export function sendResponse(response: ServerResponse, { status, headers, body }: FullResponse): void {
   if (response.headersSent || response.destroyed) return
   if (status === 204 || status === 304) {
     response.writeHead(status, headers)
@@ -74,9 +70,9 @@ export interface LingerLimits {
 }
 
 /**
- * Sends a problem. A body that is still coming is refused with it: the connection ends, but only after the client had
- * time to see the answer, because closing a connection with unread bytes resets it and the answer would be lost. Who has to come
- * again later does so on the same connection, if its body ends within the limits: an overloaded broker has no time for new ones.
+ * Sends a problem. If the request body is still arriving, it is discarded before the connection closes: closing with
+ * unread bytes resets the connection, and the client would lose the response. After a 503 the connection stays open if
+ * possible, because reconnects would add to the overload.
  */
 export function sendProblem(
   request: IncomingMessage,
@@ -98,7 +94,7 @@ export function sendProblem(
   endAfterBody(request, response, limits)
 }
 
-/** Whose body is not announced, or may never be sent, could take what follows for it. */
+/** Only a body of known length that will certainly be sent can be skipped to reach the next request. */
 function staysOpen(
   { headers }: IncomingMessage,
   { status }: Problem,
@@ -107,7 +103,7 @@ function staysOpen(
   return status === 503 && Number(headers['content-length']) <= lingerBytesMax && headers.expect === undefined
 }
 
-/** Ends an answer that is written, after a body that is still coming, within the limits; beyond them the connection ends, too. */
+/** Ends the response after discarding the request body. Closes the connection if the body exceeds the limits. */
 export function endAfterBody(request: IncomingMessage, response: ServerResponse, limits: LingerLimits): void {
   discardBody(request, limits, () => {
     response.end()
@@ -132,7 +128,7 @@ export function discardBody(request: IncomingMessage, limits: LingerLimits, done
   request.on('data', discard).on('end', finish).on('close', finish)
 }
 
-/** `fetch` and some proxies drop what they have buffered when a connection breaks, so the problem line gets a head start. */
+/** `fetch` and some proxies drop buffered data when a connection aborts, so the problem line needs time to arrive. */
 const ABORT_DELAY_MS = 100
 
 /** The headers of a response that is written piece by piece: proxies must not cache, compress or buffer it. */
@@ -141,8 +137,8 @@ export function streamHeaders(type: 'application/x-ndjson' | 'text/event-stream'
 }
 
 /**
- * Fails an NDJSON response whose status 200 is already sent: writes the line `{"problem":…}`, then closes the connection without
- * the last chunk. Clients that never look at the lines notice the failure too.
+ * Fails an NDJSON response after status 200 was sent: writes the line `{"problem":…}`, then closes the connection
+ * without the final chunk. Even clients that do not parse the lines notice the failure.
  */
 export function abortWithProblem(response: ServerResponse, problem: Problem, limits: LingerLimits): void {
   if (response.destroyed) return
@@ -153,27 +149,20 @@ export function abortWithProblem(response: ServerResponse, problem: Problem, lim
   discardBody(response.req, limits, () => void written.then(() => setTimeout(abort, ABORT_DELAY_MS)))
 }
 
-interface Asked {
+interface RedirectRequest {
   readonly query: Query
   readonly topic: Topic
   readonly partitions: Iterable<number>
 }
 
-/** Where the same request is to be sent instead. */
-interface Elsewhere {
-  readonly path: string
-  /** What stands behind the question mark. */
-  readonly search: string
-}
-
 /**
- * `redirect=true`: the address, query included, at the broker that leads all that the request is about. Undefined when there is
- * none such, or it is this one: then the request is answered here as any other. Error: 'invalid-parameter'.
+ * For `redirect=true`: the request's URL on the broker that leads all its partitions. Undefined if that is this broker,
+ * or if there is no single known leader. Errors: 'invalid-parameter'.
  */
 export function leaderAddress(
   { log, cluster }: Pick<Ports, 'log' | 'cluster'>,
-  { query, topic, partitions }: Asked,
-  { path, search }: Elsewhere,
+  { query, topic, partitions }: RedirectRequest,
+  { path, search }: Pick<RequestContext, 'path' | 'search'>,
 ): string | undefined {
   if (choice(query, 'redirect', ['true', 'false']) !== 'true') return undefined
   const leaders = new Set([...partitions].map((partition) => log.leaderOf(topic, partition)))
@@ -183,23 +172,27 @@ export function leaderAddress(
   return url === undefined ? undefined : `${url.replace(/\/$/, '')}${path}?${search}`
 }
 
-/** Answers with `leaderAddress`; false when there is none. */
-export function redirected(response: ServerResponse, context: RequestContext, asked: Asked): boolean {
-  const location = leaderAddress(context.ports, asked, context)
+/** Redirects to `leaderAddress`. Returns false, without responding, if there is none. */
+export function redirected(
+  response: ServerResponse,
+  context: RequestContext,
+  requested: RedirectRequest,
+): boolean {
+  const location = leaderAddress(context.ports, requested, context)
   if (location === undefined) return false
   const headers = { ...commonHeaders(context), Location: location }
   sendResponse(response, { status: 307, headers, body: '' })
   return true
 }
 
-/** The same before the body was read: what comes of it is not looked at. */
+/** Like `redirected`, for a request whose body is still unread. The body is discarded. */
 export function redirectedUnread(
   request: IncomingMessage,
   response: ServerResponse,
   context: RequestContext,
-  asked: Asked,
+  requested: RedirectRequest,
 ): boolean {
-  const location = leaderAddress(context.ports, asked, context)
+  const location = leaderAddress(context.ports, requested, context)
   if (location === undefined) return false
   response.shouldKeepAlive = false
   response.writeHead(307, { Location: location, 'Content-Length': 0 })

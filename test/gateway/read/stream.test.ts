@@ -44,7 +44,7 @@ async function startStreams(t: TestContext, timers?: Timers): Promise<StreamServ
       ports,
       options,
       closing: closing.signal,
-      answers: new ByteBudget(1024),
+      responses: new ByteBudget(1024),
       ingests: new ByteBudget(1024),
       requestId: 'r1',
       path,

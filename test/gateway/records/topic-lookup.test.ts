@@ -21,7 +21,7 @@ function contextOf(ports = fakePorts()): RequestContext {
     ports,
     options,
     closing: new AbortController().signal,
-    answers: new ByteBudget(1024),
+    responses: new ByteBudget(1024),
     ingests: new ByteBudget(1024),
     requestId: 'r',
     path: '/',

@@ -3,7 +3,7 @@ import { EventEmitter, getEventListeners } from 'node:events'
 import type { ServerResponse } from 'node:http'
 import { test } from 'node:test'
 
-import { PENDING_RESPONSES_MAX, leaving } from '../../../src/gateway/server/http-connection.ts'
+import { PENDING_RESPONSES_MAX, disconnectSignal } from '../../../src/gateway/server/http-connection.ts'
 import { eventually } from '../../support/eventually.ts'
 import { openGateway, rawConnection } from '../support/open-gateway.ts'
 
@@ -177,16 +177,16 @@ test('a wait ends with the broker, and leaves nothing behind on what outlives it
     Object.assign(new EventEmitter(), { req: { socket: new EventEmitter() } }) as unknown as ServerResponse
   for (let poll = 0; poll < 20; poll++) {
     const response = respond()
-    const signal = leaving(response, closing.signal)
+    const signal = disconnectSignal(response, closing.signal)
     assert.equal(signal.aborted, false)
     response.emit('close')
     assert.equal(signal.aborted, true)
   }
   const gone = Object.assign(respond(), { destroyed: true })
-  assert.equal(leaving(gone, closing.signal).aborted, true)
+  assert.equal(disconnectSignal(gone, closing.signal).aborted, true)
   assert.equal(getEventListeners(closing.signal, 'abort').length, 0)
-  const signal = leaving(respond(), closing.signal)
+  const signal = disconnectSignal(respond(), closing.signal)
   closing.abort()
   assert.equal(signal.aborted, true)
-  assert.equal(leaving(respond(), closing.signal).aborted, true)
+  assert.equal(disconnectSignal(respond(), closing.signal).aborted, true)
 })
