@@ -36,12 +36,12 @@ components:
           type: string
           minLength: 1
           maxLength: 64
-          description: The client’s own name for this request; the answer has it too.
+          description: A request id that the client chooses. The response repeats it.
         sid:
           type: string
           minLength: 1
           maxLength: 64
-          description: The client’s own name for a subscription of this socket.
+          description: A subscription id that the client chooses. It must be unique within the session.
           example: a
         topic:
           type: string
@@ -58,7 +58,7 @@ components:
             format: int64
           minItems: 1
           maxItems: 1000
-          description: All of them, later ones too, if left out.
+          description: "Default: all partitions, including those added later."
         from:
           type: string
           minLength: 1
@@ -76,7 +76,7 @@ components:
         - topic
         - credit
       additionalProperties: false
-      description: Begins a subscription; `subscribed` or `error` answers it.
+      description: Starts a subscription. The response is `subscribed` or `error`.
     SessionCredit:
       type: object
       properties:
@@ -107,19 +107,19 @@ components:
           type: string
           minLength: 1
           maxLength: 64
-          description: The client’s own name for a subscription of this socket.
+          description: A subscription id that the client chooses. It must be unique within the session.
           example: a
         records:
           type: integer
           minimum: 0
           maximum: 9007199254740991
-          description: Records that may be sent besides.
+          description: Additional records that the broker may send.
           format: int64
         bytes:
           type: integer
           minimum: 0
           maximum: 9007199254740991
-          description: Bytes of keys and values that may be sent besides.
+          description: Additional bytes of keys and values that the broker may send.
           format: int64
       required:
         - type
@@ -127,7 +127,7 @@ components:
         - records
         - bytes
       additionalProperties: false
-      description: Adds to what may be sent. Of no effect on a subscription that has ended.
+      description: Adds credit to a subscription. Ignored if the subscription has ended.
     ProduceFrame:
       type: object
       properties:
@@ -139,7 +139,7 @@ components:
           type: string
           minLength: 1
           maxLength: 64
-          description: The client’s own name for this request; the answer has it too.
+          description: A request id that the client chooses. The response repeats it.
         topic:
           type: string
           pattern: ^[A-Za-z0-9][A-Za-z0-9._-]{0,248}$
@@ -161,7 +161,7 @@ components:
               type: integer
               minimum: 0
               maximum: 9007199254740991
-              description: A higher one fences off the lower ones.
+              description: A higher epoch fences all lower ones.
               format: int64
             seq:
               type: integer
@@ -174,14 +174,14 @@ components:
             - epoch
             - seq
           additionalProperties: false
-          description: Makes sending again safe; all records go to one partition.
+          description: Makes retries safe. All records must go to one partition.
       required:
         - type
         - id
         - topic
         - records
       additionalProperties: false
-      description: Stores records; `produced` or `error` answers it.
+      description: Stores records. The response is `produced` or `error`.
     RecordInput:
       type: object
       properties:
@@ -227,12 +227,12 @@ components:
           type: string
           minLength: 1
           maxLength: 64
-          description: The client’s own name for this request; the answer has it too.
+          description: A request id that the client chooses. The response repeats it.
         sid:
           type: string
           minLength: 1
           maxLength: 64
-          description: The client’s own name for a subscription of this socket.
+          description: A subscription id that the client chooses. It must be unique within the session.
           example: a
         from:
           type: string
@@ -247,7 +247,7 @@ components:
         - id
         - sid
       additionalProperties: false
-      description: Goes on at another place, in a new epoch, with the credit that is left.
+      description: Moves a subscription to another position. It starts a new epoch and keeps its remaining credit.
     UnsubscribeFrame:
       type: object
       properties:
@@ -259,19 +259,19 @@ components:
           type: string
           minLength: 1
           maxLength: 64
-          description: The client’s own name for this request; the answer has it too.
+          description: A request id that the client chooses. The response repeats it.
         sid:
           type: string
           minLength: 1
           maxLength: 64
-          description: The client’s own name for a subscription of this socket.
+          description: A subscription id that the client chooses. It must be unique within the session.
           example: a
       required:
         - type
         - id
         - sid
       additionalProperties: false
-      description: Ends a subscription; `end` answers it.
+      description: Ends a subscription. The response is `end`.
     PingFrame:
       type: object
       properties:
@@ -283,11 +283,11 @@ components:
           type: string
           minLength: 1
           maxLength: 64
-          description: The client’s own name for this request; the answer has it too.
+          description: A request id that the client chooses. The response repeats it.
       required:
         - type
       additionalProperties: false
-      description: Asks for a `pong`; browsers cannot send pings of the protocol.
+      description: Requests a `pong`. For browsers, which cannot send WebSocket pings.
     WelcomeFrame:
       type: object
       properties:
@@ -297,14 +297,14 @@ components:
             - welcome
         session:
           type: string
-          description: Names this socket in the broker’s log.
+          description: Identifies this session in the broker’s log.
         broker:
           type: string
         heartbeatMs:
           type: integer
           minimum: 0
           maximum: 9007199254740991
-          description: How often a `heartbeat` comes.
+          description: The interval between `heartbeat` frames.
           format: int64
         limits:
           type: object
@@ -313,7 +313,7 @@ components:
               type: integer
               minimum: 0
               maximum: 9007199254740991
-              description: Subscriptions at the same time.
+              description: The maximum number of concurrent subscriptions.
               format: int64
             frameBytes:
               type: integer
@@ -331,7 +331,7 @@ components:
               type: integer
               minimum: 0
               maximum: 9007199254740991
-              description: Key, value and headers of one record.
+              description: "The largest record: key, value and headers together."
               format: int64
           required:
             - subscriptions
@@ -358,18 +358,18 @@ components:
           type: string
           minLength: 1
           maxLength: 64
-          description: The client’s own name for this request; the answer has it too.
+          description: A request id that the client chooses. The response repeats it.
         sid:
           type: string
           minLength: 1
           maxLength: 64
-          description: The client’s own name for a subscription of this socket.
+          description: A subscription id that the client chooses. It must be unique within the session.
           example: a
         epoch:
           type: integer
           minimum: 0
           maximum: 9007199254740991
-          description: Begins at 0 and grows when the subscription begins anew at another place.
+          description: Starts at 0 and increases whenever a seek or reset moves the subscription.
           format: int64
         positions:
           type: array
@@ -386,7 +386,7 @@ components:
         - positions
         - cursor
       additionalProperties: false
-      description: "The start is fixed: records come from these positions."
+      description: The subscription has started. Records follow from these positions.
     SessionPosition:
       type: object
       properties:
@@ -417,13 +417,13 @@ components:
           type: string
           minLength: 1
           maxLength: 64
-          description: The client’s own name for a subscription of this socket.
+          description: A subscription id that the client chooses. It must be unique within the session.
           example: a
         epoch:
           type: integer
           minimum: 0
           maximum: 9007199254740991
-          description: Begins at 0 and grows when the subscription begins anew at another place.
+          description: Starts at 0 and increases whenever a seek or reset moves the subscription.
           format: int64
         records:
           type: array
@@ -439,7 +439,7 @@ components:
         - records
         - cursor
       additionalProperties: false
-      description: Records of one partition in the order of their offsets, none skipped or repeated in an epoch.
+      description: Records of one partition in offset order. Within an epoch, none is skipped or repeated.
     Record:
       type: object
       properties:
@@ -502,7 +502,7 @@ components:
           type: string
           minLength: 1
           maxLength: 64
-          description: The client’s own name for this request; the answer has it too.
+          description: A request id that the client chooses. The response repeats it.
         results:
           type: array
           items:
@@ -512,7 +512,7 @@ components:
         - id
         - results
       additionalProperties: false
-      description: All records are durable on a majority; receipts in their order.
+      description: All records are durable on a majority. The receipts are in record order.
     Receipt:
       type: object
       properties:
@@ -561,7 +561,7 @@ components:
         - type
         - subs
       additionalProperties: false
-      description: Says that the broker lives, and where each subscription is.
+      description: Shows that the broker is alive, and reports the progress of each subscription.
     SubscriptionState:
       type: object
       properties:
@@ -569,13 +569,13 @@ components:
           type: string
           minLength: 1
           maxLength: 64
-          description: The client’s own name for a subscription of this socket.
+          description: A subscription id that the client chooses. It must be unique within the session.
           example: a
         highWatermark:
           type: integer
           minimum: 0
           maximum: 9007199254740991
-          description: The first offset not yet readable when last read, summed over its partitions.
+          description: The sum of its partitions’ high watermarks, as of their last read.
           format: int64
         lag:
           type: integer
@@ -595,7 +595,7 @@ components:
             bytes:
               type: integer
               format: int64
-              description: "Below 0 after a record that was larger than what was left: grants pay for it first."
+              description: Negative after a record that exceeded the remaining credit. Later grants repay that first.
           required:
             - records
             - bytes
@@ -617,13 +617,13 @@ components:
           type: string
           minLength: 1
           maxLength: 64
-          description: The client’s own name for a subscription of this socket.
+          description: A subscription id that the client chooses. It must be unique within the session.
           example: a
         epoch:
           type: integer
           minimum: 0
           maximum: 9007199254740991
-          description: Begins at 0 and grows when the subscription begins anew at another place.
+          description: Starts at 0 and increases whenever a seek or reset moves the subscription.
           format: int64
         reason:
           type: string
@@ -651,7 +651,7 @@ components:
         - resumeFrom
         - cursor
       additionalProperties: false
-      description: "What came next is gone: a new epoch begins at the first record that is there."
+      description: The next records were trimmed. The subscription continues at the earliest remaining record.
     EndFrame:
       type: object
       properties:
@@ -663,19 +663,19 @@ components:
           type: string
           minLength: 1
           maxLength: 64
-          description: The client’s own name for this request; the answer has it too.
+          description: A request id that the client chooses. The response repeats it.
         sid:
           type: string
           minLength: 1
           maxLength: 64
-          description: The client’s own name for a subscription of this socket.
+          description: A subscription id that the client chooses. It must be unique within the session.
           example: a
       required:
         - type
         - id
         - sid
       additionalProperties: false
-      description: The subscription has ended as asked; no frame of it follows.
+      description: The subscription has ended as requested. No more frames follow for it.
     GoawayFrame:
       type: object
       properties:
@@ -687,13 +687,13 @@ components:
           type: integer
           minimum: 0
           maximum: 9007199254740991
-          description: When the broker closes the socket.
+          description: The time until the broker closes the socket.
           format: int64
       required:
         - type
         - closeInMs
       additionalProperties: false
-      description: "The broker stops: go on with the cursors on another one."
+      description: The broker is shutting down. Resume from your cursors on another broker.
     ErrorFrame:
       type: object
       properties:
@@ -705,12 +705,12 @@ components:
           type: string
           minLength: 1
           maxLength: 64
-          description: The client’s own name for this request; the answer has it too.
+          description: A request id that the client chooses. The response repeats it.
         sid:
           type: string
           minLength: 1
           maxLength: 64
-          description: The client’s own name for a subscription of this socket.
+          description: A subscription id that the client chooses. It must be unique within the session.
           example: a
         problem:
           $ref: "#/components/schemas/Problem"
@@ -718,7 +718,7 @@ components:
         - type
         - problem
       additionalProperties: false
-      description: "With `id`: that request failed. With `sid`: that subscription has ended, all others go on."
+      description: "With `id`: that request failed. With `sid`: that subscription has ended, and all others continue."
     Problem:
       type: object
       properties:
@@ -856,7 +856,7 @@ components:
           type: string
           minLength: 1
           maxLength: 64
-          description: The client’s own name for this request; the answer has it too.
+          description: A request id that the client chooses. The response repeats it.
       required:
         - type
       additionalProperties: false
@@ -871,7 +871,7 @@ components:
           type: string
           minLength: 1
           maxLength: 64
-          description: The client’s own name for this request; the answer has it too.
+          description: A request id that the client chooses. The response repeats it.
         topic:
           type: string
           pattern: ^[A-Za-z0-9][A-Za-z0-9._-]{0,248}$
@@ -893,7 +893,7 @@ components:
               type: integer
               minimum: 0
               maximum: 9007199254740991
-              description: A higher one fences off the lower ones.
+              description: A higher epoch fences all lower ones.
               format: int64
             seq:
               type: integer
@@ -906,7 +906,7 @@ components:
             - epoch
             - seq
           additionalProperties: false
-          description: Makes sending again safe; all records go to one partition.
+          description: Makes retries safe. All records must go to one partition.
       required:
         - type
         - id
@@ -944,7 +944,7 @@ components:
             - json
             - text
             - bytes
-          description: What the value is; bytes if left out.
+          description: "The kind of the value. Default: bytes."
         size:
           type: integer
           minimum: 0
@@ -1007,7 +1007,7 @@ components:
             - json
             - text
             - bytes
-          description: What the value is; bytes if left out.
+          description: "The kind of the value. Default: bytes."
         size:
           type: integer
           minimum: 0

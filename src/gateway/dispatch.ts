@@ -8,7 +8,7 @@ import type { BodyKind, Endpoint, Route } from './api/endpoint.ts'
 import { ENDPOINTS } from './docs/endpoints.ts'
 import { toProblem } from './problem.ts'
 import type { ProduceParts } from './records/append.ts'
-import { PartitionTurns } from './records/partition-choice.ts'
+import { StickyPartitioner } from './records/partition-choice.ts'
 import { namedContentType } from './records/record-draft.ts'
 import { TopicCreator } from './records/topic-lookup.ts'
 import { Admission } from './server/byte-budget.ts'
@@ -44,7 +44,7 @@ export class Dispatcher {
     const admission = new Admission(gateway.options.storingBytesMax)
     this.produceParts = {
       creator: new TopicCreator(gateway),
-      turns: new PartitionTurns(() => admission.isCalm),
+      sticky: new StickyPartitioner(() => admission.isIdle),
       admission,
     }
   }

@@ -1,25 +1,24 @@
-/** What a value is, found once when it is produced: it decides how the value is shown to readers. */
+/** The kind of a value. It is determined when the record is produced, and decides how readers receive the value. */
 export type RecordForm = 'json' | 'text' | 'bytes' | 'tombstone'
 
-/** A record as a producer gives it. */
+/** A record as a producer sends it. */
 export interface RecordDraft {
   readonly form: RecordForm
   readonly key: string | undefined
   /** Empty for a tombstone. */
   readonly value: Uint8Array
   readonly contentType: string | undefined
-  /** The producer's own time, epoch milliseconds; only shown. */
+  /** The producer's time in epoch milliseconds. It affects neither ordering nor retention. */
   readonly timestampMs: number | undefined
-  /** Names in lower case. */
   readonly headers: readonly (readonly [name: string, value: string])[]
 }
 
-/** A record as a reader gets it. `timestampMs` is the producer's own if there is one, else when it was appended. */
+/** A record as a reader receives it. `timestampMs` is the producer's time, or else the append time. */
 export interface StoredRecord {
   readonly offset: number
   readonly form: RecordForm
   readonly key: string | undefined
-  /** A view into the stored batch: not to be changed. */
+  /** A view into the stored batch. Do not modify it. */
   readonly value: Uint8Array
   readonly contentType: string | undefined
   readonly timestampMs: number
@@ -27,8 +26,8 @@ export interface StoredRecord {
 }
 
 /**
- * Records of one slot, readable by everybody. Readers of the same batch get the same object while it is cached,
- * so that encodings can be kept beside it (one encoding per fan-out).
+ * The committed records of one slot. While a batch is cached, all readers get the same object, so they can share its
+ * encodings.
  */
 export interface CommittedBatch {
   readonly baseOffset: number
@@ -36,13 +35,13 @@ export interface CommittedBatch {
   readonly appendedAtMs: number
   /** Bytes of the stored batch. */
   readonly byteLength: number
-  /** How its producer made sending again safe. Decoded when it is asked for. */
+  /** Decoded on each access. */
   readonly idempotency: Idempotency | undefined
   /** Decoded on first use. */
   readonly records: readonly StoredRecord[]
 }
 
-/** How a producer makes sending again safe (docs/protocol.md#deduplication). */
+/** Makes a produce safe to retry (docs/protocol.md#deduplication). */
 export type Idempotency =
   | {
       readonly kind: 'key'

@@ -5,16 +5,16 @@ import { SynodError } from '../../errors.ts'
 import { invariant } from '../../types/invariant.ts'
 import { topicId, type TopicId } from '../../types/ids.ts'
 
-/** A reader's place in a topic: what comes next in each partition that it reads. */
+/** A reader's position in a topic. */
 export interface Cursor {
-  /** A topic that is deleted and made anew has another id, and its offsets mean other records. */
+  /** A recreated topic has a new id, and its offsets refer to different records. */
   readonly topicId: TopicId
-  /** All partitions are read, so those that were added since belong to the reader too, from their first record. */
+  /** If true, partitions that are added later are read too, from their first record. */
   readonly isWholeTopic: boolean
   /** The next offset of each partition. */
-  readonly places: ReadonlyMap<number, number>
-  /** The partition that a page serves first, so that none starves behind one that never ends. */
-  readonly turn: number
+  readonly positions: ReadonlyMap<number, number>
+  /** The partition that the next page reads first, so that a busy partition cannot starve the others. */
+  readonly firstPartition: number
 }
 
 /** 1,000 partitions fit as long as their ends are within 2^48 records of each other. */
@@ -27,19 +27,22 @@ const CHECK_BYTES = 4
 const BASE64URL = /^[A-Za-z0-9_-]+$/
 
 /**
- * Version, flags, length of the topic's id, the id; u16 count, u16 turn; where single partitions are read a bitmap of them,
- * after its length; the smallest next offset (7 bytes), the width of the others' distances to it, the distances in the order
- * of the partitions; crc32 of all that. In base64url, which stands in an address as it is.
+ * Layout, in base64url so that it needs no escaping in a URL:
+ * - version, flags, length of the topic id (1 byte each), topic id
+ * - partition count, first partition (2 bytes each)
+ * - length of the partition bitmap (1 byte), bitmap (empty for a whole topic)
+ * - smallest offset (7 bytes), width of a delta (1 byte), each partition's delta to the smallest offset
+ * - crc32 of all the above
  */
-export function encodeCursor({ topicId, isWholeTopic, places, turn }: Cursor): string {
-  const partitions = [...places.keys()].sort((left, right) => left - right)
+export function encodeCursor({ topicId, isWholeTopic, positions, firstPartition }: Cursor): string {
+  const partitions = [...positions.keys()].sort((left, right) => left - right)
   const last = partitions.at(-1)
+  invariant(last !== undefined && last < PARTITIONS_MAX, 'A cursor has 1 to PARTITIONS_MAX positions.')
   invariant(
-    last !== undefined && last < PARTITIONS_MAX,
-    'A cursor holds a place, and no more than a topic has.',
+    !isWholeTopic || last === partitions.length - 1,
+    'A whole topic has a position in every partition.',
   )
-  invariant(!isWholeTopic || last === partitions.length - 1, 'A whole topic has a place in every partition.')
-  const offsets = partitions.map((partition) => places.get(partition) ?? 0)
+  const offsets = partitions.map((partition) => positions.get(partition) ?? 0)
   const least = offsets.reduce((one, other) => Math.min(one, other))
   const width = widthOf(offsets.reduce((one, other) => Math.max(one, other)) - least)
   const id = Buffer.from(topicId)
@@ -48,48 +51,48 @@ export function encodeCursor({ topicId, isWholeTopic, places, turn }: Cursor): s
   const head = Buffer.from([VERSION, isWholeTopic ? WHOLE : 0, id.length])
   const numbers = Buffer.alloc(4 + 1 + bitmap.length + 7 + 1 + width * offsets.length)
   let at = numbers.writeUInt16BE(partitions.length, 0)
-  at = numbers.writeUInt16BE(turn, at)
+  at = numbers.writeUInt16BE(firstPartition, at)
   at = numbers.writeUInt8(bitmap.length, at)
   at += bitmap.copy(numbers, at)
   at = writeNumber(numbers, least, at, 7)
   at = numbers.writeUInt8(width, at)
   for (const offset of offsets) at = writeNumber(numbers, offset - least, at, width)
-  invariant(at === numbers.length, 'A cursor is as long as it was measured.')
+  invariant(at === numbers.length, 'A cursor has the computed length.')
   const content = Buffer.concat([head, id, numbers])
   const check = Buffer.alloc(CHECK_BYTES)
   check.writeUInt32BE(crc32(content), 0)
   return Buffer.concat([content, check]).toString('base64url')
 }
 
-/** Errors: 'invalid-cursor' for whatever `encodeCursor` did not make. */
+/** Errors: 'invalid-cursor' for any text that `encodeCursor` would not produce. */
 export function decodeCursor(text: string): Cursor {
   const cursor =
     text.length <= CURSOR_TEXT_MAX && BASE64URL.test(text)
       ? decode(Buffer.from(text, 'base64url'))
       : undefined
-  // Another spelling of the same bytes would be another entry in a cache.
+  // Accept only the canonical spelling: each variant would be a separate entry in an HTTP cache.
   if (cursor !== undefined && encodeCursor(cursor) === text) return cursor
-  throw invalidCursor(`'${text.length > 80 ? `${text.slice(0, 80)}…` : text}' is no cursor.`)
+  throw invalidCursor(`'${text.length > 80 ? `${text.slice(0, 80)}…` : text}' is not a valid cursor.`)
 }
 
 export function invalidCursor(detail: string): SynodError {
   return new SynodError('invalid-cursor', detail, {
-    hint: 'Send a cursor as it came, whole and unchanged; or begin with from=earliest.',
+    hint: 'Send the cursor exactly as you received it, or start with from=earliest.',
   })
 }
 
-/** Undefined unless the bytes are whole; `decodeCursor` compares the rest with what it would have made itself. */
+/** Returns undefined if the bytes are truncated or corrupt. */
 function decode(bytes: Buffer): Cursor | undefined {
   const end = bytes.length - CHECK_BYTES
   if (end < 3 || crc32(bytes.subarray(0, end)) !== bytes.readUInt32BE(end)) return undefined
   const content = bytes.subarray(0, end)
   const idEnd = 3 + (content[2] ?? 0)
   if (content[0] !== VERSION || idEnd === 3 || idEnd + 5 > end) return undefined
-  // Bytes that are no text would be read as longer ones.
+  // Invalid UTF-8 would decode to a longer id.
   if (!isUtf8(content.subarray(3, idEnd))) return undefined
   const isWholeTopic = content[1] === WHOLE
   const count = content.readUInt16BE(idEnd)
-  const turn = content.readUInt16BE(idEnd + 2)
+  const firstPartition = content.readUInt16BE(idEnd + 2)
   const bitmapEnd = idEnd + 5 + (content[idEnd + 4] ?? 0)
   if (bitmapEnd + 8 > end) return undefined
   const partitions = isWholeTopic ? firstOf(count) : partitionsOf(content.subarray(idEnd + 5, bitmapEnd))
@@ -97,16 +100,16 @@ function decode(bytes: Buffer): Cursor | undefined {
   const width = content[bitmapEnd + 7] ?? 0
   const isFitting = partitions.length === count && count >= 1 && count <= PARTITIONS_MAX && width <= 7
   if (!isFitting || bitmapEnd + 8 + width * count !== end) return undefined
-  const places = new Map<number, number>()
+  const positions = new Map<number, number>()
   for (const [index, partition] of partitions.entries()) {
     const offset = least + readNumber(content, bitmapEnd + 8 + width * index, width)
     if (partition >= PARTITIONS_MAX || !Number.isSafeInteger(offset)) return undefined
-    places.set(partition, offset)
+    positions.set(partition, offset)
   }
-  return { topicId: topicId(content.toString('utf8', 3, idEnd)), isWholeTopic, places, turn }
+  return { topicId: topicId(content.toString('utf8', 3, idEnd)), isWholeTopic, positions, firstPartition }
 }
 
-/** Bytes that the number needs; node's own integers end at six. */
+/** The number of bytes that the value needs: up to 7, one more than Buffer's integer methods support. */
 function widthOf(value: number): number {
   let width = 0
   for (let left = value; left >= 1; left /= 256) width++

@@ -2,28 +2,25 @@ import type { CommittedBatch } from '../../types/record.ts'
 import { invariant } from '../../types/invariant.ts'
 import { batchLines } from '../records/record-json.ts'
 
-/**
- * What a batch is turned into for readers: lines of NDJSON, elements of an array, the same without values, WebSocket frames
- * of records, or of values alone.
- */
+/** Encodings of a batch: NDJSON, array elements with or without values, WebSocket frames of records or of values. */
 export type BatchForm = 'lines' | 'elements' | 'heads' | 'recordFrames' | 'valueFrames'
 
-/** A whole batch in one form; record `index` of the batch begins at `starts[index]`. */
+/** Record `index` of the batch begins at byte `starts[index]`. */
 export interface EncodedBatch {
   readonly bytes: Buffer
   readonly starts: Uint32Array
 }
 
-/** Encodings that are kept, in bytes. An encoding may be several times as large as its batch, so it is counted apart. */
+/** The budget for cached encodings. It is separate, because an encoding can be several times larger than its batch. */
 export const KEPT_BYTES_MAX = 16 * 1024 * 1024
 
-/** What may be forgotten again, the oldest first. */
-class KeptBytes {
+/** Evicts the oldest encodings when the budget is exceeded. */
+class EncodingBudget {
   #kept: { readonly byteLength: number; readonly forget: () => void }[] = []
   #head = 0
   #bytes = 0
 
-  /** `forget` must not hold on to the batch, which is to leave memory when the log drops it. */
+  /** `forget` evicts the encoding. It must not reference the batch, or the batch could not be garbage collected. */
   keep(byteLength: number, forget: () => void): void {
     this.#kept.push({ byteLength, forget })
     this.#bytes += byteLength
@@ -36,7 +33,7 @@ class KeptBytes {
 
   #forgetOldest(): void {
     const oldest = this.#kept[this.#head]
-    invariant(oldest !== undefined, 'Bytes are kept of something.')
+    invariant(oldest !== undefined, 'A cache over its budget is not empty.')
     this.#kept[this.#head++] = FORGOTTEN
     this.#bytes -= oldest.byteLength
     oldest.forget()
@@ -44,7 +41,7 @@ class KeptBytes {
 }
 
 const FORGOTTEN = { byteLength: 0, forget: () => undefined }
-const kept = new KeptBytes()
+const kept = new EncodingBudget()
 
 /** Counts an encoding that is kept beside a batch; `forget` is called when it must go, and must not hold the batch. */
 export function keepEncoding(byteLength: number, forget: () => void): void {
@@ -52,12 +49,12 @@ export function keepEncoding(byteLength: number, forget: () => void): void {
 }
 
 /**
- * Encodings live beside the batch and no longer than it, within their own budget. All readers of a batch at the tail hold
- * the same object: 100 subscribers cost one encoding, and their sockets share its bytes.
+ * An encoding lives no longer than its batch. Readers at the tail hold the same batch object, so 100 subscribers cost
+ * one encoding, and their sockets share its bytes.
  */
 const encodings = new WeakMap<CommittedBatch, Map<BatchForm, EncodedBatch>>()
 
-/** The batch in that form, encoded at the first call. `encode` must give the same bytes whoever calls. */
+/** Encodes the batch on the first call and caches the result. `encode` must return the same bytes for every caller. */
 export function encodedOnce(
   batch: CommittedBatch,
   form: BatchForm,
@@ -73,7 +70,7 @@ export function encodedOnce(
     encoded = encode()
     invariant(
       encoded.starts.length === batch.recordCount,
-      'Each record of a batch has its place in the encoding.',
+      'Each record of a batch has a start in the encoding.',
     )
     forms.set(form, encoded)
     const keptForms = forms
@@ -90,7 +87,7 @@ export function encodedFrom(batch: CommittedBatch, encoded: EncodedBatch, fromOf
   return encoded.bytes.subarray(encoded.starts[index])
 }
 
-/** NDJSON, a line a record, from `fromOffset` on. */
+/** The records from `fromOffset` on as NDJSON. */
 export function ndjsonFrom(
   topicName: string,
   partition: number,
@@ -109,6 +106,6 @@ function encodeLines(lines: readonly string[]): EncodedBatch {
     length += Buffer.byteLength(line) + 1
   }
   const bytes = Buffer.from(`${lines.join('\n')}\n`)
-  invariant(bytes.length === length, 'Lines are as long as they were measured.')
+  invariant(bytes.length === length, 'Lines have the computed length.')
   return { bytes, starts }
 }

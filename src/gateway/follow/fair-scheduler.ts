@@ -1,7 +1,7 @@
 import { invariant } from '../../types/invariant.ts'
 
-/** Encoded and written in one turn of the event loop, over all readers: a millisecond, so that produces do not wait long behind them. */
-const TURN_BYTES_MAX = 128 * 1024
+/** Bytes for all readers per event loop iteration. This is about a millisecond of work, so produces barely wait. */
+const ITERATION_BYTES_MAX = 128 * 1024
 
 interface Waiting {
   readonly byteCount: number
@@ -9,9 +9,9 @@ interface Waiting {
 }
 
 /**
- * Spreads the work for readers over turns of the event loop. Hundreds of readers that catch up at once would otherwise keep
- * the loop busy for seconds, and a broker that is silent for so long is taken for dead. Who waits is served in order; there
- * is one who waits a connection, whose number is bounded.
+ * Spreads the work for readers over event loop iterations. Otherwise hundreds of readers that catch up together would
+ * block the loop for seconds, and peers would suspect this broker. The queue is first in, first out. Each subscription
+ * waits at most once, which bounds its length.
  */
 export class FairScheduler {
   readonly #bytesMax: number
@@ -19,12 +19,12 @@ export class FairScheduler {
   #waiting: Waiting[] = []
   #isScheduled = false
 
-  constructor(bytesMax: number = TURN_BYTES_MAX) {
-    invariant(bytesMax > 0, 'A turn has room for a byte.')
+  constructor(bytesMax: number = ITERATION_BYTES_MAX) {
+    invariant(bytesMax > 0, 'The budget is positive.')
     this.#bytesMax = bytesMax
   }
 
-  /** Call it before that much is encoded or written. Undefined: go on at once; else wait for the promise. */
+  /** Call before encoding or writing `byteCount` bytes. If it returns a promise, wait for it first. */
   enter(byteCount: number): Promise<void> | undefined {
     if (this.#waiting.length === 0 && this.#bytes < this.#bytesMax) {
       this.#bytes += byteCount
@@ -40,14 +40,14 @@ export class FairScheduler {
     setImmediate(() => this.#next())
   }
 
-  /** Immediates of one round all run before the loop looks at its sockets, so a round lets in only what fits a turn. */
+  /** All pending immediates run before the loop polls its sockets, so each iteration admits only one budget of work. */
   #next(): void {
     this.#isScheduled = false
     this.#bytes = 0
     let count = 0
     while (count < this.#waiting.length && this.#bytes < this.#bytesMax) {
       const waiting = this.#waiting[count++]
-      invariant(waiting !== undefined, 'Whoever is counted waits.')
+      invariant(waiting !== undefined, 'The index is within the queue.')
       this.#bytes += waiting.byteCount
       waiting.resolve()
     }
@@ -56,5 +56,5 @@ export class FairScheduler {
   }
 }
 
-/** A process has one event loop, so all its readers share these. */
-export const READER_TURNS = new FairScheduler()
+/** A process has one event loop, so all its readers share one scheduler. */
+export const READER_SCHEDULER = new FairScheduler()

@@ -7,29 +7,29 @@ import { isTransient, SynodError } from '../../errors.ts'
 import { retryDelayMs } from './retry.ts'
 import type { Timer, Timers } from '../../time/clock.ts'
 
-/** How long one read waits at the end of a partition; one pending read is all that an idle reader costs. */
+/** How long a read waits at the end of a partition. An idle reader costs only this pending read. */
 const WAIT_MS = 20_000
-/** An empty answer that comes earlier than this did not wait, and is not asked again at once. */
+/** An empty result that arrives sooner than this did not wait. Pause before the next read to avoid a busy loop. */
 const EARLY_MS = 1_000
-/** Partitions with records to catch up on that are read at the same time. */
+/** Concurrent reads of partitions that are behind. */
 const CATCH_UP_READS_MAX = 4
 const RECORDS_MAX = 10_000
-/** How often a reader of all partitions looks whether there are more. */
+/** How often a reader of the whole topic checks for new partitions. */
 const GROWTH_CHECK_MS = 20_000
 
 export interface FollowOptions {
-  /** Per partition the offset before which to stop, always a high watermark; undefined: go on for ever. */
+  /** The high watermark at which each partition stops. If undefined, the reader follows forever. */
   readonly ends: ReadonlyMap<number, number> | undefined
-  /** Batches of one partition in one chunk, beyond the first; and what may lie ready before anybody takes it. */
+  /** Limits each chunk (except for its first batch), and the total of chunks that are ready but not yet taken. */
   readonly bytesMax: number
   readonly timers: Timers
-  /** Gives up when no partition can be read for so long; undefined: never. */
-  readonly patienceMs?: number
-  /** Finds the topic anew, to read partitions that were added since; undefined: only those that were named. */
+  /** Fail if no partition is readable for this long. If undefined, retry forever. */
+  readonly retryForMs?: number
+  /** Refreshes the topic to discover new partitions. If undefined, only the initial partitions are read. */
   readonly findTopic: ((name: string) => Promise<Topic | undefined>) | undefined
 }
 
-/** Records of one partition: those of the batches with offsets from `fromOffset` to below `nextOffset`. */
+/** The records of one partition from `fromOffset` (inclusive) to `nextOffset` (exclusive). */
 export interface Chunk {
   readonly partition: number
   readonly batches: readonly CommittedBatch[]
@@ -59,15 +59,14 @@ interface ReadCursor {
 interface Ready {
   readonly cursor: ReadCursor
   readonly chunk: Chunk
-  /** More was readable when this was read. */
+  /** The partition had more records when this chunk was read. */
   readonly isBehind: boolean
 }
 
 /**
- * Reads partitions of a topic for one consumer, who pulls: nothing is read before `next` asks for it, so a slow consumer
- * costs its cursors and no memory. Per partition no offset is skipped or repeated; partitions take turns, without any
- * order between them. Errors that pass (no leader, replica behind) are waited out here, as long as the patience lasts when
- * no partition can be read; others come out of `next`.
+ * Reads partitions of a topic for one consumer. Reads start only when `next` is called, so a slow consumer does not
+ * accumulate records. Within a partition, no offset is skipped or repeated. There is no order between partitions.
+ * Transient errors are retried until no partition has been readable for `retryForMs`. `next` throws all other errors.
  */
 export class TopicFollower {
   readonly #log: Log
@@ -76,7 +75,7 @@ export class TopicFollower {
   readonly #retryTimers = new Set<Timer>()
   readonly #highWatermarks = new Map<number, number>()
   readonly #failing = new Set<ReadCursor>()
-  /** Since when every open place has failed and somebody waits for records. */
+  /** When all open cursors began failing while the consumer was waiting. */
   #unreadableSinceMs: number | undefined
   #topic: Topic
   #cursorCount: number
@@ -84,7 +83,7 @@ export class TopicFollower {
   #catchUpReads = 0
   #readyBytes = 0
   #grewAtMs: number
-  /** Each open place is in one of these three, or being read, or resting after a failure. */
+  /** Each open cursor is in one of these three lists, is being read, or is backing off after a failure. */
   #behind: ReadCursor[] = []
   #atTail: ReadCursor[] = []
   #ready: Ready[] = []
@@ -95,36 +94,36 @@ export class TopicFollower {
   /** `starts`: the next offset of each partition that is read. */
   constructor(log: Log, topic: Topic, starts: ReadonlyMap<number, number>, options: FollowOptions) {
     invariant(starts.size > 0, 'A follower reads at least one partition.')
-    invariant(options.bytesMax >= 1, 'A chunk has room for a byte.')
+    invariant(options.bytesMax >= 1, 'The chunk size is positive.')
     this.#log = log
     this.#topic = topic
     this.#options = options
     this.#cursorCount = starts.size
     this.#grewAtMs = options.timers.nowMs()
-    // Every pending read listens on the one signal, so the usual limit of listeners does not mean a leak here.
+    // Every pending read listens to this signal, so many listeners do not indicate a leak.
     setMaxListeners(0, this.#abort.signal)
     for (const [partition, nextOffset] of starts) this.#open(partition, nextOffset)
   }
 
-  /** The topic as it was last found, with partitions that were added since the beginning. */
+  /** The latest known topic, including partitions that were added while reading. */
   get topic(): Topic {
     return this.#topic
   }
 
-  /** The partition that `next` threw an error of. */
+  /** The partition whose error `next` threw. */
   get failedPartition(): number | undefined {
     return this.#failure?.partition
   }
 
-  /** Where each partition that was read ended then. */
+  /** The high watermark of each partition at its last read. */
   get highWatermarks(): ReadonlyMap<number, number> {
     return this.#highWatermarks
   }
 
-  /** The next records of some partition; undefined at the end or after `stop`. One call at a time. */
+  /** The next records of any partition, or undefined at the end or after `stop`. Calls must not overlap. */
   async next(): Promise<Chunk | undefined> {
     invariant(this.#wake === undefined, 'A follower has one consumer.')
-    // Nobody asked meanwhile, so nothing is known of that time.
+    // No reads were started between calls, so that time does not count as unreadable.
     this.#unreadableSinceMs = undefined
     for (;;) {
       if (this.#isStopped) return undefined
@@ -137,12 +136,12 @@ export class TopicFollower {
       }
       if (this.#openCount === 0) return undefined
       this.#startReads()
-      this.#lookForGrowth()
+      this.#checkForNewPartitions()
       await new Promise<void>((resolve) => (this.#wake = resolve))
     }
   }
 
-  /** Ends all reading at once; a waiting `next` answers undefined. */
+  /** Cancels all reads. A pending `next` returns undefined. */
   stop(): void {
     if (this.#isStopped) return
     this.#isStopped = true
@@ -177,8 +176,8 @@ export class TopicFollower {
   }
 
   /**
-   * Partitions at their end wait for records all at once; those that are behind are read few at a time, in turns, and
-   * without waiting, so that none keeps the others from being read. A partition that is alone just waits.
+   * All partitions at their tail wait concurrently. Partitions that are behind share a few read slots and do not wait,
+   * so an idle one cannot block the others. A single partition always waits.
    */
   #startReads(): void {
     for (const cursor of this.#atTail.splice(0)) void this.#read(cursor, true)
@@ -219,7 +218,7 @@ export class TopicFollower {
     how: { readonly waits: boolean; readonly startedAtMs: number },
   ): void {
     const chunk = chunkFrom(cursor, result.batches)
-    if (chunk === undefined && result.isLeaderless === true && this.#options.patienceMs !== undefined) {
+    if (chunk === undefined && result.isLeaderless === true && this.#options.retryForMs !== undefined) {
       this.#onError(cursor, noLeader(cursor.partition))
       return
     }
@@ -229,11 +228,11 @@ export class TopicFollower {
     this.#highWatermarks.set(cursor.partition, result.highWatermark)
     if (chunk === undefined) {
       const tookMs = this.#options.timers.nowMs() - how.startedAtMs
-      if (how.waits && tookMs < EARLY_MS) this.#rest(cursor, retryDelayMs(1))
+      if (how.waits && tookMs < EARLY_MS) this.#backOff(cursor, retryDelayMs(1))
       else this.#atTail.push(cursor)
       return
     }
-    // Many partitions may wake for a consumer who is not taking: what has no room is read again when its turn comes.
+    // Many partitions can wake up while the consumer is busy. Drop a chunk that does not fit, and read it again later.
     if (this.#ready.length > 0 && this.#readyBytes + chunk.byteLength > this.#options.bytesMax) {
       this.#behind.push(cursor)
       return
@@ -250,19 +249,19 @@ export class TopicFollower {
     cursor.failures++
     this.#failing.add(cursor)
     if (this.#isGivenUp()) this.#failure ??= { error, partition: cursor.partition }
-    else this.#rest(cursor, retryDelayMs(cursor.failures))
+    else this.#backOff(cursor, retryDelayMs(cursor.failures))
   }
 
-  /** One partition that can be read, or that waits at its end, is reason enough to stay. */
+  /** Never gives up while at least one partition is readable or waiting at its tail. */
   #isGivenUp(): boolean {
-    const { patienceMs, timers } = this.#options
-    if (patienceMs === undefined || this.#failing.size < this.#openCount) return false
+    const { retryForMs, timers } = this.#options
+    if (retryForMs === undefined || this.#failing.size < this.#openCount) return false
     const nowMs = timers.nowMs()
     this.#unreadableSinceMs ??= nowMs
-    return nowMs - this.#unreadableSinceMs >= patienceMs
+    return nowMs - this.#unreadableSinceMs >= retryForMs
   }
 
-  #rest(cursor: ReadCursor, delayMs: number): void {
+  #backOff(cursor: ReadCursor, delayMs: number): void {
     const timer = this.#options.timers.later(() => {
       this.#retryTimers.delete(timer)
       this.#behind.push(cursor)
@@ -271,15 +270,15 @@ export class TopicFollower {
     this.#retryTimers.add(timer)
   }
 
-  /** A partition that is added later is empty then, so reading it from 0 skips nothing, however late it is noticed. */
-  #lookForGrowth(): void {
+  /** A new partition starts empty, so reading it from offset 0 skips nothing, however late it is discovered. */
+  #checkForNewPartitions(): void {
     const nowMs = this.#options.timers.nowMs()
     const { findTopic } = this.#options
     if (findTopic === undefined || nowMs - this.#grewAtMs < GROWTH_CHECK_MS) return
     this.#grewAtMs = nowMs
     findTopic(this.#topic.name).then(
       (topic) => this.#grow(topic),
-      // Not finding it now is no reason to end: the reads themselves tell when the topic is gone.
+      // Ignore a failed lookup. If the topic was deleted, the reads report that.
       () => undefined,
     )
   }
@@ -301,10 +300,10 @@ export class TopicFollower {
 }
 
 function noLeader(partition: number): SynodError {
-  return new SynodError('no-leader', `This broker hears of no leader of partition ${partition}.`)
+  return new SynodError('no-leader', `This broker knows no leader of partition ${partition}.`)
 }
 
-/** What of the batches is new at this place. A high watermark never falls inside a batch, so an end needs no cutting. */
+/** The records at or after the cursor. A high watermark is never inside a batch, so the last batch is used whole. */
 function chunkFrom(cursor: ReadCursor, batches: readonly CommittedBatch[]): Chunk | undefined {
   let nextOffset = cursor.nextOffset
   let byteLength = 0
@@ -313,7 +312,7 @@ function chunkFrom(cursor: ReadCursor, batches: readonly CommittedBatch[]): Chun
     const batchEnd = batch.baseOffset + batch.recordCount
     if (batchEnd <= nextOffset) continue
     if (batch.baseOffset >= cursor.endOffset) break
-    invariant(batch.baseOffset <= nextOffset, 'A read goes on where the last one ended.', nextOffset)
+    invariant(batch.baseOffset <= nextOffset, 'A read continues where the last one ended.', nextOffset)
     wanted.push(batch)
     nextOffset = batchEnd
     byteLength += batch.byteLength

@@ -6,14 +6,14 @@ import type { StartPlan } from './start-position.ts'
 import type { Timers } from '../../time/clock.ts'
 import { retryFor } from './retry.ts'
 
-/** As long as a write waits for a leader; then the client is told and may ask another broker. */
-const PATIENCE_MS = 1_500
-/** Partitions asked at the same time: a topic may have a thousand. */
-const ASKED_AT_ONCE_MAX = 32
+/** As long as a write waits for a leader. After that, the client gets an error and can try another broker. */
+const RETRY_FOR_MS = 1_500
+/** Limits concurrent lookups, because a topic can have a thousand partitions. */
+const CONCURRENT_LOOKUPS_MAX = 32
 
 /**
- * The next offset of each partition in the plan. Done before the answer begins, so that 'latest' means a moment before
- * the client knows that it is subscribed, and a start that is gone gets a status of its own.
+ * Resolves each start position to an offset. This happens before the response begins, so that 'latest' is fixed before
+ * the client sees that it is subscribed, and an invalid start gets its own HTTP status.
  * Errors: 'offset-trimmed', 'offset-out-of-range', 'topic-deleted', 'no-leader', 'replica-behind'.
  */
 export async function resolvePlan(
@@ -30,17 +30,17 @@ export async function resolvePlan(
       const [partition, position] = next
       starts.set(
         partition,
-        await retryFor(PATIENCE_MS, timers, () =>
+        await retryFor(RETRY_FOR_MS, timers, () =>
           startOf(log, topic, [partition, position], freshnessOf(partition)),
         ),
       )
     }
   }
-  await Promise.all(Array.from({ length: Math.min(ASKED_AT_ONCE_MAX, waiting.length) }, worker))
+  await Promise.all(Array.from({ length: Math.min(CONCURRENT_LOOKUPS_MAX, waiting.length) }, worker))
   return starts
 }
 
-/** An offset is tried out by reading there, which is what tells that it is trimmed or was never given. */
+/** Validates an explicit offset by reading it, which fails if it is trimmed or out of range. */
 async function startOf(
   log: Log,
   topic: Topic,
@@ -71,7 +71,7 @@ export async function resolveCursor(
 ): Promise<{ readonly starts: ReadonlyMap<number, number>; readonly lostCount: number }> {
   const starts = new Map<number, number>()
   let lostCount = 0
-  // Most often nothing is lost, and all partitions are asked together; then it is one after the other.
+  // Usually nothing is trimmed, so try all partitions together first.
   try {
     return { starts: await resolvePlan(log, topic, plan, timers, freshnessOf), lostCount }
   } catch (error) {
@@ -92,7 +92,7 @@ export async function resolveCursor(
   return { starts, lostCount }
 }
 
-/** The first offset that is still there, if that is what the error says. */
+/** The log start that an 'offset-trimmed' error reports, or undefined for any other error. */
 export function trimmedTo(error: unknown): number | undefined {
   if (!(error instanceof SynodError) || error.code !== 'offset-trimmed') return undefined
   const logStart = error.facts['logStart']

@@ -1,20 +1,20 @@
 import { isTransient } from '../../errors.ts'
 import { sleep, type Timers } from '../../time/clock.ts'
 
-/** So long a subscriber of whose partitions none can be read waits for it here; another broker may do better. */
+/** A subscription fails if none of its partitions is readable for this long. The client can then try another broker. */
 export const UNREADABLE_MS_MAX = 30_000
 
 const RETRY_FIRST_MS = 100
 const RETRY_MS_MAX = 2_000
 
-/** The pause after the n-th failure in a row, from 1: 100 ms, doubled up to 2 s. */
+/** Exponential backoff. `failures` counts consecutive failures, from 1. */
 export function retryDelayMs(failures: number): number {
   return Math.min(RETRY_MS_MAX, RETRY_FIRST_MS * 2 ** Math.min(failures - 1, 10))
 }
 
-/** Tries again through passing errors until `patienceMs` is over; then the last error stands. */
-export async function retryFor<T>(patienceMs: number, timers: Timers, attempt: () => Promise<T>): Promise<T> {
-  const giveUpAtMs = timers.nowMs() + patienceMs
+/** Retries a read after transient errors for up to `retryForMs`, then throws the last error. */
+export async function retryFor<T>(retryForMs: number, timers: Timers, attempt: () => Promise<T>): Promise<T> {
+  const giveUpAtMs = timers.nowMs() + retryForMs
   for (let failures = 1; ; failures++) {
     try {
       return await attempt()

@@ -5,14 +5,13 @@ import type { Topic } from '../../types/topic.ts'
 import type { Freshness, Log, ReadResult } from '../ports.ts'
 
 /** Partitions that are read at the same time for one page. */
-const READ_AT_ONCE_MAX = 8
+const CONCURRENT_READS_MAX = 8
 
-export interface TurnReads {
+export interface RoundRobinReads {
   readonly topic: Topic
   /** The next offset of each partition. */
-  readonly places: ReadonlyMap<number, number>
-  /** The partition that comes first. */
-  readonly turn: number
+  readonly positions: ReadonlyMap<number, number>
+  readonly firstPartition: number
   readonly freshnessOf: (partition: number) => Freshness | undefined
 }
 
@@ -23,22 +22,22 @@ export interface PartitionResult {
 }
 
 /**
- * Reads each partition once, from its place, beginning with the one whose turn it is; a few are read ahead together, so
- * `bounds` is asked before each round what there is still room for. Errors: those of the log.
+ * Reads each partition once, starting with `firstPartition`. A few partitions are read concurrently. Before each such
+ * group, `bounds` returns the space left in the page. Errors: those of `Log.read`.
  */
-export async function* readInTurns(
+export async function* readRoundRobin(
   log: Log,
-  { topic, places, turn, freshnessOf }: TurnReads,
+  { topic, positions, firstPartition, freshnessOf }: RoundRobinReads,
   bounds: () => { readonly recordsMax: number; readonly bytesMax: number },
 ): AsyncGenerator<PartitionResult> {
-  const inOrder = [...places].sort(([left], [right]) => left - right)
+  const inOrder = [...positions].sort(([left], [right]) => left - right)
   const first = Math.max(
     0,
-    inOrder.findIndex(([partition]) => partition >= turn),
+    inOrder.findIndex(([partition]) => partition >= firstPartition),
   )
   const round = [...inOrder.slice(first), ...inOrder.slice(0, first)]
-  for (let at = 0; at < round.length; at += READ_AT_ONCE_MAX) {
-    const group = round.slice(at, at + READ_AT_ONCE_MAX)
+  for (let at = 0; at < round.length; at += CONCURRENT_READS_MAX) {
+    const group = round.slice(at, at + CONCURRENT_READS_MAX)
     const { recordsMax, bytesMax } = bounds()
     const share = { recordsMax, bytesMax: Math.ceil(bytesMax / group.length) }
     const reads = group.map(([partition, fromOffset]) =>
@@ -59,21 +58,18 @@ export async function* readInTurns(
   }
 }
 
-/**
- * Resolves when some partition has a record beyond its place, or when the time is over; also when a wait fails, since the
- * read that follows says why.
- */
+/** Resolves when any partition has a new record, or on timeout. Ignores errors, because the next read reports them. */
 export async function awaitAny(
   log: Log,
-  { topic, places }: Pick<TurnReads, 'topic' | 'places'>,
+  { topic, positions }: Pick<RoundRobinReads, 'topic' | 'positions'>,
   wait: { readonly waitMs: number; readonly signal: AbortSignal },
 ): Promise<void> {
-  invariant(wait.waitMs > 0, 'Whoever waits has time.')
+  invariant(wait.waitMs > 0, 'The wait time is positive.')
   const over = new AbortController()
   const signal = AbortSignal.any([over.signal, wait.signal])
-  // A topic may have a thousand partitions, and each one's wait listens here.
+  // Each partition's read listens to this signal, and there can be a thousand.
   setMaxListeners(0, signal)
-  const waits = [...places].map(([partition, fromOffset]) =>
+  const waits = [...positions].map(([partition, fromOffset]) =>
     log.read({ topic, partition, fromOffset, recordsMax: 1, bytesMax: 1, waitMs: wait.waitMs, signal }).then(
       () => undefined,
       () => undefined,

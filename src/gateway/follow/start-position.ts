@@ -11,7 +11,7 @@ export interface FromContext {
   readonly topic: Pick<Topic, 'id' | 'name'>
   /** The partitions that are read, not necessarily all of the topic. */
   readonly partitions: readonly number[]
-  /** What no `from` at all means: pages begin at the earliest record, streams at the latest. */
+  /** The default for `from`. Pages begin at the earliest record, streams at the latest. */
   readonly fallback: 'earliest' | 'latest'
 }
 
@@ -25,18 +25,17 @@ const OFFSET = /^(?:0|[1-9][0-9]{0,15})$/
 const TIME = /^(\d{4})-(\d{2})-(\d{2})[Tt](\d{2}):(\d{2}):(\d{2})(?:\.(\d{1,9}))?([Zz]|[+ -]\d{2}:\d{2})$/
 
 /**
- * Reads the `from` of a query. Throws 'invalid-offset' with a hint that lists the forms; nothing is guessed, because a
- * reader that starts at another place than it named would skip or repeat records in silence. Errors of cursors:
- * 'invalid-cursor', and 'topic-deleted' for one of another topic.
+ * Parses the `from` parameter strictly, because a guessed position would silently skip or repeat records.
+ * Errors: 'invalid-offset', 'invalid-cursor', and 'topic-deleted' for a cursor of another topic.
  */
 export function parseFrom(text: string | undefined, context: FromContext): StartPlan {
   invariant(context.partitions.length > 0, 'A topic has at least one partition.')
   const word = text ?? context.fallback
   if (word === 'earliest' || word === 'latest') return everywhere(context, { kind: word })
   if (word.startsWith('time:')) return everywhere(context, { kind: 'time', timeMs: parseTime(word) })
-  if (word.startsWith(CURSOR_PREFIX)) return cursorPlaces(word.slice(CURSOR_PREFIX.length), context)
+  if (word.startsWith(CURSOR_PREFIX)) return cursorPositions(word.slice(CURSOR_PREFIX.length), context)
   if (word.startsWith('-')) return everywhere(context, { kind: 'last', count: parseCount(word) })
-  if (word.includes('@')) return parsePlaces(word, context)
+  if (word.includes('@')) return parsePositions(word, context)
   return parseSingleOffset(word, context)
 }
 
@@ -46,7 +45,7 @@ function everywhere(context: FromContext, position: StartPosition): StartPlan {
 
 function parseSingleOffset(word: string, context: FromContext): StartPlan {
   const offset = wholeNumber(word)
-  if (offset === undefined) throw invalid(`'${shown(word)}' is no start position.`)
+  if (offset === undefined) throw invalid(`'${shown(word)}' is not a valid start position.`)
   if (context.partitions.length > 1) {
     throw invalid(
       `The offset ${offset} does not say which of ${context.partitions.length} partitions is meant.`,
@@ -55,20 +54,20 @@ function parseSingleOffset(word: string, context: FromContext): StartPlan {
   return everywhere(context, { kind: 'offset', offset })
 }
 
-function parsePlaces(word: string, context: FromContext): StartPlan {
+function parsePositions(word: string, context: FromContext): StartPlan {
   const plan = new Map<number, StartPosition>(
     context.partitions.map((partition) => [partition, { kind: 'earliest' }]),
   )
   const named = new Set<number>()
-  for (const place of word.split(',')) {
-    const [left = '', right = '', ...more] = place.split('@')
+  for (const position of word.split(',')) {
+    const [left = '', right = '', ...more] = position.split('@')
     const partition = wholeNumber(left)
     const offset = wholeNumber(right)
     if (partition === undefined || offset === undefined || more.length > 0) {
-      throw invalid(`'${shown(place)}' is not partition@offset.`)
+      throw invalid(`'${shown(position)}' is not partition@offset.`)
     }
     if (!plan.has(partition))
-      throw invalid(`Partition ${partition} of '${shown(place)}' is not among those read.`)
+      throw invalid(`Partition ${partition} of '${shown(position)}' is not among those read.`)
     if (named.has(partition)) throw invalid(`Partition ${partition} is named twice.`)
     named.add(partition)
     plan.set(partition, { kind: 'offset', offset })
@@ -77,20 +76,24 @@ function parsePlaces(word: string, context: FromContext): StartPlan {
 }
 
 /**
- * A cursor of the whole topic has a place for any reader of it: what was added since it was made is new as a whole. One of
- * single partitions has none for the others, and any that were chosen here would repeat records or leave some out.
+ * A cursor of the whole topic lacks only partitions that were added later, so these start at 0. For any other cursor, a
+ * missing partition is an error: no position would be safe.
  */
-function cursorPlaces(text: string, { topic, partitions }: FromContext): StartPlan {
+function cursorPositions(text: string, { topic, partitions }: FromContext): StartPlan {
   const cursor = decodeCursor(text)
   if (cursor.topicId !== topic.id)
-    throw new SynodError('topic-deleted', `The cursor is of another topic than the '${topic.name}' of now.`, {
-      hint: 'Its topic was deleted, or has another name. Read this one with from=earliest.',
-    })
+    throw new SynodError(
+      'topic-deleted',
+      `The cursor does not belong to the current topic '${topic.name}'.`,
+      {
+        hint: 'Its topic was deleted, or has another name. Read this one with from=earliest.',
+      },
+    )
   return new Map(
     partitions.map((partition) => {
-      const offset = cursor.places.get(partition)
+      const offset = cursor.positions.get(partition)
       if (offset === undefined && !cursor.isWholeTopic)
-        throw invalidCursor(`The cursor has no place in partition ${partition}.`)
+        throw invalidCursor(`The cursor has no position for partition ${partition}.`)
       return [partition, { kind: 'offset', offset: offset ?? 0 }]
     }),
   )
@@ -98,15 +101,16 @@ function cursorPlaces(text: string, { topic, partitions }: FromContext): StartPl
 
 function parseCount(word: string): number {
   const count = wholeNumber(word.slice(1))
-  if (count === undefined || count === 0) throw invalid(`'${shown(word)}' is not -N with N from 1.`)
+  if (count === undefined || count === 0)
+    throw invalid(`'${shown(word)}' is not a negative integer, such as -10.`)
   return count
 }
 
-/** Epoch milliseconds, rounded up: records carry whole milliseconds, and 'at or after' must not let an earlier one in. */
+/** Rounds up to whole epoch milliseconds, so that 'at or after' never includes an earlier record. */
 function parseTime(word: string): number {
   const match = TIME.exec(word.slice('time:'.length))
   const timeMs = match === null ? Number.NaN : fromParts(match)
-  if (Number.isNaN(timeMs)) throw invalid(`'${shown(word)}' is not time: and an RFC 3339 time.`)
+  if (Number.isNaN(timeMs)) throw invalid(`'${shown(word)}' does not contain an RFC 3339 time.`)
   return timeMs
 }
 
@@ -123,7 +127,7 @@ function fromParts(match: RegExpExecArray): number {
   const date = new Date(0)
   date.setUTCFullYear(year, month - 1, day)
   date.setUTCHours(hour, minute, second, 0)
-  // Date wraps the 30th of February into March; a day that does not exist is refused.
+  // Date rolls February 30 over into March. Reject such days.
   if (date.getUTCMonth() !== month - 1 || date.getUTCDate() !== day) return Number.NaN
   const zoneMinutes = zoneOffsetMinutes(match[8] ?? 'Z')
   const fraction = (match[7] ?? '').padEnd(9, '0')
@@ -131,7 +135,7 @@ function fromParts(match: RegExpExecArray): number {
   return date.getTime() - zoneMinutes * 60_000 + Number(fraction.slice(0, 3)) + roundUp
 }
 
-/** A '+' that nobody percent-encoded arrives as a space. */
+/** A '+' that was not percent-encoded arrives as a space. */
 function zoneOffsetMinutes(zone: string): number {
   if (zone === 'Z' || zone === 'z') return 0
   const hours = Number(zone.slice(1, 3))

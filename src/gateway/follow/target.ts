@@ -5,21 +5,20 @@ import type { Topics } from '../ports.ts'
 import { decodeCursor, type Cursor } from './cursor.ts'
 import { CURSOR_PREFIX, parseFrom, type StartPlan } from './start-position.ts'
 
-/** What a page, a stream or a subscription reads. */
+/** The source of a page, a stream or a subscription. */
 export interface ReadTarget {
   readonly topic: Topic
   readonly plan: StartPlan
-  /** No partition was named, so those that are added later belong to it too. */
+  /** True if the request named no partition. Partitions that are added later are then read too. */
   readonly isWholeTopic: boolean
-  /** The partition that a page serves first, as the cursor has it. */
-  readonly turn: number
+  /** See `Cursor.firstPartition`. */
+  readonly firstPartition: number
 }
 
 export interface TargetRequest {
   readonly topicName: string
-  /** The one partition that is read, as the address has it; undefined: all of them. */
+  /** A single partition, as written in the URL. Without it and `partitions`, all partitions are read. */
   readonly partition: string | undefined
-  /** Several of them, by number. */
   readonly partitions?: readonly number[] | undefined
   readonly from: string | undefined
   readonly fallback: 'earliest' | 'latest'
@@ -27,7 +26,7 @@ export interface TargetRequest {
   readonly host: string
 }
 
-/** Finds the topic and what `partition` and `from` mean in it. Errors: 'topic-not-found', 'partition-not-found', those of `parseFrom`. */
+/** Errors: 'topic-not-found', 'partition-not-found', and those of `parseFrom`. */
 export async function findTarget(topics: Topics, request: TargetRequest): Promise<ReadTarget> {
   checkTopicName(request.topicName)
   const topic = await findFor(topics, request)
@@ -38,20 +37,26 @@ export async function findTarget(topics: Topics, request: TargetRequest): Promis
       : [findPartition(topic, request.partition)]
   const partitions = named ?? topic.partitions.map(({ partition }) => partition)
   const plan = parseFrom(request.from, { topic, partitions, fallback: request.fallback })
-  const turn = cursorOf(request)?.turn ?? 0
-  return { topic, plan, isWholeTopic: named === undefined, turn: turn < topic.partitions.length ? turn : 0 }
+  const firstPartition = cursorOf(request)?.firstPartition ?? 0
+  return {
+    topic,
+    plan,
+    isWholeTopic: named === undefined,
+    firstPartition: firstPartition < topic.partitions.length ? firstPartition : 0,
+  }
 }
 
 /**
- * A cursor that comes from another broker may know of a topic, or of partitions, that this one has not heard of yet: then the
- * controller is asked, before a place is taken for gone or for a new one.
+ * A cursor from another broker may refer to a topic id or partitions that this broker has not learned yet. In that
+ * case, ask the controller before interpreting the cursor.
  */
 async function findFor(topics: Topics, request: TargetRequest): Promise<Topic | undefined> {
   const { topicName } = request
   const topic = await topics.find(topicName)
   const cursor = cursorOf(request)
   if (topic === undefined || cursor === undefined) return topic
-  const isKnown = cursor.topicId === topic.id && Math.max(...cursor.places.keys()) < topic.partitions.length
+  const isKnown =
+    cursor.topicId === topic.id && Math.max(...cursor.positions.keys()) < topic.partitions.length
   return isKnown ? topic : topics.find(topicName, { linearizable: true })
 }
 

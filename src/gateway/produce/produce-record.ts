@@ -5,12 +5,12 @@ import { redirected, sendProduced } from '../server/response.ts'
 import {
   append,
   checkSize,
-  mayReach,
-  placeOf,
+  possiblePartitions,
+  choosePartition,
   producedHeaders,
   receiptJson,
   recordBytesMax,
-  termsOf,
+  parseAppendOptions,
 } from '../records/append.ts'
 import type { ProduceInput } from '../records/append.ts'
 import type { RequestContext } from '../server/context.ts'
@@ -26,16 +26,23 @@ export async function produceRecord(
   const { query, body, parts } = input
   const draft = draftFromRequest(request, body, query.get('key'))
   const named = wholeNumber(query, 'partition', { min: 0, max: 99_999 })
-  const terms = termsOf(request, context.search, input)
+  const appendOptions = parseAppendOptions(request, context.search, input)
   const topic = await parts.creator.findOrCreate(context, context.params[0] ?? '')
-  checkSize(draft, { bytesMax: recordBytesMax(context, topic), place: '' })
+  checkSize(draft, { bytesMax: recordBytesMax(context, topic), pointer: '' })
   const placed = { draft, partition: named }
-  if (redirected(response, context, { query, topic, partitions: mayReach([placed], topic, terms) })) return
-  const partition = placeOf(placed, topic, terms, () => parts.turns.next(topic))
-  const receipt = await append(context, topic, terms, { partition, drafts: [draft] })
+  if (
+    redirected(response, context, {
+      query,
+      topic,
+      partitions: possiblePartitions([placed], topic, appendOptions),
+    })
+  )
+    return
+  const partition = choosePartition(placed, topic, appendOptions, () => parts.sticky.next(topic))
+  const receipt = await append(context, topic, appendOptions, { partition, drafts: [draft] })
   sendProduced(response, context, {
     status: receipt.duplicate ? 200 : 201,
-    headers: producedHeaders([receipt], terms),
+    headers: producedHeaders([receipt], appendOptions),
     body: receiptJson(topic, partition, { receipt, index: 0, draft }),
   })
 }

@@ -114,26 +114,26 @@ function firstEvent({ reset, starts }: EventsStart, cursor: string): string {
 /** Encodes records as events, and tracks the cursor. */
 class Events {
   readonly #target: ReadTarget
-  readonly #places: Map<number, number>
+  readonly #positions: Map<number, number>
 
   constructor(target: ReadTarget, starts: ReadonlyMap<number, number>) {
     this.#target = target
-    this.#places = new Map(starts)
+    this.#positions = new Map(starts)
   }
 
   get cursor(): string {
     const { topic, isWholeTopic } = this.#target
-    return encodeCursor({ topicId: topic.id, isWholeTopic, places: this.#places, turn: 0 })
+    return encodeCursor({ topicId: topic.id, isWholeTopic, positions: this.#positions, firstPartition: 0 })
   }
 
   *of({ partition, batches, fromOffset }: Chunk): Generator<string> {
     // The cursor must have no gaps: new partitions below this one start at offset 0.
-    for (let added = this.#places.size; this.#target.isWholeTopic && added < partition; added++)
-      this.#places.set(added, 0)
+    for (let added = this.#positions.size; this.#target.isWholeTopic && added < partition; added++)
+      this.#positions.set(added, 0)
     for (const batch of batches) {
       for (const record of batch.records) {
         if (record.offset < fromOffset) continue
-        this.#places.set(partition, record.offset + 1)
+        this.#positions.set(partition, record.offset + 1)
         yield `id: ${this.cursor}\ndata: ${recordJson(this.#target.topic.name, partition, record)}\n\n`
       }
     }

@@ -5,7 +5,7 @@ import { invariant } from '../../types/invariant.ts'
 import type { StoredRecord } from '../../types/record.ts'
 import type { Topic } from '../../types/topic.ts'
 import { encodeCursor } from '../follow/cursor.ts'
-import { READER_TURNS } from '../follow/fair-scheduler.ts'
+import { READER_SCHEDULER } from '../follow/fair-scheduler.ts'
 import { freshnessOf, type FreshnessOf } from '../follow/read-level.ts'
 import { CURSOR_PREFIX, parseFrom } from '../follow/start-position.ts'
 import { findTarget, type ReadTarget } from '../follow/target.ts'
@@ -85,7 +85,7 @@ export async function encode<Encoded>(
   const byteCount = bytesOf(result)
   takeBytes(context.responses, byteCount)
   try {
-    await READER_TURNS.enter(byteCount)
+    await READER_SCHEDULER.enter(byteCount)
     return page()
   } finally {
     context.responses.give(byteCount)
@@ -153,8 +153,8 @@ function pageOf(
   const isWhole = page.hasAllRecords || (nextOffset === untilOffset && nextOffset > fromOffset)
   const isImmutable = range.isFixed && isWhole
   const upToDate = nextOffset >= (isImmutable ? untilOffset : Math.min(untilOffset, result.highWatermark))
-  const places = new Map([[partition, nextOffset]])
-  const cursor = encodeCursor({ topicId: topic.id, isWholeTopic: false, places, turn: 0 })
+  const positions = new Map([[partition, nextOffset]])
+  const cursor = encodeCursor({ topicId: topic.id, isWholeTopic: false, positions, firstPartition: 0 })
   const live = `"highWatermark":${result.highWatermark},"logStart":${result.logStart},`
   return {
     body:

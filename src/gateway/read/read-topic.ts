@@ -5,7 +5,12 @@ import { SYSTEM_CLOCK } from '../../time/clock.ts'
 import { encodeCursor } from '../follow/cursor.ts'
 import { freshnessOf, type FreshnessOf } from '../follow/read-level.ts'
 import { resolvePlan } from '../follow/resolve-plan.ts'
-import { awaitAny, readInTurns, type PartitionResult, type TurnReads } from '../follow/round-robin-reads.ts'
+import {
+  awaitAny,
+  readRoundRobin,
+  type PartitionResult,
+  type RoundRobinReads,
+} from '../follow/round-robin-reads.ts'
 import { CURSOR_PREFIX } from '../follow/start-position.ts'
 import { findTarget, type ReadTarget } from '../follow/target.ts'
 import { recordJson } from '../records/record-json.ts'
@@ -36,8 +41,13 @@ export async function readTopic(
   })
   if (redirected(response, context, { query, topic: target.topic, partitions: target.plan.keys() })) return
   const wanted = freshnessOf(request, query)
-  const places = await placesOf(context, target, wanted)
-  const reads: TurnReads = { topic: target.topic, places, turn: target.turn, freshnessOf: wanted }
+  const positions = await placesOf(context, target, wanted)
+  const reads: RoundRobinReads = {
+    topic: target.topic,
+    positions,
+    firstPartition: target.firstPartition,
+    freshnessOf: wanted,
+  }
   let page = await fill(context, reads, bounds)
   if (page.isEmpty && waitMs > 0) {
     await awaitAny(log, reads, { waitMs, signal: disconnectSignal(response, context.closing) })
@@ -76,27 +86,27 @@ async function placesOf(
 
 async function fill(
   context: RequestContext,
-  reads: TurnReads,
+  reads: RoundRobinReads,
   bounds: PageBounds,
 ): Promise<{ readonly body: string; readonly isEmpty: boolean }> {
   const { topic } = reads
   const page = new PageLines(bounds)
-  const places = new Map(reads.places)
-  let { turn } = reads
+  const positions = new Map(reads.positions)
+  let { firstPartition } = reads
   let upToDate = true
   const room = () => ({ recordsMax: page.recordsLeft, bytesMax: page.bytesLeft })
-  for await (const read of readInTurns(context.ports.log, reads, room)) {
+  for await (const read of readRoundRobin(context.ports.log, reads, room)) {
     const nextOffset = await encode(context, read.result, () => take(page, topic.name, read))
-    places.set(read.partition, nextOffset)
+    positions.set(read.partition, nextOffset)
     upToDate &&= nextOffset >= read.result.highWatermark
     if (!page.isFull) continue
     // A partition whose first record did not fit goes first on the next page. Otherwise it could starve.
     const isServed = nextOffset > read.fromOffset
-    turn = isServed ? (read.partition + 1) % topic.partitions.length : read.partition
-    upToDate &&= places.size === 1
+    firstPartition = isServed ? (read.partition + 1) % topic.partitions.length : read.partition
+    upToDate &&= positions.size === 1
     break
   }
-  const cursor = encodeCursor({ topicId: topic.id, isWholeTopic: true, places, turn })
+  const cursor = encodeCursor({ topicId: topic.id, isWholeTopic: true, positions, firstPartition })
   const body = `{"records":[${page.lines.join(',')}],"upToDate":${upToDate},"cursor":"${cursor}"}`
   return { body, isEmpty: page.lines.length === 0 }
 }

@@ -3,7 +3,7 @@ import type { ServerResponse } from 'node:http'
 import { SynodError } from '../../errors.ts'
 import type { Timers } from '../../time/clock.ts'
 import { Ticker } from '../../time/ticker.ts'
-import { READER_TURNS } from '../follow/fair-scheduler.ts'
+import { READER_SCHEDULER } from '../follow/fair-scheduler.ts'
 import type { Chunk, TopicFollower } from '../follow/follow.ts'
 import { draining, toProblem, type Problem } from '../problem.ts'
 import type { RequestContext } from '../server/context.ts'
@@ -50,7 +50,7 @@ export async function streamRecords(
   try {
     for (let chunk = await follower.next(); chunk !== undefined; chunk = await follower.next()) {
       const readAtMs = performance.now()
-      const turn = READER_TURNS.enter(chunk.byteLength)
+      const turn = READER_SCHEDULER.enter(chunk.byteLength)
       if (turn !== undefined) await turn
       if (response.destroyed) break
       await write(response, options.pieces(chunk))

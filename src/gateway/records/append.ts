@@ -10,47 +10,46 @@ import type { Admission } from '../server/byte-budget.ts'
 import { choice, type Query } from '../server/request.ts'
 import type { RequestContext } from '../server/context.ts'
 import { expectedOffsetOf, idempotencyOf, placementKey } from './idempotency.ts'
-import type { PartitionTurns } from './partition-choice.ts'
+import type { StickyPartitioner } from './partition-choice.ts'
 import { namedPartition, partitionOfKey } from './partition-choice.ts'
 import { draftBytes } from './record-draft.ts'
 import type { TopicCreator } from './topic-lookup.ts'
 
-/** What the produce calls share over all requests. */
+/** State that all produce requests share. */
 export interface ProduceParts {
   readonly creator: TopicCreator
-  readonly turns: PartitionTurns
+  readonly sticky: StickyPartitioner
   readonly admission: Admission
 }
 
-/** What a produce call is given once its body is there. */
 export interface ProduceInput {
   readonly query: Query
   readonly body: Buffer
   readonly parts: ProduceParts
 }
 
-/** What holds for all records of one request. */
-export interface Terms {
+/** Options that apply to all records of one request. */
+export interface AppendOptions {
   readonly idempotency: Idempotency | undefined
   readonly expectedOffset: number | undefined
   readonly acks: 'majority' | 'all'
 }
 
-/** A record, and the partition that it names, if any. */
+/** A record and its explicit partition, if it has one. */
 export interface PlacedDraft {
   readonly draft: RecordDraft
   readonly partition: number | undefined
 }
 
-/** The gateway gives up so much later than the log should have. */
+/** How long the gateway waits beyond the log's own timeout. */
 const DEADLINE_GRACE_MS = 1_000
 
 /** Errors: 'invalid-parameter'. */
-export function termsOf(
+export function parseAppendOptions(
   request: IncomingMessage,
   search: string,
   { query, body }: Pick<ProduceInput, 'query' | 'body'>,
-): Terms {
+): AppendOptions {
   return {
     acks: choice(query, 'acks', ['majority', 'all']) ?? 'majority',
     idempotency: idempotencyOf(request, search, body),
@@ -59,44 +58,54 @@ export function termsOf(
 }
 
 /**
- * The partition of a record: the one it names, else where its key leads, else where the request's idempotency fields
- * lead, so that a retry finds the first try; else the turn. Errors: 'partition-not-found', 'invalid-parameter'.
+ * Uses the first that exists: the explicit partition, the record's key, the request's idempotency key or producer id
+ * (so that a retry reaches the same partition), `fallback`. Errors: 'partition-not-found', 'invalid-parameter'.
  */
-export function placeOf(
+export function choosePartition(
   { draft, partition }: PlacedDraft,
   topic: Topic,
-  terms: Terms,
-  turn: () => number,
+  appendOptions: AppendOptions,
+  fallback: () => number,
 ): number {
   if (partition !== undefined) return namedPartition(topic, partition)
-  const key = draft.key ?? placementKey(terms.idempotency)
+  const key = draft.key ?? placementKey(appendOptions.idempotency)
   if (key !== undefined) return partitionOfKey(topic, key)
-  if (terms.expectedOffset !== undefined && topic.partitions.length > 1)
-    throw new SynodError('invalid-parameter', 'Expected-Offset is about one partition, and none is named.', {
-      hint: 'Name the partition, or give the record a key.',
-    })
-  return turn()
+  if (appendOptions.expectedOffset !== undefined && topic.partitions.length > 1)
+    throw new SynodError(
+      'invalid-parameter',
+      'Expected-Offset applies to one partition, but the request names none.',
+      {
+        hint: 'Name the partition, or give the record a key.',
+      },
+    )
+  return fallback()
 }
 
 /**
- * Where records may go, as far as they say it themselves: a turn may lead to any partition. Nothing is found out before
- * somebody asks for the first one. Errors: as `placeOf`.
+ * The partitions that the records may go to. Lazy, because only requests that allow a redirect need them. Errors: as
+ * `choosePartition`.
  */
-export function* mayReach(placed: readonly PlacedDraft[], topic: Topic, terms: Terms): Iterable<number> {
-  const isTurn = ({ draft, partition }: PlacedDraft) =>
-    partition === undefined && draft.key === undefined && placementKey(terms.idempotency) === undefined
-  if (placed.some(isTurn)) yield* topic.partitions.keys()
-  else yield* new Set(placed.map((record) => placeOf(record, topic, terms, () => 0)))
+export function* possiblePartitions(
+  placed: readonly PlacedDraft[],
+  topic: Topic,
+  appendOptions: AppendOptions,
+): Iterable<number> {
+  const needsFallback = ({ draft, partition }: PlacedDraft) =>
+    partition === undefined &&
+    draft.key === undefined &&
+    placementKey(appendOptions.idempotency) === undefined
+  if (placed.some(needsFallback)) yield* topic.partitions.keys()
+  else yield* new Set(placed.map((record) => choosePartition(record, topic, appendOptions, () => 0)))
 }
 
-/** Errors: 'record-too-large'. `place` says which record of a batch it is. */
+/** `pointer` identifies the record within a batch. Errors: 'record-too-large'. */
 export function checkSize(
   draft: RecordDraft,
-  limits: { readonly bytesMax: number; readonly place: string },
+  limits: { readonly bytesMax: number; readonly pointer: string },
 ): void {
   const byteCount = draftBytes(draft)
   if (byteCount <= limits.bytesMax) return
-  throw new SynodError('record-too-large', `The record${limits.place} has ${byteCount} bytes.`, {
+  throw new SynodError('record-too-large', `The record${limits.pointer} has ${byteCount} bytes.`, {
     hint: `A record of this topic has at most ${limits.bytesMax} bytes: split it, or raise recordBytesMax with PATCH.`,
     facts: { recordBytesMax: limits.bytesMax },
   })
@@ -107,13 +116,12 @@ export function recordBytesMax(context: RequestContext, topic: Topic): number {
 }
 
 /**
- * Appends one partition's part. The log answers within `produceTimeoutMs`; should it not, the request ends all the same,
- * and nobody knows whether the records were stored. Errors: as `Log.append`.
+ * Appends records to one partition. Errors: as `Log.append`, and 'outcome-unknown' if the log misses its own timeout.
  */
 export function append(
   context: RequestContext,
   topic: Topic,
-  terms: Terms,
+  appendOptions: AppendOptions,
   part: { readonly partition: number; readonly drafts: readonly RecordDraft[] },
 ): Promise<AppendReceipt> {
   return new Promise((resolve, reject) => {
@@ -122,11 +130,11 @@ export function append(
       reject(
         new SynodError(
           'outcome-unknown',
-          `Partition ${part.partition} did not answer within ${timeoutMs} ms.`,
+          `Partition ${part.partition} did not respond within ${timeoutMs} ms.`,
         ),
       )
     }, timeoutMs)
-    // A broker that has stopped does not stay for it.
+    // The timer must not keep a stopped broker's process alive.
     timer.unref()
     const startedAtMs = performance.now()
     const settle =
@@ -136,14 +144,13 @@ export function append(
         context.options.stages.append(performance.now() - startedAtMs)
         pass(value)
       }
-    const { idempotency, expectedOffset, acks } = terms
+    const { idempotency, expectedOffset, acks } = appendOptions
     context.ports.log
       .append({ topic, partition: part.partition, records: part.drafts, idempotency, expectedOffset, acks })
       .then(settle(resolve), settle(reject))
   })
 }
 
-/** What a receipt needs to know of an append. */
 export type StoredAt = Omit<AppendReceipt, 'leader'>
 
 /** The receipt of one record, as JSON. Topic names need no escaping. */
@@ -161,13 +168,16 @@ export function receiptJson(
   )
 }
 
-/** Synod-Leader if one broker leads all of it, and whether an idempotency key replayed it. */
-export function producedHeaders(receipts: readonly AppendReceipt[], terms: Terms): OutgoingHttpHeaders {
+/** Sets Synod-Leader if one broker leads all partitions involved, and Idempotency-Replayed if nothing was new. */
+export function producedHeaders(
+  receipts: readonly AppendReceipt[],
+  appendOptions: AppendOptions,
+): OutgoingHttpHeaders {
   const headers: OutgoingHttpHeaders = {}
   const leader = receipts[0]?.leader
   if (leader !== undefined && receipts.every((receipt) => receipt.leader === leader))
     headers['Synod-Leader'] = String(leader)
-  if (terms.idempotency?.kind === 'key' && receipts.every(({ duplicate }) => duplicate))
+  if (appendOptions.idempotency?.kind === 'key' && receipts.every(({ duplicate }) => duplicate))
     headers['Idempotency-Replayed'] = 'true'
   return headers
 }

@@ -19,8 +19,8 @@ const VALUE_FIELDS = ['value', 'text', 'base64'] as const
 const PARTITION_MAX = 99_999
 
 /**
- * Reads the body of a batch. A JSON `value` is cut out of the source, so that it is stored byte for byte: numbers beyond
- * 2^53, the order of members and their spacing stay as they were sent.
+ * Parses the body of a batch. A JSON `value` is sliced from the source and stored byte for byte, which preserves
+ * numbers beyond 2^53, member order and whitespace.
  * Errors: 'malformed-json', 'unknown-field', 'invalid-field', each with a pointer; 'batch-too-large'.
  */
 export function parseBatch(bytes: Buffer): PlacedDraft[] {
@@ -34,17 +34,18 @@ export function parseBatch(bytes: Buffer): PlacedDraft[] {
   return records.map((record: unknown, index) => placedDraft(record, `/records/${index}`, slices[index]))
 }
 
-/**
- * Reads parsed records without the fields of `VALUE_FIELDS`, whose values are elsewhere: each is a tombstone here. Errors: as
- * `parseBatch`.
- */
-export function placeHeads(records: unknown): PlacedDraft[] {
+/** Validates records whose values are sent separately, and returns them as tombstones. Errors: as `parseBatch`. */
+export function parseRecordHeads(records: unknown): PlacedDraft[] {
   return checkedList(records).map((record, index) => placedDraft(record, `/records/${index}`, undefined))
 }
 
 function checkedList(records: unknown): readonly unknown[] {
   if (!Array.isArray(records))
-    throw invalid('/records', 'There is no array `records`.', 'Send {"records":[{"text":"hello"}]}.')
+    throw invalid(
+      '/records',
+      '`records` is missing or is not an array.',
+      'Send {"records":[{"text":"hello"}]}.',
+    )
   if (records.length === 0) throw invalid('/records', '`records` is empty.', 'Send 1 to 1,000 records.')
   if (records.length > BATCH_RECORDS_MAX)
     throw new SynodError('batch-too-large', `The batch has ${records.length} records.`, {
@@ -53,7 +54,7 @@ function checkedList(records: unknown): readonly unknown[] {
   return records
 }
 
-/** Reads one record, as a line of an ingest has it. Errors: as `parseBatch`. */
+/** Parses one line of an ingest. Errors: as `parseBatch`. */
 export function parseRecord(source: Buffer): PlacedDraft {
   const record = parseJson(source, RECORD_DEPTH, 'line')
   if (Array.isArray(record))
@@ -121,7 +122,7 @@ function timestampOf(record: JsonObject, pointer: string): number | undefined {
   if (timestampMs !== undefined) return timestampMs
   throw invalid(
     `${pointer}/timestamp`,
-    `'${text.slice(0, 40)}' is no RFC 3339 time from 1970 to 9999.`,
+    `'${text.slice(0, 40)}' is not an RFC 3339 time from 1970 to 9999.`,
     'Write it as 2026-01-31T12:00:00.000Z.',
   )
 }
@@ -132,7 +133,7 @@ function partitionOf(value: unknown, pointer: string): number | undefined {
     return value
   throw invalid(
     pointer,
-    `${JSON.stringify(value).slice(0, 40)} is not the number of a partition.`,
+    `${JSON.stringify(value).slice(0, 40)} is not a partition number.`,
     'Partitions are numbered from 0.',
   )
 }
@@ -144,7 +145,7 @@ function headersOf(value: unknown, pointer: string): [string, string][] {
   const given = Object.entries(value).filter(([, text]) => text !== null)
   const pairs = given.map(([name, text]): [string, string] => {
     if (typeof text !== 'string')
-      throw invalid(pointer, `The header '${name.slice(0, 128)}' is not a text.`, hint)
+      throw invalid(pointer, `The header '${name.slice(0, 128)}' is not a string.`, hint)
     return [name.toLowerCase(), text]
   })
   checkHeaders(pairs, (detail, why) => invalid(pointer, detail, why))
@@ -156,7 +157,7 @@ function optionalText(record: JsonObject, field: string, pointer: string): strin
   if (value === undefined || typeof value === 'string') return value
   throw invalid(
     `${pointer}/${field}`,
-    `'${field}' is not a text.`,
+    `'${field}' is not a string.`,
     `Write it as {"${field}":"…"}, or leave it out.`,
   )
 }
@@ -167,7 +168,7 @@ function isObject(value: unknown): value is JsonObject {
   return typeof value === 'object' && value !== null && !Array.isArray(value)
 }
 
-/** All names that are used as keys here are checked against a fixed list first, `__proto__` included. */
+/** Rejects every unknown name, including `__proto__`. */
 function checkFields(value: JsonObject, known: readonly string[], pointer: string): void {
   for (const name of Object.keys(value)) {
     if (known.includes(name)) continue

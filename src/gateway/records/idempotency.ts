@@ -10,8 +10,8 @@ const PRODUCER_ID = /^[\x21-\x7e]{1,64}$/
 const PRODUCER_HEADERS = ['producer-id', 'producer-epoch', 'producer-seq'] as const
 
 /**
- * The idempotency fields of a produce request. The fingerprint covers all that decides what is stored, so that another
- * request under the same key is noticed. Errors: 'invalid-parameter'.
+ * The fingerprint covers everything that determines the stored records, so reusing a key for a different request is
+ * detected. Fingerprints are stored in the log: do not change how they are computed. Errors: 'invalid-parameter'.
  */
 export function idempotencyOf(
   request: IncomingMessage,
@@ -25,12 +25,12 @@ export function idempotencyOf(
     throw invalid('The request has an Idempotency-Key and a Producer-Id.', 'Use one of the two.')
   if (given.length < PRODUCER_HEADERS.length)
     throw invalid(
-      `The request has ${given.join(', ')} alone.`,
+      `The request has only ${given.join(', ')}.`,
       'Send Producer-Id, Producer-Epoch and Producer-Seq together.',
     )
   const id = single(request, 'producer-id') ?? ''
   if (!PRODUCER_ID.test(id))
-    throw invalid(`'${id.slice(0, 80)}' is no Producer-Id.`, 'It is 1 to 64 visible ASCII characters.')
+    throw invalid(`'${id.slice(0, 80)}' is not a valid Producer-Id.`, 'Use 1 to 64 visible ASCII characters.')
   return {
     kind: 'producer',
     id,
@@ -39,15 +39,15 @@ export function idempotencyOf(
   }
 }
 
-/** By what a record without a key of its own finds its partition. */
+/** The text that is hashed for a record without a key. */
 export function placementKey(idempotency: Idempotency | undefined): string | undefined {
   if (idempotency === undefined) return undefined
   return idempotency.kind === 'key' ? idempotency.key : idempotency.id
 }
 
 /**
- * An ingest has no end whose SHA-256 its key could be held against. So the key becomes a producer, which numbers the lines of
- * each partition; the space keeps it apart from all ids that clients choose.
+ * An ingest may never end, so its body has no fingerprint. Instead its key becomes a producer id, and the lines of each
+ * partition get sequence numbers. Clients cannot choose the same id, because it contains a space.
  */
 export function ingestProducer(key: string): Idempotency {
   const id = `ingest ${createHash('sha256').update(key).digest('base64url')}`
@@ -57,8 +57,8 @@ export function ingestProducer(key: string): Idempotency {
 function keyed(request: IncomingMessage, key: string, search: string, body: Buffer): Idempotency {
   if (!KEY.test(key))
     throw invalid(
-      `'${key.slice(0, 80)}' is no Idempotency-Key.`,
-      'It is 1 to 255 visible ASCII characters, as a UUID.',
+      `'${key.slice(0, 80)}' is not a valid Idempotency-Key.`,
+      'Use 1 to 255 visible ASCII characters, such as a UUID.',
     )
   const hash = createHash('sha256').update(
     `${(request.url ?? '').split('?', 1)[0]}\n${withoutToolParameters(search)}\n`,
@@ -81,10 +81,9 @@ function count(request: IncomingMessage, name: string): number {
   const text = single(request, name) ?? ''
   const value = /^\d{1,16}$/.test(text) ? Number(text) : Number.NaN
   if (Number.isSafeInteger(value)) return value
-  throw invalid(`'${text.slice(0, 80)}' does not fit ${name}.`, 'It is a whole number from 0.')
+  throw invalid(`'${text.slice(0, 80)}' is not a valid ${name}.`, 'Use a non-negative integer.')
 }
 
-/** The number of Expected-Offset, or undefined. Errors: 'invalid-parameter'. */
 export function expectedOffsetOf(request: IncomingMessage): number | undefined {
   return request.headers['expected-offset'] === undefined ? undefined : count(request, 'expected-offset')
 }

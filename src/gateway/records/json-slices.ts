@@ -12,16 +12,15 @@ const CLOSE_BRACE = 0x7d
 const OPEN_BRACKET = 0x5b
 const CLOSE_BRACKET = 0x5d
 
-/** How deep a value nests. What stands around it does not count, so that a value may go from one kind of request to another. */
+/** Maximum nesting of a value. The envelope does not count, so every endpoint accepts the same values. */
 export const JSON_DEPTH_MAX = 32
-/** The body of a batch, its list, and a record. */
+/** The envelope of a batch: the body, its array and the record. */
 export const BATCH_DEPTH = 3
 export const RECORD_DEPTH = 1
 
 /**
- * Parses a JSON body. JSON.parse alone says what is valid; the functions below only find where things stand in a
- * source that it accepted, so that a value can be kept byte for byte.
- * Errors: 'malformed-json', also for text that is not UTF-8 or nests deeper than JSON_DEPTH_MAX and the levels around its values.
+ * Parses a JSON body. Only JSON.parse validates syntax. The slicing functions below assume a source that it accepted.
+ * Errors: 'malformed-json', also for invalid UTF-8 and for nesting beyond JSON_DEPTH_MAX + `levelsAround`.
  */
 export function parseJson(source: Buffer, levelsAround = 0, kind: JsonSource = 'body'): unknown {
   const subject = kind === 'line' ? 'The line' : 'The body'
@@ -50,7 +49,7 @@ export function isJsonContainer(source: Buffer): boolean {
   return skipBlank(source, skipContainer(source, start)) === source.length && isJson(source)
 }
 
-/** Whether `parseJson` takes it. */
+/** Whether `parseJson` accepts the source. */
 export function isJson(source: Buffer): boolean {
   try {
     parseJson(source)
@@ -61,11 +60,11 @@ export function isJson(source: Buffer): boolean {
   }
 }
 
-/** The source of each member's value, by name. Of a name given twice the last one counts, as JSON.parse has it. */
+/** The source of each member's value, by name. If a name is repeated, the last value wins, as in JSON.parse. */
 export function memberSlices(source: Buffer): Map<string, Buffer> {
   const members = new Map<string, Buffer>()
   let position = skipBlank(source, 0)
-  invariant(source[position] === OPEN_BRACE, 'Members are asked of an object.')
+  invariant(source[position] === OPEN_BRACE, 'The source is an object.')
   position = skipBlank(source, position + 1)
   while (source[position] !== CLOSE_BRACE) {
     const nameEnd = skipString(source, position)
@@ -84,7 +83,7 @@ export function memberSlices(source: Buffer): Map<string, Buffer> {
 export function elementSlices(source: Buffer): Buffer[] {
   const elements: Buffer[] = []
   let position = skipBlank(source, 0)
-  invariant(source[position] === OPEN_BRACKET, 'Elements are asked of an array.')
+  invariant(source[position] === OPEN_BRACKET, 'The source is an array.')
   position = skipBlank(source, position + 1)
   while (source[position] !== CLOSE_BRACKET) {
     const end = skipValue(source, position)
@@ -104,7 +103,7 @@ function skipBlank(source: Buffer, from: number): number {
   }
 }
 
-/** `from` stands on the opening quote; returns the position after the closing one. */
+/** `from` is the position of the opening quote. Returns the position after the closing quote. */
 function skipString(source: Buffer, from: number): number {
   let position = from
   for (;;) {
@@ -153,7 +152,7 @@ function endsScalar(byte: number | undefined): boolean {
   )
 }
 
-/** Looked at before JSON.parse, so that four million brackets do not become four million arrays first. */
+/** Runs before JSON.parse, so that four million brackets do not allocate four million arrays. */
 function depthOf(source: Buffer): number {
   let depth = 0
   let deepest = 0

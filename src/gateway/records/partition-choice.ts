@@ -3,38 +3,37 @@ import { crc32 } from 'node:zlib'
 import { SynodError } from '../../errors.ts'
 import type { Topic } from '../../types/topic.ts'
 
-/** Dozens of requests come in it under load. */
-const TURN_MS = 4
+/** Under load, dozens of requests arrive within this time. */
+const STICKY_MS = 4
 
 /**
- * Where records go that have nothing to go by: those of one request to one partition, and those of requests that are stored at the
- * same time and came within a few milliseconds, too. Under load they share slots then, and messages and syncs with them; one after
- * the other they go round all partitions.
+ * Chooses the partition for records without a key. Concurrent requests within a few milliseconds get the same
+ * partition, so they share log entries, messages and fsyncs. Sequential requests rotate through all partitions.
  */
-export class PartitionTurns {
-  readonly #isCalm: () => boolean
-  readonly #afterTurn: (run: () => void) => void
-  #turn = 0
-  #isTaken = false
+export class StickyPartitioner {
+  readonly #isIdle: () => boolean
+  readonly #afterWindow: (run: () => void) => void
+  #current = 0
+  #isWindowOpen = false
 
-  /** `isCalm`: no other request is being stored. */
+  /** `isIdle` returns true if no other request is being stored. */
   constructor(
-    isCalm: () => boolean,
-    afterTurn: (run: () => void) => void = (run) => setTimeout(run, TURN_MS).unref(),
+    isIdle: () => boolean,
+    afterWindow: (run: () => void) => void = (run) => setTimeout(run, STICKY_MS).unref(),
   ) {
-    this.#isCalm = isCalm
-    this.#afterTurn = afterTurn
+    this.#isIdle = isIdle
+    this.#afterWindow = afterWindow
   }
 
   next(topic: Topic): number {
-    if (!this.#isTaken) {
-      this.#isTaken = true
-      this.#afterTurn(() => (this.#isTaken = false))
-      this.#turn++
-    } else if (this.#isCalm()) {
-      this.#turn++
+    if (!this.#isWindowOpen) {
+      this.#isWindowOpen = true
+      this.#afterWindow(() => (this.#isWindowOpen = false))
+      this.#current++
+    } else if (this.#isIdle()) {
+      this.#current++
     }
-    return this.#turn % topic.partitions.length
+    return this.#current % topic.partitions.length
   }
 }
 

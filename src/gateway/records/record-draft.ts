@@ -12,17 +12,17 @@ export const RECORD_HEADERS_BYTES_MAX = 8_192
 
 const HEADER_PREFIX = 'record-header-'
 const HEADER_NAME = /^[!#$%&'*+.^_`|~0-9a-z-]{1,128}$/
-/** Control characters cannot be shown in an HTTP header again; a tab can. */
+/** HTTP headers cannot contain control characters other than tab. */
 // eslint-disable-next-line no-control-regex
 const CONTROL = /[\u0000-\u0008\u000a-\u001f\u007f]/
 const ASCII = /^[\t\u0020-\u007e]*$/
 const LONE_SURROGATE = /\p{Surrogate}/u
-/** What curl -d says when nobody named a type: it says nothing about the value. */
+/** The default of `curl -d`. It says nothing about the value. */
 const CURL_DEFAULT_TYPE = 'application/x-www-form-urlencoded'
 
 export type HeaderPairs = readonly (readonly [name: string, value: string])[]
 
-/** The type that a client really named, or undefined. */
+/** The content type, unless it is missing or is curl's default. */
 export function namedContentType(contentType: string | undefined): string | undefined {
   if (contentType === undefined || contentType === '') return undefined
   return contentType.trim().toLowerCase() === CURL_DEFAULT_TYPE ? undefined : contentType
@@ -35,8 +35,8 @@ export function isJsonType(contentType: string | undefined): boolean {
 }
 
 /**
- * The value of a record whose body it is. It is JSON if the content type says so, or if there is none and the body is a JSON object or
- * array. Otherwise it is text if it is UTF-8, else bytes. Errors: 'malformed-json' if it only claims to be JSON.
+ * A body is JSON if its content type says so, or if it has no type and is a JSON object or array. Otherwise it is text
+ * if it is valid UTF-8, else bytes. Errors: 'malformed-json' if the type is JSON and the body is not.
  */
 export function valueOfBody(
   body: Buffer,
@@ -63,11 +63,11 @@ export function draftFromRequest(
   const timestampMs = typeof timestamp === 'string' ? parseTimestamp(timestamp) : undefined
   if (timestamp !== undefined && timestampMs === undefined)
     throw invalid(
-      `Record-Timestamp '${String(timestamp)}' is no RFC 3339 time from 1970 to 9999.`,
+      `Record-Timestamp '${String(timestamp)}' is not an RFC 3339 time from 1970 to 9999.`,
       'Write it as 2026-01-31T12:00:00.000Z.',
     )
   if (headers['record-key'] !== undefined)
-    throw invalid('A record gets its key from the address, not from a header.', 'Name it: …/records?key=ada.')
+    throw invalid('The key belongs in the query, not in a Record-Key header.', 'Use …/records?key=ada.')
   checkKey(key, invalid)
   const { form, value } = valueOfBody(body, contentType)
   return {
@@ -93,68 +93,69 @@ function recordHeaders(rawHeaders: readonly string[]): HeaderPairs {
   return pairs
 }
 
-/** Node reads header bytes as Latin-1; clients of this century send UTF-8. */
+/** Node decodes header bytes as Latin-1, but most clients send UTF-8. */
 function fromWire(text: string): string {
   if (ASCII.test(text)) return text
   const bytes = Buffer.from(text, 'latin1')
   return isUtf8(bytes) ? bytes.toString('utf8') : text
 }
 
-/** How a text leaves in a header: as UTF-8. */
+/** Makes Node write a header value as UTF-8. */
 export function toWire(text: string): string {
   return Buffer.from(text, 'utf8').toString('latin1')
 }
 
-export type Refuse = (detail: string, hint: string) => SynodError
+export type MakeError = (detail: string, hint: string) => SynodError
 
-/** A lone surrogate has no UTF-8: storing something in its place would change the text in silence. */
-export function checkUnicode(text: string, refuse: Refuse): void {
+/** UTF-8 cannot encode a lone surrogate. Storing a replacement character would silently change the text. */
+export function checkUnicode(text: string, makeError: MakeError): void {
   if (LONE_SURROGATE.test(text))
-    throw refuse('The text is not valid Unicode.', 'Remove the lone surrogate, or send the bytes as base64.')
+    throw makeError(
+      'The text is not valid Unicode.',
+      'Remove the lone surrogate, or send the bytes as base64.',
+    )
 }
 
-/** Keys are chosen and shown as UTF-8, so they must survive it. */
-export function checkKey(key: string | undefined, refuse: Refuse): void {
+export function checkKey(key: string | undefined, makeError: MakeError): void {
   if (key === undefined) return
   if (LONE_SURROGATE.test(key))
-    throw refuse('The key is not valid Unicode.', 'Remove the lone surrogate from the key.')
+    throw makeError('The key is not valid Unicode.', 'Remove the lone surrogate from the key.')
   const byteCount = Buffer.byteLength(key)
   if (byteCount > KEY_BYTES_MAX)
-    throw refuse(
+    throw makeError(
       `The key has ${byteCount} bytes.`,
       `A key has at most ${KEY_BYTES_MAX} bytes: put the rest into the value.`,
     )
 }
 
-/** Names are in lower case already. */
-export function checkHeaders(pairs: HeaderPairs, refuse: Refuse): void {
+export function checkHeaders(pairs: HeaderPairs, makeError: MakeError): void {
   if (pairs.length > RECORD_HEADERS_MAX)
-    throw refuse(
+    throw makeError(
       `The record has ${pairs.length} headers.`,
       `A record has at most ${RECORD_HEADERS_MAX} headers.`,
     )
   let byteCount = 0
   for (const [name, value] of pairs) {
     if (!HEADER_NAME.test(name))
-      throw refuse(
-        `'${name.slice(0, 130)}' cannot be the name of a header.`,
+      throw makeError(
+        `'${name.slice(0, 130)}' is not a valid header name.`,
         'Use letters, digits and dashes, at most 128.',
       )
     if (CONTROL.test(value) || LONE_SURROGATE.test(value))
-      throw refuse(
+      throw makeError(
         `The header '${name}' has a control character in its value.`,
         'Put such text into the value.',
       )
     byteCount += name.length + Buffer.byteLength(value)
   }
   if (byteCount > RECORD_HEADERS_BYTES_MAX)
-    throw refuse(
+    throw makeError(
       `The record's headers have ${byteCount} bytes.`,
-      `They have at most ${RECORD_HEADERS_BYTES_MAX} together.`,
+      `The limit is ${RECORD_HEADERS_BYTES_MAX} bytes for all headers together.`,
     )
 }
 
-/** What counts against `recordBytesMax`: key, value and headers. */
+/** The size that `recordBytesMax` limits: key, value and headers. */
 export function draftBytes(draft: RecordDraft): number {
   let byteCount = draft.value.byteLength + (draft.key === undefined ? 0 : Buffer.byteLength(draft.key))
   for (const [name, value] of draft.headers) byteCount += name.length + Buffer.byteLength(value)

@@ -3,15 +3,14 @@ import type { CommittedBatch, StoredRecord } from '../../types/record.ts'
 import { TIMESTAMP_MS_MAX } from './timestamp.ts'
 
 /**
- * A record as readers get it, as one line of JSON without the line's end: topic, partition, offset, timestamp, key,
- * value or text or base64, contentType, headers. What is not there is left out; a tombstone has none of the three values.
- * A JSON value appears byte for byte, except that line breaks between tokens become spaces and line separators are escaped.
+ * Encodes a record as one line of JSON, without a line break. Absent fields are omitted. A JSON value appears byte for
+ * byte, except that line breaks between tokens become spaces and Unicode line separators are escaped.
  */
 export function recordJson(topicName: string, partition: number, record: StoredRecord): string {
-  return lineOf(placeOf(topicName, partition), record)
+  return lineOf(linePrefix(topicName, partition), record)
 }
 
-/** Stands in for a record that is too large for its reader: the position, the size of the value, and the path to fetch it from. */
+/** Replaces a record that is too large for its reader with its position, its size and the path to fetch it from. */
 export function recordReferenceJson(
   topic: string,
   partition: number,
@@ -22,16 +21,16 @@ export function recordReferenceJson(
   return JSON.stringify({ topic, partition, offset, timestamp, omitted: true, size: value.byteLength, href })
 }
 
-/** One line a record of the batch, in offset order. The topic and partition are those that the batch belongs to. */
+/** One line per record, in offset order. */
 export function batchLines(topicName: string, partition: number, batch: CommittedBatch): readonly string[] {
-  const place = placeOf(topicName, partition)
-  return batch.records.map((record) => lineOf(place, record))
+  const prefix = linePrefix(topicName, partition)
+  return batch.records.map((record) => lineOf(prefix, record))
 }
 
-/** The same with the form and size of each value instead of the value, for those whose values follow by themselves. */
+/** Like `batchLines`, with each value's form and size instead of the value. Binary frames send values separately. */
 export function batchHeads(topicName: string, partition: number, batch: CommittedBatch): readonly string[] {
-  const place = placeOf(topicName, partition)
-  return batch.records.map((record) => lineOf(place, record, sizeMembers(record)))
+  const prefix = linePrefix(topicName, partition)
+  return batch.records.map((record) => lineOf(prefix, record, sizeMembers(record)))
 }
 
 /** A view on the same bytes with Buffer's methods. */
@@ -39,12 +38,12 @@ export function asBuffer(bytes: Uint8Array): Buffer {
   return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength)
 }
 
-function placeOf(topicName: string, partition: number): string {
+function linePrefix(topicName: string, partition: number): string {
   return `{"topic":${JSON.stringify(topicName)},"partition":${partition},"offset":`
 }
 
-function lineOf(place: string, record: StoredRecord, value = valueMember(record)): string {
-  let line = `${place}${record.offset},"timestamp":"${timeText(record.timestampMs)}"`
+function lineOf(prefix: string, record: StoredRecord, value = valueMember(record)): string {
+  let line = `${prefix}${record.offset},"timestamp":"${timeText(record.timestampMs)}"`
   if (record.key !== undefined) line += `,"key":${JSON.stringify(record.key)}`
   line += value
   if (record.contentType !== undefined) line += `,"contentType":${JSON.stringify(record.contentType)}`
@@ -70,15 +69,15 @@ function sizeMembers({ form, value }: StoredRecord): string {
   return form === 'tombstone' ? '' : `,"form":"${form}","size":${value.byteLength}`
 }
 
-/** JSON forbids raw line breaks inside strings, so each one here stands between two tokens. */
+/** JSON forbids raw line breaks inside strings, so every line break is between two tokens. */
 function onOneLine(source: string): string {
   return source.includes('\n') || source.includes('\r') ? source.replaceAll(/[\r\n]/g, ' ') : source
 }
 
-/** Of many records in a row the time is the same millisecond. */
+/** Cached, because consecutive records often have the same timestamp. */
 let newest = { ms: 0, text: '1970-01-01T00:00:00.000Z' }
 
-/** A record's time in RFC 3339, which no stored number may leave: it would stop the stream here or at who parses it. */
+/** Formats a time as RFC 3339. Clamps it, because an out-of-range time would break the stream here or in the client. */
 export function timeText(timestampMs: number): string {
   if (newest.ms !== timestampMs) {
     const text = new Date(Math.max(0, Math.min(TIMESTAMP_MS_MAX, timestampMs))).toISOString()

@@ -7,21 +7,21 @@ import type { Problem } from '../problem.ts'
 import {
   append,
   checkSize,
-  placeOf,
+  choosePartition,
   receiptJson,
   recordBytesMax,
   type PlacedDraft,
   type ProduceParts,
-  type Terms,
+  type AppendOptions,
 } from './append.ts'
 import type { RequestContext } from '../server/context.ts'
-import type { PartitionTurns } from './partition-choice.ts'
+import type { StickyPartitioner } from './partition-choice.ts'
 
-/** One partition's part of a request: stored as one slot or not at all. */
+/** The records of a request that go to one partition. They are stored atomically. */
 interface Part {
   readonly partition: number
   readonly drafts: RecordDraft[]
-  /** Where each draft stands in the request. */
+  /** The index of each draft in the request. */
   readonly positions: number[]
 }
 
@@ -31,7 +31,7 @@ type Outcome =
 
 type Failure = Extract<Outcome, { isStored: false }>
 
-/** The topic, which takes records as large as these. Errors: 'topic-not-found', 'record-too-large'. */
+/** Finds the topic and checks the records against its size limit. Errors: 'topic-not-found', 'record-too-large'. */
 export async function findTopicFor(
   context: RequestContext,
   { creator }: ProduceParts,
@@ -40,71 +40,83 @@ export async function findTopicFor(
   const topic = await creator.findOrCreate(context, topicName)
   const bytesMax = recordBytesMax(context, topic)
   for (const [index, { draft }] of placed.entries())
-    checkSize(draft, { bytesMax, place: ` /records/${index}` })
+    checkSize(draft, { bytesMax, pointer: ` /records/${index}` })
   return topic
 }
 
-/** Records to be stored together. */
 export interface BatchRequest {
   readonly topic: Topic
-  readonly terms: Terms
+  readonly appendOptions: AppendOptions
   readonly placed: readonly PlacedDraft[]
 }
 
 /**
- * Stores all of them, each partition's part as one slot; `results` are the receipts as JSON, in the order of the records.
- * Errors: 'partial-append', those of `Log.append`.
+ * Appends to all partitions concurrently. `results` holds the receipts as JSON, in request order.
+ * Errors: 'partial-append', and those of `Log.append`.
  */
 export async function storeBatch(
   context: RequestContext,
-  { turns }: ProduceParts,
-  { topic, terms, placed }: BatchRequest,
+  { sticky }: ProduceParts,
+  { topic, appendOptions, placed }: BatchRequest,
 ): Promise<{ readonly receipts: readonly AppendReceipt[]; readonly results: readonly string[] }> {
-  const parts = partsOf(placed, topic, terms, turns)
-  const outcomes = await Promise.all(parts.map((part) => outcomeOf(context, topic, terms, part)))
+  const parts = partsOf(placed, topic, appendOptions, sticky)
+  const outcomes = await Promise.all(parts.map((part) => outcomeOf(context, topic, appendOptions, part)))
   const failures = outcomes.filter((outcome): outcome is Failure => !outcome.isStored)
   if (failures.length > 0) throw failureOf(topic, outcomes, failures, placed.length)
   const receipts = outcomes.flatMap((outcome) => (outcome.isStored ? [outcome.receipt] : []))
   return { receipts, results: resultTexts(topic, outcomes, placed.length) }
 }
 
-/** Errors: 'partition-not-found'; 'invalid-parameter' for what is about one partition when there are several. */
-function partsOf(placed: readonly PlacedDraft[], topic: Topic, terms: Terms, turns: PartitionTurns): Part[] {
+/** Errors: 'partition-not-found'; 'invalid-parameter' if Producer-Seq or Expected-Offset spans several partitions. */
+function partsOf(
+  placed: readonly PlacedDraft[],
+  topic: Topic,
+  appendOptions: AppendOptions,
+  sticky: StickyPartitioner,
+): Part[] {
   const parts = new Map<number, Part>()
-  let turn: number | undefined
+  let fallback: number | undefined
   for (const [position, record] of placed.entries()) {
-    const partition = placeOf(record, topic, terms, () => (turn ??= turns.next(topic)))
+    const partition = choosePartition(record, topic, appendOptions, () => (fallback ??= sticky.next(topic)))
     const part = parts.get(partition) ?? { partition, drafts: [], positions: [] }
     part.drafts.push(record.draft)
     part.positions.push(position)
     parts.set(partition, part)
   }
-  const onePartitionOnly = terms.idempotency?.kind === 'producer' ? 'Producer-Seq' : 'Expected-Offset'
-  if (parts.size > 1 && (terms.idempotency?.kind === 'producer' || terms.expectedOffset !== undefined))
+  const onePartitionOnly = appendOptions.idempotency?.kind === 'producer' ? 'Producer-Seq' : 'Expected-Offset'
+  if (
+    parts.size > 1 &&
+    (appendOptions.idempotency?.kind === 'producer' || appendOptions.expectedOffset !== undefined)
+  )
     throw new SynodError(
       'invalid-parameter',
-      `${onePartitionOnly} is about one partition, the records go to ${parts.size}.`,
+      `${onePartitionOnly} applies to one partition, but the records go to ${parts.size}.`,
       {
-        hint: 'Send the records of one partition in a request, and name it in each of them.',
+        hint: 'Send one request per partition, and set `partition` in each record.',
       },
     )
   return [...parts.values()]
 }
 
-async function outcomeOf(context: RequestContext, topic: Topic, terms: Terms, part: Part): Promise<Outcome> {
+async function outcomeOf(
+  context: RequestContext,
+  topic: Topic,
+  appendOptions: AppendOptions,
+  part: Part,
+): Promise<Outcome> {
   try {
-    return { isStored: true, part, receipt: await append(context, topic, terms, part) }
+    return { isStored: true, part, receipt: await append(context, topic, appendOptions, part) }
   } catch (error) {
     if (!(error instanceof SynodError))
       context.options.log.error({ error, requestId: context.requestId }, 'An append failed')
-    const problem = toProblem(error, context.requestId, context.path, terms.idempotency !== undefined)
+    const problem = toProblem(error, context.requestId, context.path, appendOptions.idempotency !== undefined)
     return { isStored: false, part, error, problem }
   }
 }
 
 /**
- * What to tell when a part failed. If nothing was stored it is the gravest failure itself; if some was, 'partial-append'.
- * Both carry `results` when the request had several parts.
+ * Returns the most severe error if no part succeeded, and otherwise 'partial-append'. Both include `results` if the
+ * request had several parts.
  */
 function failureOf(
   topic: Topic,
@@ -112,13 +124,13 @@ function failureOf(
   failures: readonly Failure[],
   count: number,
 ): unknown {
-  const gravest = failures.reduce((worst, failure) =>
+  const mostSevere = failures.reduce((worst, failure) =>
     severity(failure.problem.status) > severity(worst.problem.status) ? failure : worst,
   )
-  if (outcomes.length === 1) return gravest.error
+  if (outcomes.length === 1) return mostSevere.error
   const results: unknown[] = resultTexts(topic, outcomes, count).map((text): unknown => JSON.parse(text))
   const stored = outcomes.length - failures.length
-  const known = gravest.error instanceof SynodError ? gravest.error : undefined
+  const known = mostSevere.error instanceof SynodError ? mostSevere.error : undefined
   if (stored === 0 && known !== undefined)
     return new SynodError(known.code, known.message, {
       hint: known.hint,

@@ -3,15 +3,15 @@ import { invariant } from '../../types/invariant.ts'
 import { TOPIC_NAME, type Topic } from '../../types/topic.ts'
 import type { GatewayContext, RequestContext } from '../server/context.ts'
 
-/** Errors: 'invalid-parameter' for a text that no topic can have as its name. */
+/** Errors: 'invalid-parameter'. */
 export function checkTopicName(name: string): void {
   if (TOPIC_NAME.test(name)) return
-  throw new SynodError('invalid-parameter', `'${name.slice(0, 260)}' cannot be the name of a topic.`, {
+  throw new SynodError('invalid-parameter', `'${name.slice(0, 260)}' is not a valid topic name.`, {
     hint: 'A name is 1 to 249 letters, digits, dots, underscores and dashes, and begins with a letter or a digit.',
   })
 }
 
-/** Errors: 'topic-not-found' with a near name or the command that would create it. */
+/** Errors: 'invalid-parameter', 'topic-not-found'. */
 export async function findTopic(
   context: RequestContext,
   name: string,
@@ -33,7 +33,7 @@ export async function findTopic(
 export function findPartition(topic: Topic, text: string): number {
   const partition = /^\d{1,5}$/.test(text) ? Number(text) : Number.NaN
   if (Number.isNaN(partition))
-    throw new SynodError('invalid-parameter', `'${text}' is not the number of a partition.`, {
+    throw new SynodError('invalid-parameter', `'${text}' is not a partition number.`, {
       hint: `Topic '${topic.name}' has the partitions 0 to ${topic.partitions.length - 1}.`,
     })
   if (partition < topic.partitions.length) return partition
@@ -44,7 +44,7 @@ export function findPartition(topic: Topic, text: string): number {
 
 const CREATING_MAX = 1_000
 
-/** Creates topics on first use where that is wanted; requests that come meanwhile wait for the same creation. */
+/** Creates topics on first use if `autoCreateTopics` is on. Concurrent requests share one creation. */
 export class TopicCreator {
   readonly #gateway: GatewayContext
   readonly #creating = new Map<string, Promise<Topic>>()
@@ -53,7 +53,7 @@ export class TopicCreator {
     this.#gateway = gateway
   }
 
-  /** Errors: as `findTopic`; 'overloaded', and what creating says. */
+  /** Errors: 'overloaded', and those of `findTopic` and `Topics.create`. */
   async findOrCreate(context: RequestContext, name: string): Promise<Topic> {
     const { ports, options } = this.#gateway
     if (!options.autoCreateTopics) return findTopic(context, name)
@@ -62,16 +62,16 @@ export class TopicCreator {
   }
 
   #create(name: string): Promise<Topic> {
-    const underWay = this.#creating.get(name)
-    if (underWay !== undefined) return underWay
+    const pending = this.#creating.get(name)
+    if (pending !== undefined) return pending
     if (this.#creating.size >= CREATING_MAX)
-      return Promise.reject(new SynodError('overloaded', `${CREATING_MAX} topics are being created already.`))
+      return Promise.reject(new SynodError('overloaded', `${CREATING_MAX} topics are already being created.`))
     const spec = { partitions: undefined, replicationFactor: undefined, config: {} }
     const created = this.#gateway.ports.topics
       .create(name, spec)
       .then(({ topic }) => topic)
       .finally(() => {
-        invariant(this.#creating.delete(name), 'A creation under way is known by its name.')
+        invariant(this.#creating.delete(name), 'A pending creation is registered under its name.')
       })
     this.#creating.set(name, created)
     return created

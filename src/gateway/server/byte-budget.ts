@@ -114,7 +114,7 @@ export class Admission {
   }
 
   /** At most one write is in progress. */
-  get isCalm(): boolean {
+  get isIdle(): boolean {
     return this.#count <= 1
   }
 }

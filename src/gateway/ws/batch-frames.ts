@@ -6,16 +6,16 @@ import { asBuffer, batchLines, recordJson, recordReferenceJson } from '../record
 import { SERVER_FRAME_BYTES_MAX } from './frame-size.ts'
 import { headerLength, textFrame, writeHeader, type Opcode } from './frame.ts'
 
-/** How a subscriber wants its records: one a frame, arrays of up to `batchMax`, or only the values. `bytesMax` bounds a frame. */
+/**
+ * The content of each frame: one record, an array of up to `batchMax` records, or one value. `bytesMax` limits its
+ * size.
+ */
 export type FrameStyle =
   | { readonly kind: 'records'; readonly bytesMax?: number | undefined }
   | { readonly kind: 'arrays'; readonly batchMax: number; readonly bytesMax?: number | undefined }
   | { readonly kind: 'values' }
 
-/**
- * The chunk as whole frames, ready for the socket, in offset order. The buffers are shared with other subscribers of the
- * same batches: not to be changed.
- */
+/** Encodes a chunk as complete frames, in offset order. Subscribers share the buffers: do not modify them. */
 export function chunkFrames(topicName: string, chunk: Chunk, style: FrameStyle): readonly Buffer[] {
   switch (style.kind) {
     case 'records': {
@@ -51,7 +51,7 @@ function recordFrames(topicName: string, chunk: Chunk, batch: CommittedBatch): E
   })
 }
 
-/** A tombstone is an empty text frame; a binary frame holds bytes that are no text. */
+/** A tombstone is sent as an empty text frame. */
 const VALUE_OPCODE: Readonly<Record<RecordForm, Opcode>> = {
   json: 'text',
   text: 'text',

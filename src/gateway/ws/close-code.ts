@@ -2,14 +2,7 @@ import { isLeaderless } from '../../errors.ts'
 import { SynodError } from '../../errors.ts'
 import { PROBLEMS } from '../problem.ts'
 
-/**
- * Close codes: 4100-4199 ask to reconnect with backoff, 4500-4599 not to.
- *
- * GOING_AWAY: the broker stops, and said `goaway` before. STOPPING: it stops, and whoever is closed could not be told.
- * TRY_LATER: there is no room for what the client sends. FAILED: trying again may help. SILENT: nothing came from the client and
- * nothing left for it. NO_QUORUM: this broker finds no majority to read from. FENCED: another instance of a producer took over.
- * ENDED: trying again does not help (the topic was deleted, the offset is trimmed).
- */
+/** After 4100-4199 a client should reconnect with backoff. After 4500-4599 it should not. See `CLOSE_REASONS`. */
 export const CLOSE_CODE = {
   GOING_AWAY: 1001,
   STOPPING: 1012,
@@ -24,20 +17,20 @@ export const CLOSE_CODE = {
   ENDED: 4507,
 } as const
 
-/** Each code and when it comes, for the document. Those below 4000 that are not the broker's own choice are not in it. */
+/** The descriptions for the AsyncAPI document. Codes that `ws` sends by itself are not listed. */
 export const CLOSE_REASONS: Readonly<Record<keyof typeof CLOSE_CODE, string>> = {
-  GOING_AWAY: 'the broker stops and said `goaway` before: go on at another one at once',
-  STOPPING: 'the broker stops and could not say so before: go on at another one',
-  TRY_LATER: 'the broker has no room for what comes: connect again with backoff, best at another one',
-  FAILED: 'something went wrong: connect again with backoff',
-  SILENT: 'nothing came and nothing left for 40 s: connect again with backoff',
+  GOING_AWAY: 'the broker is shutting down and has sent `goaway`: reconnect to another broker immediately',
+  STOPPING: 'the broker is shutting down and could not send `goaway`: reconnect to another broker',
+  TRY_LATER: 'the broker is overloaded: reconnect with backoff, preferably to another broker',
+  FAILED: 'a temporary error occurred: reconnect with backoff',
+  SILENT: 'no traffic in either direction for 40 s: reconnect with backoff',
   NO_QUORUM:
-    'for 30 s nothing could be read for want of a majority: connect again with backoff, best at another broker',
-  BAD_FRAME: 'what came is no frame: do not connect again as before',
-  SUBPROTOCOL: 'no subprotocol that was offered is known: do not connect again as before',
+    'the broker could not reach a majority for 30 s: reconnect with backoff, preferably to another broker',
+  BAD_FRAME: 'the client sent an invalid frame: fix it before reconnecting',
+  SUBPROTOCOL: 'none of the offered subprotocols is supported: offer a supported one',
   TOO_MANY_SUBSCRIPTIONS: 'more subscriptions than `welcome` allows: open another session for them',
-  FENCED: 'another instance took a producer of this session over with a newer epoch: stop',
-  ENDED: 'the one subscription of the simple form has ended for good: do not connect again as before',
+  FENCED: 'another instance took over a producer of this session with a newer epoch: stop',
+  ENDED: 'a simple subscription failed permanently: do not repeat the same request',
 }
 
 /** A replica that stays behind is probably cut off from the majority too. Another broker may reach it. */
@@ -45,7 +38,7 @@ export function findsNoQuorum(error: unknown): boolean {
   return isLeaderless(error) || (error instanceof SynodError && error.code === 'replica-behind')
 }
 
-/** With what to close the simple form after its one subscription failed. */
+/** The close code for a simple subscription that failed. */
 export function closeCodeOf(error: unknown): number {
   if (!(error instanceof SynodError)) return CLOSE_CODE.FAILED
   if (findsNoQuorum(error)) return CLOSE_CODE.NO_QUORUM

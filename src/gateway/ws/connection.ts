@@ -7,29 +7,30 @@ import { drained, DrainMonitor, SWEEP_GAP_MS_MAX } from '../server/drain-monitor
 import { CLOSE_CODE } from './close-code.ts'
 import { UnfinishedMessage } from './unfinished-message.ts'
 
-/** Beyond this much in the socket's buffer nothing more is read from the log for this client, nor from the client. */
+/**
+ * While the socket buffers more than this, the broker reads neither from the log for this client nor from the client.
+ */
 const BUFFERED_BYTES_MAX = 1024 * 1024
 const PING_MS = 20_000
-/** Without anything coming in or any byte going out for so long, the other side is gone, unless it has much to read. */
+/** Close a connection without traffic in either direction for this long. A client with a backlog gets STALL_MS_MAX. */
 const SILENCE_MS_MAX = 40_000
 /** An empty ping from the server. */
 const PING_BYTES = 2
-/** A client's pings are answered at once, and heartbeats sent, only up to here; behind more data, only the latest pong is. */
+/** Above this backlog, heartbeats are skipped and only the latest ping gets a (delayed) pong. */
 const CONTROL_BACKLOG_BYTES_MAX = 64 * 1024
 
 /**
- * The socket of one client: whether it lives, what waits in it, and whole frames written into it. Frames go straight into
- * the socket, many at once and shared with other clients, beside those that `ws` writes itself; both write whole frames, so
- * they never mix.
+ * One client's socket: liveness, backpressure and writes. Pre-encoded frames bypass `ws` and go directly to the socket,
+ * so that clients can share their bytes. This class and `ws` both write complete frames, so frames never interleave.
  */
 export class WebSocketConnection {
   readonly #webSocket: WebSocket
   readonly #socket: Socket
-  readonly #outflow: DrainMonitor
+  readonly #drain: DrainMonitor
   #isCorked = false
   #isGivenUp = false
-  /** Bytes that this side writes by itself: that they leave is no sign of life. */
-  #idleBytes = 0
+  /** Bytes of pings and heartbeats. Sending them does not prove that the client is alive. */
+  #keepaliveBytes = 0
   #isPingWaiting = false
   #latePong: Buffer | undefined
   #room: Promise<void> | undefined
@@ -37,19 +38,19 @@ export class WebSocketConnection {
   #pingedAtMs: number
   #aliveAtMs: number
   readonly #pauses: PauseDetector
-  /** What had been written when something was last heard. */
+  /** `bytesWritten` at the time when data last arrived from the client. */
   #heardAtBytes = 0
 
   constructor(webSocket: WebSocket, socket: Socket, startedAtMs: number) {
     this.#webSocket = webSocket
     this.#socket = socket
-    this.#outflow = new DrainMonitor(socket)
-    this.#outflow.moved()
+    this.#drain = new DrainMonitor(socket)
+    this.#drain.moved()
     this.#bytesRead = socket.bytesRead
     this.#pingedAtMs = startedAtMs
     this.#aliveAtMs = startedAtMs
     this.#pauses = new PauseDetector(SWEEP_GAP_MS_MAX, startedAtMs)
-    // `ws` answers what breaks the protocol and closes.
+    // `ws` handles protocol violations by closing the connection.
     webSocket.on('error', () => undefined)
     webSocket.on('ping', (data: Buffer) => this.#answerPing(data))
   }
@@ -58,16 +59,16 @@ export class WebSocketConnection {
     return this.#webSocket.readyState === this.#webSocket.OPEN
   }
 
-  /** Resolves when the socket is closed, by whomever. Ask before anything else is awaited. */
+  /** Resolves when either side has closed the socket. Call it before any `await`, or the event may be missed. */
   closed(): Promise<void> {
     return new Promise((resolve) => this.#webSocket.once('close', () => resolve()))
   }
 
   /**
-   * Writes whole frames. All of one turn of the event loop leave in one write: partitions that wake together don't cost a
-   * system call each. `whenGone` is called when the last of them has left this process.
+   * Writes complete frames. All frames of one tick share a system call. `onFlushed` runs when the last frame has been
+   * passed to the operating system.
    */
-  write(frames: readonly Buffer[], whenGone?: () => void): void {
+  write(frames: readonly Buffer[], onFlushed?: () => void): void {
     if (!this.#isCorked) {
       this.#isCorked = true
       this.#socket.cork()
@@ -77,21 +78,21 @@ export class WebSocketConnection {
       })
     }
     for (const [index, frame] of frames.entries()) {
-      if (whenGone !== undefined && index === frames.length - 1) this.#socket.write(frame, whenGone)
+      if (onFlushed !== undefined && index === frames.length - 1) this.#socket.write(frame, onFlushed)
       else this.#socket.write(frame)
     }
   }
 
-  /** Writes what the client did not ask for, unless much waits already. Its leaving says nothing about the client. */
-  writeIdly(frame: Buffer): void {
-    if (!this.isOpen || this.#outflow.waitingBytes > CONTROL_BACKLOG_BYTES_MAX) return
-    this.#idleBytes += frame.length
+  /** Writes a heartbeat unless there is a backlog. */
+  writeHeartbeat(frame: Buffer): void {
+    if (!this.isOpen || this.#drain.waitingBytes > CONTROL_BACKLOG_BYTES_MAX) return
+    this.#keepaliveBytes += frame.length
     this.write([frame])
   }
 
-  /** Undefined while there is room for more; else resolves when there is again, or when the socket is closed. */
+  /** Returns undefined if more can be written now, or else a promise that resolves on drain or close. */
   room(): Promise<void> | undefined {
-    if (this.#outflow.waitingBytes <= BUFFERED_BYTES_MAX) return undefined
+    if (this.#drain.waitingBytes <= BUFFERED_BYTES_MAX) return undefined
     this.#room ??= drained(this.#socket).finally(() => {
       this.#room = undefined
       this.#answerLatePing()
@@ -99,7 +100,7 @@ export class WebSocketConnection {
     return this.#room
   }
 
-  /** Messages of the client; while too many answers wait in the socket, nothing more is read from it. */
+  /** Delivers the client's messages. Reading pauses while too many responses are buffered. */
   onMessage(take: (data: Buffer, isBinary: boolean) => void): void {
     this.#webSocket.on('message', (data: Buffer, isBinary: boolean) => {
       take(data, isBinary)
@@ -110,33 +111,32 @@ export class WebSocketConnection {
     })
   }
 
-  /** Counts what the client has sent of a message that has not ended, within a budget of all clients. */
+  /** Charges partially received messages to a budget that all clients share. */
   watchUnfinished(budget: ByteBudget, onFull: () => void): UnfinishedMessage {
     return new UnfinishedMessage({ webSocket: this.#webSocket, socket: this.#socket }, budget, onFull)
   }
 
-  /** Looks after the connection; called every few seconds. */
+  /** Sends pings and closes a dead connection. Called every few seconds. */
   sweep(nowMs: number): void {
     const hasHeard = this.#socket.bytesRead !== this.#bytesRead
-    const hasSent = this.#outflow.moved(this.#idleBytes)
+    const hasSent = this.#drain.moved(this.#keepaliveBytes)
     this.#bytesRead = this.#socket.bytesRead
     const wasPaused = this.#pauses.check(nowMs) > 0
     if (hasHeard || hasSent || wasPaused) this.#aliveAtMs = nowMs
     if (this.#isGivenUp) return this.#webSocket.terminate()
-    // A ping stands behind all that waits, here and in the buffers of the system, and so does its answer.
+    // A ping queues behind all buffered data, including the kernel's, so a backlog delays the pong.
     if (hasHeard) this.#heardAtBytes = this.#socket.bytesWritten
     const unheardBytes = this.#socket.bytesWritten - this.#heardAtBytes
     const silenceMsMax = unheardBytes > CONTROL_BACKLOG_BYTES_MAX ? STALL_MS_MAX : SILENCE_MS_MAX
-    if (nowMs - this.#aliveAtMs >= silenceMsMax)
-      return this.giveUp(CLOSE_CODE.SILENT, 'Nothing came and nothing left')
+    if (nowMs - this.#aliveAtMs >= silenceMsMax) return this.giveUp(CLOSE_CODE.SILENT, 'Idle timeout')
     if (nowMs - this.#pingedAtMs < PING_MS || this.#isPingWaiting || !this.isOpen) return
     this.#pingedAtMs = nowMs
-    this.#idleBytes += PING_BYTES
+    this.#keepaliveBytes += PING_BYTES
     this.#isPingWaiting = true
     this.#webSocket.ping('', false, () => (this.#isPingWaiting = false))
   }
 
-  /** Who is there after all reads why before the end; nobody waits longer than to the next look for it. */
+  /** Sends a close frame and destroys the socket at the next sweep. */
   giveUp(code: number, reason: string): void {
     this.#isGivenUp = true
     this.#webSocket.close(code, reason)
@@ -150,10 +150,10 @@ export class WebSocketConnection {
     this.#webSocket.terminate()
   }
 
-  /** A client that pings and does not read must not grow the buffer: RFC 6455 lets the latest pong answer for all. */
+  /** A client that pings without reading must not grow the buffer. RFC 6455 allows replying to the latest ping only. */
   #answerPing(data: Buffer): void {
     if (!this.isOpen) return
-    if (this.#outflow.waitingBytes <= CONTROL_BACKLOG_BYTES_MAX) {
+    if (this.#drain.waitingBytes <= CONTROL_BACKLOG_BYTES_MAX) {
       this.#webSocket.pong(data)
       return
     }

@@ -1,25 +1,25 @@
 import { invariant } from '../../types/invariant.ts'
 
-/** What a subscriber allows to be sent, or adds to it: records, and the bytes of their keys and values. */
+/** Additional records that a subscriber accepts, and the bytes of their keys and values. */
 export interface CreditGrant {
   readonly records: number
   readonly bytes: number
 }
 
-/** What is left of it. Bytes are below 0 after a record that was larger than what was left: grants pay for it first. */
+/** The remaining credit. `bytes` is negative after an oversized record, and later grants repay that first. */
 export interface Credit {
   readonly records: number
   readonly bytes: number
 }
 
-/** More than this is as good as without end, and sums stay exact. */
+/** Practically unlimited, and still exact. */
 export const CREDIT_MAX = Number.MAX_SAFE_INTEGER
 
 export const NO_CREDIT: Credit = { records: 0, bytes: 0 }
 
-/** Grants add up to CREDIT_MAX; what is beyond it is not remembered. */
+/** Adds a grant, saturating at CREDIT_MAX. */
 export function granted(credit: Credit, grant: CreditGrant): Credit {
-  invariant(isCount(grant.records) && isCount(grant.bytes), 'A grant is made of whole numbers from 0.')
+  invariant(isCount(grant.records) && isCount(grant.bytes), 'A grant consists of non-negative integers.')
   return {
     records: Math.min(credit.records + grant.records, CREDIT_MAX),
     bytes: Math.min(credit.bytes + grant.bytes, CREDIT_MAX),
@@ -27,16 +27,15 @@ export function granted(credit: Credit, grant: CreditGrant): Credit {
 }
 
 /**
- * How many of the next records may be sent now. A first record that is larger than the bytes left goes when nothing else
- * is under way (`isIdle`: all that was sent has left the socket): a subscriber whose credit is smaller than one record
- * would otherwise wait for ever, although it has credit.
+ * How many of the next records may be sent now. If nothing is in flight (`isIdle`), one record may exceed the remaining
+ * bytes. Otherwise a subscriber whose credit is smaller than that record would wait forever.
  */
 export function recordsAllowed(credit: Credit, sizesBytes: readonly number[], isIdle: boolean): number {
   if (credit.records <= 0 || credit.bytes <= 0) return 0
   let count = 0
   let sumBytes = 0
   for (const sizeBytes of sizesBytes) {
-    // What costs nothing needs credit too, so that how many go does not hang on how they are cut into frames.
+    // Empty records also need byte credit, so that the count does not depend on how records are split into frames.
     if (count === credit.records || sumBytes === credit.bytes) break
     sumBytes += sizeBytes
     if (sumBytes > credit.bytes) break
@@ -45,14 +44,14 @@ export function recordsAllowed(credit: Credit, sizesBytes: readonly number[], is
   return count === 0 && isIdle && sizesBytes.length > 0 ? 1 : count
 }
 
-/** After these records were sent. Only as many as `recordsAllowed` said may be. */
+/** The credit after sending these records. `recordsAllowed` must have allowed them. */
 export function spent(credit: Credit, sizesBytes: readonly number[]): Credit {
   if (sizesBytes.length === 0) return credit
   const sumBytes = sizesBytes.reduce((sum, sizeBytes) => sum + sizeBytes, 0)
   invariant(sizesBytes.length <= credit.records, 'No more records are sent than were granted.')
   invariant(
     sumBytes <= credit.bytes || (sizesBytes.length === 1 && credit.bytes > 0),
-    'Only one record alone is larger than the bytes granted.',
+    'Only a single record may exceed the byte credit.',
   )
   return { records: credit.records - sizesBytes.length, bytes: credit.bytes - sumBytes }
 }

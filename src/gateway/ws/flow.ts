@@ -2,31 +2,30 @@ import type { StageTime } from '../../observability/stages.ts'
 import { invariant } from '../../types/invariant.ts'
 import type { CommittedBatch, StoredRecord } from '../../types/record.ts'
 import type { Chunk, TopicFollower } from '../follow/follow.ts'
-import { READER_TURNS } from '../follow/fair-scheduler.ts'
+import { READER_SCHEDULER } from '../follow/fair-scheduler.ts'
 import type { WebSocketConnection } from './connection.ts'
 import { granted, recordsAllowed, spent, type Credit, type CreditGrant } from './credit.ts'
 
 export interface FlowOptions {
   readonly follower: TopicFollower
   readonly connection: WebSocketConnection
-  /** What may be sent at first. Undefined: as much as the socket takes. */
+  /** The initial credit. If undefined, only the socket limits the flow. */
   readonly credit: Credit | undefined
-  /** The records as whole frames; called when they are sent, once each and in order. */
+  /** Encodes records as complete frames. Called once for each chunk that is sent, in order. */
   readonly encode: (chunk: Chunk) => readonly Buffer[]
-  /** Is told how long records waited for their turn and were encoded. */
+  /** Records the time spent on scheduling and encoding. */
   readonly fanOut: StageTime
 }
 
 /**
- * Records on their way from the log to one subscription: no more than the credit allows, no more than the socket takes.
- * Beyond what its follower has ready, it holds the rest of one chunk, so that a subscriber without credit still hears that
- * there is more.
+ * Moves records from the log to one subscription, limited by its credit and by the socket. It reads one chunk ahead of
+ * the credit, so that heartbeats can report lag to a subscriber without credit.
  */
 export class Flow {
   readonly #options: FlowOptions
   #credit: Credit | undefined
   /** Writes of this flow that have not left the process. */
-  #underWayCount = 0
+  #inFlightCount = 0
   #isStopped = false
   #wake: (() => void) | undefined
 
@@ -40,7 +39,7 @@ export class Flow {
   }
 
   grant(grant: CreditGrant): void {
-    invariant(this.#credit !== undefined, 'Credit is granted where it is counted.')
+    invariant(this.#credit !== undefined, 'Only a flow with credit receives grants.')
     this.#credit = granted(this.#credit, grant)
     this.#wakeUp()
   }
@@ -69,12 +68,12 @@ export class Flow {
     this.#wakeUp()
   }
 
-  /** The first records of the chunk that the credit allows, as soon as it allows one; undefined when stopped. */
+  /** Waits for credit, and returns the prefix of the chunk that it covers. Returns undefined when stopped. */
   async #allowed(chunk: Chunk): Promise<Chunk | undefined> {
     if (this.#credit === undefined) return chunk
     const sizesBytes = sizesOf(chunk)
     while (!this.#isStopped) {
-      const count = recordsAllowed(this.#credit, sizesBytes, this.#underWayCount === 0)
+      const count = recordsAllowed(this.#credit, sizesBytes, this.#inFlightCount === 0)
       if (count === sizesBytes.length) return chunk
       if (count > 0) return { ...chunk, nextOffset: chunk.fromOffset + count }
       await new Promise<void>((resolve) => (this.#wake = resolve))
@@ -82,29 +81,29 @@ export class Flow {
     return undefined
   }
 
-  /** False when there is nobody to send to any more. */
+  /** Returns false if the flow was stopped or the connection is closed. */
   async #send(chunk: Chunk): Promise<boolean> {
     const { connection, encode } = this.#options
     const readAtMs = performance.now()
-    const turn = READER_TURNS.enter(chunk.byteLength)
-    if (turn !== undefined) await turn
+    const scheduled = READER_SCHEDULER.enter(chunk.byteLength)
+    if (scheduled !== undefined) await scheduled
     const waitedMs = performance.now() - readAtMs
-    // All flows of the connection wake when there is room, and the first of them may take it.
+    // A drain wakes all flows of the connection, and an earlier one may fill the buffer again.
     for (let room = connection.room(); room !== undefined; room = connection.room()) {
       if (this.#isStopped || !connection.isOpen) return false
       await room
     }
     if (this.#isStopped || !connection.isOpen) return false
-    // How long the client took to make room is no time of this broker.
+    // Time spent waiting for the client does not count as fan-out time.
     const hasRoomAtMs = performance.now()
     if (this.#credit === undefined) {
       connection.write(encode(chunk))
     } else {
       this.#credit = spent(this.#credit, sizesOf(chunk))
-      this.#underWayCount++
+      this.#inFlightCount++
       connection.write(encode(chunk), () => {
-        this.#underWayCount--
-        if (this.#underWayCount === 0) this.#wakeUp()
+        this.#inFlightCount--
+        if (this.#inFlightCount === 0) this.#wakeUp()
       })
     }
     this.#options.fanOut(waitedMs + performance.now() - hasRoomAtMs)
@@ -122,7 +121,7 @@ export class Flow {
 
 const sizes = new WeakMap<CommittedBatch, readonly number[]>()
 
-/** What each record of the chunk costs of the credit in bytes. Looked up in a batch once, however many read it. */
+/** The byte credit that each record costs. Computed once per batch for all readers. */
 function sizesOf({ batches, fromOffset, nextOffset }: Chunk): readonly number[] {
   const [first] = batches
   const isOneWhole = batches.length === 1 && first?.recordCount === nextOffset - fromOffset

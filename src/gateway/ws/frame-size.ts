@@ -13,7 +13,7 @@ const RECORD_ENVELOPE_BYTES = 1024
 /** Leaves room for the subscription's name and the cursor. */
 const RECORDS_BYTES_MAX = SERVER_FRAME_BYTES_MAX - 16 * 1024
 
-/** Cuts a chunk into parts that each fit one `records` frame of a session. Assumes the worst case, so that nothing is encoded twice. */
+/** Splits a chunk into parts that each fit one `records` frame. Assumes the worst case to avoid encoding twice. */
 export function frameSizedParts(chunk: Chunk): readonly Chunk[] {
   if (worstCaseBytes(chunk.byteLength, chunk.nextOffset - chunk.fromOffset) <= RECORDS_BYTES_MAX)
     return [chunk]

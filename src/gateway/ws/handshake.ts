@@ -4,10 +4,10 @@ import { SynodError } from '../../errors.ts'
 import { problemHeaders, type Problem } from '../problem.ts'
 
 const KEY = /^[+/0-9A-Za-z]{22}==$/
-/** After an answer is written the client has so long to read it. */
+/** How long the client has to read an error or redirect before its socket is destroyed. */
 const LINGER_MS = 2_000
 
-/** What `ws` would refuse in plain text is refused here, as the problem that every other error is too. */
+/** Repeats the checks of `ws`, so that clients get a problem document instead of plain text. */
 export function checkHandshake(request: IncomingMessage): void {
   if (request.method !== 'GET') {
     throw new SynodError(
@@ -21,7 +21,7 @@ export function checkHandshake(request: IncomingMessage): void {
   if (request.headers.upgrade?.toLowerCase() !== 'websocket') {
     throw new SynodError(
       'upgrade-required',
-      `This address speaks WebSocket, not '${request.headers.upgrade ?? ''}'.`,
+      `This endpoint requires an upgrade to WebSocket, not to '${request.headers.upgrade ?? ''}'.`,
       {
         hint: 'Send Upgrade: websocket, or use a WebSocket client, for example wscat -c.',
       },
@@ -34,13 +34,13 @@ export function checkHandshake(request: IncomingMessage): void {
   }
   if (!KEY.test(request.headers['sec-websocket-key'] ?? '')) {
     throw new SynodError('malformed-request', 'Sec-WebSocket-Key is missing or is not 16 bytes in base64.', {
-      hint: 'Use a WebSocket client: it draws a new key for each handshake.',
+      hint: 'Use a WebSocket client: it generates a new key for each handshake.',
     })
   }
 }
 
-/** Answers the handshake with the problem and ends the connection. */
-export function refuseHandshake(
+/** Responds with the problem and closes the connection. */
+export function rejectHandshake(
   socket: Duplex,
   problem: Problem,
   headers: Readonly<Record<string, string>>,
@@ -53,7 +53,7 @@ export function refuseHandshake(
   endHandshake(socket, problem.status, { ...headers, ...more }, JSON.stringify(problem))
 }
 
-/** Answers the handshake with the address to begin it at, and ends the connection. */
+/** Responds with a redirect and closes the connection. */
 export function redirectHandshake(
   socket: Duplex,
   location: string,

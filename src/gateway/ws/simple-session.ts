@@ -15,19 +15,19 @@ export interface SimpleSessionOptions {
   readonly fanOut: StageTime
 }
 
-/** What the server holds of each open socket. */
+/** The server's view of an open socket. */
 export interface ServedSocket {
   /** Serves until the socket is closed. Never rejects. */
   run(): Promise<void>
-  /** Looks after the connection; called every few seconds. */
+  /** Checks timeouts and sends keepalives. Called every few seconds. */
   sweep(nowMs: number): void
-  /** Says that the broker will close, so that the client can go before; false if it cannot be told. */
+  /** Sends `goaway`. Returns false if the protocol has no such frame or the socket is closing. */
   announceClose(closeInMs: number): boolean
   close(code: number, reason: string): void
   terminate(): void
 }
 
-/** One subscription whose records are frames of their own, sent as fast as the socket takes them. */
+/** A socket with one subscription and no credit. Records are sent as fast as the client reads them. */
 export class SimpleSession implements ServedSocket {
   readonly #connection: WebSocketConnection
   readonly #options: SimpleSessionOptions
@@ -74,7 +74,7 @@ export class SimpleSession implements ServedSocket {
     this.#connection.terminate()
   }
 
-  /** One last frame {"problem": …} says why. */
+  /** Sends a final frame {"problem": …} and closes the socket. */
   #fail(error: unknown): void {
     if (!this.#connection.isOpen) return
     const problem = this.#options.describe(error)

@@ -12,19 +12,19 @@ import type { GatewayLog } from '../options.ts'
 import type { Ports } from '../ports.ts'
 import { draining, toProblem, type Problem } from '../problem.ts'
 import { SYSTEM_CLOCK, type Timers } from '../../time/clock.ts'
-import { checkHandshake, redirectHandshake, refuseHandshake } from './handshake.ts'
+import { checkHandshake, redirectHandshake, rejectHandshake } from './handshake.ts'
 import { CLOSE_CODE } from './close-code.ts'
 import { WebSocketConnection } from './connection.ts'
 import { Session, SESSION_PATH } from './session/session.ts'
 import { codecOf, SUBPROTOCOLS } from './session/session-protocol.ts'
 import { TEXT_CODEC } from './session/session-text.ts'
 import { SimpleSession, type ServedSocket } from './simple-session.ts'
-import { prepareSubscription, readAddress, SeeLeader } from './subscription.ts'
+import { prepareSubscription, readAddress, LeaderRedirect } from './subscription.ts'
 import { createWebSocketServer } from './web-socket-server.ts'
 
 const HANDSHAKE_MS_MAX = 5_000
 const SWEEP_MS = 5_000
-/** How long before the close sessions are told of it, so that they can open another one first. */
+/** The time between `goaway` and the close, in which a client can open a session on another broker. */
 const GOAWAY_MS = 1_000
 /** How long clients have to answer the close frame when this broker stops. */
 const CLOSE_MS_MAX = 2_000
@@ -33,19 +33,19 @@ export interface SubscribeDependencies {
   readonly ports: Pick<Ports, 'log' | 'topics' | 'cluster'>
   readonly sessions: SessionParts
   readonly origins: OriginGuard
-  /** Subscribers at the same time, handshakes included; more get 503. */
+  /** Concurrent subscribers, including handshakes. Further ones get 503. */
   readonly subscribersMax: number
   readonly newRequestId: () => string
-  /** Put on the answer to every handshake: Synod-Broker and the like. */
+  /** Added to every handshake response, for example Synod-Broker. */
   readonly headers: Readonly<Record<string, string>>
   readonly log: GatewayLog
   readonly timers?: Timers
 }
 
-/** Takes the upgrades of `GET /v1/topics/{topic}/subscribe` and `GET /v1/ws`; any other path is answered 404. */
+/** Handles upgrades of `GET /v1/topics/{topic}/subscribe` and `GET /v1/ws`. Other paths get 404. */
 export interface SubscribeUpgrade {
   (request: IncomingMessage, socket: Duplex, head: Buffer): void
-  /** Open subscriptions of the simple form, sessions, and handshakes under way. */
+  /** Open sockets and pending handshakes. */
   readonly count: number
   /** Tells sessions, closes all and takes no more. Resolves when none is left; who does not answer is cut off. */
   closeAll(): Promise<void>
@@ -62,7 +62,6 @@ export function createSubscribeUpgrade(dependencies: SubscribeDependencies): Sub
   }) as SubscribeUpgrade
 }
 
-/** A handshake that may become a subscription. */
 interface Handshake {
   readonly request: IncomingMessage
   readonly socket: Duplex
@@ -72,11 +71,11 @@ interface Handshake {
   readonly describe: (error: unknown) => Problem
 }
 
-/** What a handshake leads to, once it is looked through. */
+/** A validated handshake. */
 interface Prepared {
   readonly webSockets: WebSocketServer
   readonly open: (connection: WebSocketConnection, handshake: Handshake) => ServedSocket
-  /** Nobody comes for it. */
+  /** Releases its resources if the socket is never opened. */
   readonly abandon: () => void
 }
 
@@ -86,19 +85,19 @@ class SubscribeServer {
   readonly #simple: WebSocketServer
   readonly #multiplex: WebSocketServer
   readonly #sessions = new Set<ServedSocket>()
-  /** Ends one handshake each, with an error. */
+  /** For each pending handshake, the function that fails it. */
   readonly #handshakes = new Set<(error: SynodError) => void>()
   #isClosing = false
   #sweeps: Ticker | undefined
   #whenEmpty: (() => void) | undefined
 
   constructor(dependencies: SubscribeDependencies) {
-    invariant(dependencies.subscribersMax >= 1, 'There is room for a subscriber.')
+    invariant(dependencies.subscribersMax >= 1, 'The subscriber limit is positive.')
     this.#dependencies = dependencies
     this.#timers = dependencies.timers ?? SYSTEM_CLOCK
     this.#simple = createWebSocketServer({
       messageBytesMax: 64 * 1024,
-      // No subprotocol is spoken here; choosing one that a client offers would promise otherwise.
+      // Simple subscriptions have no subprotocol, so never confirm one.
       chooseProtocol: () => false,
     })
     this.#multiplex = createWebSocketServer({
@@ -111,7 +110,7 @@ class SubscribeServer {
     return this.#sessions.size + this.#handshakes.size
   }
 
-  /** Never rejects: what goes wrong is answered on the socket. */
+  /** Never rejects. Errors are sent as the handshake's response. */
   async upgrade(request: IncomingMessage, socket: Duplex, head: Buffer): Promise<void> {
     socket.on('error', destroySocket)
     const requestId = this.#dependencies.newRequestId()
@@ -124,28 +123,28 @@ class SubscribeServer {
       describe: this.#describer(requestId, (request.url ?? '/').split('?', 1)[0] ?? '/'),
     }
     try {
-      const prepared = await this.#withinTime(() => this.#prepare(request))
+      const prepared = await this.#withTimeout(() => this.#prepare(request))
       this.#accept(handshake, prepared)
     } catch (error) {
-      if (error instanceof SeeLeader) redirectHandshake(socket, error.location, handshake.headers)
-      else refuseHandshake(socket, handshake.describe(error), handshake.headers)
+      if (error instanceof LeaderRedirect) redirectHandshake(socket, error.location, handshake.headers)
+      else rejectHandshake(socket, handshake.describe(error), handshake.headers)
     }
     this.#settle()
   }
 
   async closeAll(): Promise<void> {
     this.#isClosing = true
-    for (const refuse of this.#handshakes) refuse(draining())
-    const told = [...this.#sessions].filter((session) => session.announceClose(GOAWAY_MS))
-    const isTold = new Set(told)
+    for (const fail of this.#handshakes) fail(draining())
+    const notified = [...this.#sessions].filter((session) => session.announceClose(GOAWAY_MS))
+    const isNotified = new Set(notified)
     for (const session of this.#sessions)
-      if (!isTold.has(session)) session.close(CLOSE_CODE.STOPPING, 'The broker stops')
+      if (!isNotified.has(session)) session.close(CLOSE_CODE.STOPPING, 'The broker is shutting down')
     if (this.count === 0) return
     const closeTimer = this.#timers.later(
       () => {
-        for (const session of told) session.close(CLOSE_CODE.GOING_AWAY, 'The broker stops')
+        for (const session of notified) session.close(CLOSE_CODE.GOING_AWAY, 'The broker is shutting down')
       },
-      told.length === 0 ? 0 : GOAWAY_MS,
+      notified.length === 0 ? 0 : GOAWAY_MS,
     )
     const timer = this.#timers.later(() => {
       for (const session of this.#sessions) session.terminate()
@@ -155,7 +154,7 @@ class SubscribeServer {
     closeTimer.cancel()
   }
 
-  /** Everything that can be refused is looked at before the 101, in the order from cheap to dear. */
+  /** Runs all checks before the 101 response, cheapest first. */
   async #prepare(request: IncomingMessage): Promise<Prepared> {
     this.#dependencies.origins.checkOrigin(request)
     checkHandshake(request)
@@ -166,7 +165,7 @@ class SubscribeServer {
     if (this.count > this.#dependencies.subscribersMax) {
       throw new SynodError(
         'overloaded',
-        `This broker has its ${this.#dependencies.subscribersMax} subscribers.`,
+        `This broker has reached its limit of ${this.#dependencies.subscribersMax} subscribers.`,
         {
           hint: 'Subscribe on another broker: GET /v1/brokers lists them.',
         },
@@ -202,33 +201,33 @@ class SubscribeServer {
     }
   }
 
-  /** A handshake that the log keeps waiting must hold its connection neither for ever nor when the broker stops. */
-  #withinTime(prepare: () => Promise<Prepared>): Promise<Prepared> {
+  /** Fails a handshake that is still waiting for the log after the timeout, or when the broker shuts down. */
+  #withTimeout(prepare: () => Promise<Prepared>): Promise<Prepared> {
     return new Promise((resolve, reject) => {
       let isOver = false
-      const refuse = (error: unknown): void => {
+      const fail = (error: unknown): void => {
         isOver = true
         timer.cancel()
-        this.#handshakes.delete(refuse)
+        this.#handshakes.delete(fail)
         reject(error instanceof Error ? error : new Error('A handshake failed.', { cause: error }))
       }
       const timer = this.#timers.later(() => {
-        refuse(
+        fail(
           new SynodError('overloaded', 'The start position was not found in time.', {
             hint: 'Subscribe again.',
           }),
         )
       }, HANDSHAKE_MS_MAX)
-      this.#handshakes.add(refuse)
+      this.#handshakes.add(fail)
       prepare().then((prepared) => {
         if (isOver) {
           prepared.abandon()
           return
         }
         timer.cancel()
-        this.#handshakes.delete(refuse)
+        this.#handshakes.delete(fail)
         resolve(prepared)
-      }, refuse)
+      }, fail)
     })
   }
 
@@ -246,7 +245,7 @@ class SubscribeServer {
       this.#add(session)
     })
     webSockets.off('headers', addHeaders)
-    // A client that left meanwhile has its socket destroyed by `ws`, which then calls nobody.
+    // If the client has disconnected, `ws` destroys the socket without calling back.
     if (session === undefined) prepared.abandon()
   }
 
@@ -257,10 +256,10 @@ class SubscribeServer {
       this.#sessions.delete(session)
       this.#settle()
     })
-    if (this.#isClosing) session.close(CLOSE_CODE.STOPPING, 'The broker stops')
+    if (this.#isClosing) session.close(CLOSE_CODE.STOPPING, 'The broker is shutting down')
   }
 
-  /** One timer for all subscribers, and none when there are none. */
+  /** All subscribers share one timer. It runs only while there are subscribers. */
   #scheduleSweep(): void {
     this.#sweeps = new Ticker(this.#timers, SWEEP_MS, () => {
       const nowMs = this.#timers.nowMs()
@@ -277,7 +276,7 @@ class SubscribeServer {
     if (this.count === 0) this.#whenEmpty?.()
   }
 
-  /** Made apart from the request, so that a subscription does not keep its handshake's objects alive. */
+  /** A separate method, so that the closure does not keep the handshake's objects alive. */
   #describer(requestId: string, instance: string): (error: unknown) => Problem {
     return (error) => {
       if (!(error instanceof SynodError))

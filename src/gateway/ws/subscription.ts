@@ -17,24 +17,23 @@ const PARAMETERS = ['from', 'partition', 'batch', 'maxBytes', 'values', 'consist
 const CHUNK_BYTES_MAX = 256 * 1024
 const ARRAY_RECORDS_MAX = 1_000
 
-/** What a handshake asked for, with its start found. Whoever gets one stops its follower. */
+/** A subscription with a resolved start. The caller must stop its follower. */
 export interface Subscription {
   readonly follower: TopicFollower
   readonly topicName: string
   readonly style: FrameStyle
 }
 
-/** What the address itself says, before anybody is asked. */
+/** The parsed request, before any lookup. */
 export interface SubscriptionAddress {
   readonly topicName: string
   readonly partition: string | undefined
   readonly from: string | undefined
   readonly style: FrameStyle
   readonly host: string
-  /** What the start is to know of. */
+  /** Applies to the start position only. */
   readonly freshnessOf: FreshnessOf
   readonly query: Query
-  /** The request's own path and what stands behind its question mark. */
   readonly path: string
   readonly search: string
 }
@@ -60,8 +59,8 @@ export function readAddress(request: IncomingMessage): SubscriptionAddress {
   }
 }
 
-/** The handshake belongs to the broker that leads what is subscribed to: its client asked to be told. */
-export class SeeLeader extends Error {
+/** Thrown to redirect a handshake to the leader, if the client asked for redirects. */
+export class LeaderRedirect extends Error {
   override readonly name = 'SeeLeader'
   readonly location: string
 
@@ -81,14 +80,14 @@ export async function prepareSubscription(
   const target = await findTarget(topics, { ...address, fallback: 'latest' })
   const asked = { query: address.query, topic: target.topic, partitions: target.plan.keys() }
   const location = leaderAddress(ports, asked, address)
-  // Clients that follow want the scheme that they began with.
-  if (location !== undefined) throw new SeeLeader(location.replace(/^http/, 'ws'))
+  // WebSocket clients expect a ws: or wss: location.
+  if (location !== undefined) throw new LeaderRedirect(location.replace(/^http/, 'ws'))
   const starts = await resolvePlan(log, target.topic, target.plan, timers, address.freshnessOf)
   const follower = new TopicFollower(log, target.topic, starts, {
     ends: undefined,
     bytesMax: CHUNK_BYTES_MAX,
     timers,
-    patienceMs: UNREADABLE_MS_MAX,
+    retryForMs: UNREADABLE_MS_MAX,
     findTopic: target.isWholeTopic ? (name) => topics.find(name) : undefined,
   })
   return { follower, topicName: target.topic.name, style: address.style }
@@ -118,7 +117,7 @@ function styleOf(query: Query): FrameStyle {
   if ((batchMax ?? bytesMax) !== undefined && values !== undefined) {
     throw new SynodError(
       'invalid-parameter',
-      `${batchMax === undefined ? 'maxBytes' : 'batch'} and values=only do not go together: a value may be any bytes.`,
+      `${batchMax === undefined ? 'maxBytes' : 'batch'} and values=only cannot be combined: a value may be any bytes.`,
       { hint: 'Leave one of the two out.' },
     )
   }

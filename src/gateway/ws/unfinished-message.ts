@@ -3,16 +3,15 @@ import type { WebSocket } from 'ws'
 import { invariant } from '../../types/invariant.ts'
 import type { ByteBudget } from '../server/byte-budget.ts'
 
-/** As much as one read of a socket brings; so much of each client needs no room in the budget. */
+/** One socket read. Each client may buffer this much outside the budget. */
 const FREE_BYTES = 64 * 1024
-/** A frame of a client: two bytes, more for longer payloads, and four of mask. */
+/** The header of a client frame: two bytes and a four-byte mask. Long payloads add a length field. */
 const HEADER_BYTES = 6
 const LENGTH_16_BYTES = 2
 const LENGTH_64_BYTES = 8
 
 /**
- * What a client has sent of a message that has not ended. `ws` keeps it until it ends, for each client by itself; together they
- * must not take more than the budget.
+ * Charges a partially received message to a shared budget. `ws` buffers such messages and limits them only per client.
  */
 export class UnfinishedMessage {
   readonly #budget: ByteBudget
@@ -20,11 +19,11 @@ export class UnfinishedMessage {
   #heldBytes = 0
   #takenBytes = 0
   #lastChunkBytes = 0
-  /** Since which look one message has been taking room. */
+  /** The sweep at which the current message was first seen using the budget. */
   #sinceMs: number | undefined
   #isOver = false
 
-  /** `onFull` is called, once, when there is no room for more. Gives all back when the socket closes. */
+  /** `onFull` is called once if the budget is exhausted. Closing the socket releases this client's share. */
   constructor(
     ends: { readonly webSocket: WebSocket; readonly socket: Socket },
     budget: ByteBudget,
@@ -33,7 +32,7 @@ export class UnfinishedMessage {
     this.#budget = budget
     this.#onFull = onFull
     const { webSocket, socket } = ends
-    // Before `ws` takes the chunk, and with it the end of the message.
+    // Count the chunk before `ws` parses it and emits the message.
     socket.prependListener('data', (chunk: Buffer) => this.#add(chunk.byteLength))
     webSocket.on('message', (data: Buffer) => this.#end(data.byteLength))
     for (const name of ['ping', 'pong'] as const)
@@ -45,7 +44,7 @@ export class UnfinishedMessage {
     })
   }
 
-  /** Whether messages have kept room from others for so long. Called every few seconds. */
+  /** Whether one message has used the budget for `timeoutMs`. Called every few seconds. */
   isLate(nowMs: number, timeoutMs: number): boolean {
     if (this.#takenBytes === 0) return false
     this.#sinceMs ??= nowMs
@@ -58,7 +57,9 @@ export class UnfinishedMessage {
     this.#settle()
   }
 
-  /** What follows the end came in the last chunk. That also forgets the headers of fragments, which nobody tells of. */
+  /**
+   * Any remaining bytes came in the last chunk. This bound also discards fragment headers, which `ws` does not report.
+   */
   #end(payloadBytes: number): void {
     const left = this.#heldBytes - frameBytes(payloadBytes)
     this.#heldBytes = Math.max(0, Math.min(left, this.#lastChunkBytes))
@@ -66,7 +67,7 @@ export class UnfinishedMessage {
     this.#settle()
   }
 
-  /** Pings and pongs come between the fragments of a message, too, and end nothing but themselves. */
+  /** Pings and pongs can arrive between the fragments of a message without ending it. */
   #pass(payloadBytes: number): void {
     this.#heldBytes = Math.max(0, this.#heldBytes - frameBytes(payloadBytes))
     this.#settle()
@@ -85,7 +86,7 @@ export class UnfinishedMessage {
       return
     }
     this.#takenBytes = wanted
-    invariant(this.#takenBytes <= this.#heldBytes, 'Only what is held takes room.')
+    invariant(this.#takenBytes <= this.#heldBytes, 'Only buffered bytes use the budget.')
   }
 }
 

@@ -7,14 +7,14 @@ export interface WebSocketLimits {
   readonly chooseProtocol: (offered: ReadonlySet<string>) => string | false
 }
 
-/** The protocol of every WebSocket of a broker, whatever is spoken over it. */
+/** Applies the settings that all WebSockets of a broker share. */
 export function createWebSocketServer({ messageBytesMax, chooseProtocol }: WebSocketLimits): WebSocketServer {
   return new WebSocketServer({
     noServer: true,
     clientTracking: false,
     maxFragments: 128,
     perMessageDeflate: false,
-    // The connection answers pings itself: `ws` would cut off a client that pings more often than it reads.
+    // WebSocketConnection replies to pings, because `ws` would disconnect a client that pings faster than it reads.
     autoPong: false,
     maxPayload: messageBytesMax,
     handleProtocols: chooseProtocol,

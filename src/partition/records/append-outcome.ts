@@ -1,7 +1,7 @@
 import { SynodError } from '../../errors.ts'
 import type { AppliedBatch } from './record-machine.ts'
 
-/** What became of a produce. `baseOffset` is undefined for a duplicate too old to remember where it stands. */
+/** `baseOffset` is undefined for a duplicate whose offset is no longer remembered. */
 export interface AppendOutcome {
   readonly baseOffset: number | undefined
   readonly recordCount: number
@@ -9,7 +9,7 @@ export interface AppendOutcome {
   readonly duplicate: boolean
 }
 
-/** The machine's decision as a receipt, or as the error that it is. */
+/** Converts the state machine's result to a receipt, or throws the corresponding error. */
 export function outcomeOf(result: AppliedBatch): AppendOutcome {
   switch (result.kind) {
     case 'appended':
@@ -31,23 +31,27 @@ export function outcomeOf(result: AppliedBatch): AppendOutcome {
         'producer-fenced',
         `A producer with epoch ${result.currentEpoch} has taken over.`,
         {
-          hint: 'Stop this producer, or start it anew with a higher Producer-Epoch.',
+          hint: 'Stop this producer, or restart it with a higher Producer-Epoch.',
           facts: { currentEpoch: result.currentEpoch },
         },
       )
     case 'out-of-order':
       throw new SynodError(
         'sequence-gap',
-        `The next Producer-Seq of this producer here is ${result.expectedSeq}.`,
+        `The next Producer-Seq of this producer in this partition is ${result.expectedSeq}.`,
         {
           hint: `Send the missing records first, from Producer-Seq ${result.expectedSeq}.`,
           facts: { expectedSeq: result.expectedSeq },
         },
       )
     case 'key-reused':
-      throw new SynodError('idempotency-key-reused', 'This Idempotency-Key came with another body before.', {
-        hint: 'Draw a new key for a new request; repeat a key only with the same body.',
-      })
+      throw new SynodError(
+        'idempotency-key-reused',
+        'This Idempotency-Key was already used for a different request.',
+        {
+          hint: 'Use a new key for each new request. Reuse a key only to retry the same request.',
+        },
+      )
     case 'offset-mismatch':
       throw new SynodError('offset-mismatch', `The next offset is ${result.highWatermark}.`, {
         hint: `Read up to ${result.highWatermark}, then send again with Expected-Offset: ${result.highWatermark}.`,

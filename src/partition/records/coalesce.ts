@@ -3,15 +3,14 @@ import type { Waiting } from '../replica/proposals.ts'
 import { BATCH_FIXED_BYTES, isPlainBatch, joinBatches, RECORDS_PER_BATCH_MAX } from './record-batch.ts'
 import type { AppliedBatch } from './record-machine.ts'
 
-/** What is read or sent in one piece stays small: a batch of more stands alone. */
+/** An entry is read and sent as a whole, so coalescing stops at this size. */
 export const COALESCED_BYTES_MAX = 64 * 1024
 
 type WaitingBatch = Waiting<AppliedBatch>
 
 /**
- * Batches that wait for the writer together, neighbours in the queue made one where nothing tells them apart: an entry costs
- * every replica about the same, however small it is. Order stays. A batch with an idempotency key, a producer or an expected
- * offset is judged as a whole at apply, so it has its own slot.
+ * Merges adjacent queued batches in order, because a small entry costs a replica almost as much as a large one. A batch
+ * with idempotency fields or an expected offset keeps its own slot: it is accepted or rejected as a whole.
  */
 export function coalesceBatches(queue: readonly WaitingBatch[]): readonly WaitingBatch[] {
   if (queue.length < 2) return queue
@@ -20,7 +19,7 @@ export function coalesceBatches(queue: readonly WaitingBatch[]): readonly Waitin
   let bytes = BATCH_FIXED_BYTES
   let records = 0
   const endRun = (): void => {
-    if (run.length > 0) result.push(run.length === 1 ? run[0]! : asOne(run, records))
+    if (run.length > 0) result.push(run.length === 1 ? run[0]! : mergeRun(run, records))
     run = []
     bytes = BATCH_FIXED_BYTES
     records = 0
@@ -43,8 +42,8 @@ export function coalesceBatches(queue: readonly WaitingBatch[]): readonly Waitin
   return result
 }
 
-/** One value for all of them: what becomes of it becomes of each, at its own place. */
-function asOne(run: readonly WaitingBatch[], recordCount: number): WaitingBatch {
+/** One proposal for all batches. They share its outcome, and each gets its own base offset. */
+function mergeRun(run: readonly WaitingBatch[], recordCount: number): WaitingBatch {
   return {
     kind: ENTRY_KIND.DATA,
     recordCount,

@@ -5,13 +5,13 @@ import { afterAppend, APPEND, decideProducer, type Decision, type ProducerState 
 import { checkBatch, contentChecksum, hasUnknownFlag, type BatchHeader } from './record-batch.ts'
 import { MalformedBatchError } from './wire.ts'
 
-/** A batch with what decides about it. */
+/** The parts of a batch that deduplication needs. */
 export interface OfferedBatch extends BatchHeader {
-  /** `contentChecksum`; 0 when nothing makes the batch recognisable. */
+  /** `contentChecksum`, or 0 for a batch without idempotency fields. */
   readonly checksum: number
 }
 
-/** The batch of a body; throws `MalformedBatchError` when any part of it would not decode. */
+/** Throws `MalformedBatchError` if any part of the body cannot be decoded. */
 export function readOffered(body: Uint8Array): OfferedBatch {
   const header = checkBatch(body)
   const { appendedAtMs, recordCount, idempotency, expectedOffset, contentStart } = header
@@ -19,7 +19,7 @@ export function readOffered(body: Uint8Array): OfferedBatch {
   return { appendedAtMs, recordCount, idempotency, expectedOffset, contentStart, checksum }
 }
 
-/** The batch of a DATA entry; undefined, on every replica alike, when it is not one of the form it claims. */
+/** The batch of a DATA entry. A malformed batch yields undefined, identically on every replica. */
 export function batchOf(entry: Entry): OfferedBatch | undefined {
   if (entry.kind !== ENTRY_KIND.DATA) return undefined
   // Newer brokers give such a batch offsets. Skipping it here would shift all later ones.
@@ -33,7 +33,7 @@ export function batchOf(entry: Entry): OfferedBatch | undefined {
   }
 }
 
-/** What a decision looks at: the state as applied before the batch. */
+/** The applied state before the batch. */
 export interface DuplicateView {
   producer(id: string): ProducerState | undefined
   /** As seen by a batch appended at `atMs`. */
@@ -42,10 +42,9 @@ export interface DuplicateView {
   readonly nextOffset: number
 }
 
-/** A decision, or that the batch expects another offset than it would get. */
 export type Verdict = Decision | { readonly kind: 'offset-mismatch'; readonly highWatermark: number }
 
-/** Whether the batch was stored before (docs/protocol.md#deduplication). Pure: the same view and batch give the same decision. */
+/** Decides whether the batch is already stored (docs/protocol.md#deduplication). A pure function. */
 export function decide(view: DuplicateView, batch: OfferedBatch, atMs: number): Decision {
   const { idempotency, recordCount, checksum } = batch
   if (idempotency === undefined) return APPEND
@@ -60,8 +59,8 @@ export function decide(view: DuplicateView, batch: OfferedBatch, atMs: number): 
   })
 }
 
-/** `decide`, then the expected offset: a retry of a conditional append that was stored is a duplicate, not a mismatch. */
-export function judge(view: DuplicateView, batch: OfferedBatch, atMs: number): Verdict {
+/** Checks for a duplicate before the expected offset, so that retrying a successful conditional append succeeds. */
+export function decideAppend(view: DuplicateView, batch: OfferedBatch, atMs: number): Verdict {
   const decision = decide(view, batch, atMs)
   if (decision.kind !== 'append' || batch.expectedOffset === undefined) return decision
   return batch.expectedOffset === view.nextOffset
@@ -69,8 +68,7 @@ export function judge(view: DuplicateView, batch: OfferedBatch, atMs: number): V
     : { kind: 'offset-mismatch', highWatermark: view.nextOffset }
 }
 
-/** Where an appended batch stands. */
-export interface AppendedPlace {
+export interface AppendedPosition {
   readonly slot: number
   readonly baseOffset: number
   readonly appendedAtMs: number
@@ -82,20 +80,20 @@ export interface DuplicateChanges {
   setKey(key: string, state: KeyState): void
 }
 
-/** Tells `changes` what the batch, appended at `place`, makes of its producer or key. */
+/** Tells `changes` what the batch, appended at `position`, makes of its producer or key. */
 export function remember(
   view: DuplicateView,
   changes: DuplicateChanges,
   batch: OfferedBatch,
-  place: AppendedPlace,
+  position: AppendedPosition,
 ): void {
   const { idempotency, recordCount, checksum } = batch
   if (idempotency === undefined) return
   if (idempotency.kind === 'producer') {
     const { id, epoch, seq } = idempotency
-    changes.setProducer(id, afterAppend(view.producer(id), { epoch, seq, recordCount, checksum }, place))
+    changes.setProducer(id, afterAppend(view.producer(id), { epoch, seq, recordCount, checksum }, position))
     return
   }
   const fingerprint = fingerprintText(idempotency.fingerprint)
-  changes.setKey(idempotency.key, { ...place, fingerprint, checksum, recordCount })
+  changes.setKey(idempotency.key, { ...position, fingerprint, checksum, recordCount })
 }

@@ -6,14 +6,14 @@ import { tableRows } from './table-rows.ts'
 import { TimeSteps } from './time-steps.ts'
 import { asBuffer, readUint53, writeInt53 } from './wire.ts'
 
-/** How long and how many keys are remembered; both are functions of the log alone. */
+/** Limits the remembered keys by age and by number. Eviction depends only on the log. */
 export interface DedupWindow {
-  /** Of append time. */
+  /** Measured in append time. */
   readonly dedupWindowMs: number
   readonly dedupWindowCount: number
 }
 
-/** What is known of one Idempotency-Key; never changed after it was made. */
+/** Immutable. */
 export interface KeyState {
   /** The 32 bytes as a latin1 string: a quarter of a Buffer's memory, and compared with ===. */
   readonly fingerprint: string
@@ -24,7 +24,6 @@ export interface KeyState {
   readonly slot: number
 }
 
-/** What a batch claims with its key. */
 export interface KeyClaim {
   readonly fingerprint: Uint8Array
   readonly recordCount: number
@@ -32,9 +31,9 @@ export interface KeyClaim {
 }
 
 /**
- * Another fingerprint: the key was used for another request. The same request with other records for *this* partition:
- * the topic has more partitions than then and the keys have moved; that is not recognised as a retry (docs of the API),
- * for calling it a duplicate could lose records.
+ * A different fingerprint means that the key was reused for another request. The same request can bring different
+ * records to this partition if the topic has gained partitions. These are appended, because treating them as duplicates
+ * could lose records.
  */
 export function decideKey(state: KeyState | undefined, claim: KeyClaim): Decision {
   if (state === undefined) return APPEND
@@ -48,10 +47,10 @@ export function fingerprintText(fingerprint: Uint8Array): string {
   return asBuffer(fingerprint).toString('latin1')
 }
 
-/** Keys that one apply forgets at most because of their age, so that a long silence does not end in a long turn. */
+/** Limits expiry per apply, so that the first append after a long pause does not block the event loop. */
 export const AGED_KEYS_PER_APPLY_MAX = 64
 
-/** The idempotency keys of one group as of the slot applied last. */
+/** The idempotency keys of one partition. The oldest is first, because corrected append time never decreases. */
 export class KeyTable {
   readonly #window: DedupWindow
   readonly #timeSteps: TimeSteps
@@ -72,7 +71,7 @@ export class KeyTable {
     return this.#states.size
   }
 
-  /** The key as seen by a batch appended at `atMs`: one beyond the window is unknown, whether it is still held or not. */
+  /** The key's state for a batch appended at `atMs`. An expired key is unknown, even if it has not been removed yet. */
   get(key: string, atMs: number): KeyState | undefined {
     const state = this.#states.get(key)
     return state !== undefined && this.#remembers(state, atMs) ? state : undefined
@@ -136,7 +135,7 @@ export class KeyTable {
   }
 }
 
-/** First byte of the keys of key rows. Stored: keep it stable. */
+/** The prefix of these rows. It is stored on disk: do not change it. */
 export const KEY_ROW = 2
 
 function rowKey(key: string): Buffer {
@@ -156,7 +155,7 @@ function encodeState(state: KeyState): Buffer {
 }
 
 function decodeState(value: Uint8Array | undefined): KeyState {
-  invariant(value?.length === STATE_BYTES, 'A stored idempotency key is whole.')
+  invariant(value?.length === STATE_BYTES, 'A stored idempotency key has the expected length.')
   const row = asBuffer(value)
   return {
     fingerprint: row.toString('latin1', 0, 32),

@@ -6,10 +6,10 @@ import { asBuffer, readUint53, writeInt53 } from './wire.ts'
 
 /** Producers remembered per group (docs/protocol.md#deduplication). */
 export const PRODUCERS_MAX = 10_000
-/** Batches remembered per producer: as many as a producer may have under way. */
+/** Batches remembered per producer, and thus the number that a producer may have in flight. */
 export const REMEMBERED_BATCHES_MAX = 5
 
-/** A batch that a producer has appended. Sequences count its records, both ends included. */
+/** Sequence numbers count records. Both ends are inclusive. */
 interface RememberedBatch {
   readonly firstSeq: number
   readonly lastSeq: number
@@ -19,17 +19,16 @@ interface RememberedBatch {
   readonly checksum: number
 }
 
-/** What is known of one producer; never changed after it was made. */
+/** Immutable. */
 export interface ProducerState {
   readonly epoch: number
   readonly lastSeq: number
-  /** The slot of its newest batch: orders producers by use. */
+  /** The slot of its newest batch. It determines the eviction order. */
   readonly lastSlot: number
   /** Oldest first, gapless, of this epoch, 1 to `REMEMBERED_BATCHES_MAX`. */
   readonly batches: readonly RememberedBatch[]
 }
 
-/** What a batch claims of its producer. */
 export interface ProducerClaim {
   readonly epoch: number
   readonly seq: number
@@ -37,10 +36,7 @@ export interface ProducerClaim {
   readonly checksum: number
 }
 
-/**
- * What to make of a batch. 'append': it is new. 'duplicate': it was stored before, at `baseOffset`; when that is undefined
- * its place is forgotten and `appendedAtMs` only says 'not later than'. The rest store nothing.
- */
+/** Only 'append' stores the batch. */
 export type Decision =
   | { readonly kind: 'append' }
   | Duplicate
@@ -48,7 +44,7 @@ export type Decision =
   | { readonly kind: 'out-of-order'; readonly expectedSeq: number }
   | { readonly kind: 'key-reused' }
 
-/** A batch that was stored before. */
+/** If the original offset is no longer remembered, `baseOffset` is undefined and `appendedAtMs` is an upper bound. */
 interface Duplicate {
   readonly kind: 'duplicate'
   readonly baseOffset: number | undefined
@@ -59,9 +55,9 @@ interface Duplicate {
 export const APPEND: Decision = { kind: 'append' }
 
 /**
- * docs/protocol.md#deduplication. A first epoch may be any, the first sequence of an epoch is 0. A batch that lies wholly before what is
- * remembered **was** stored. One that shares sequences with a remembered batch without being equal to it is not taken for
- * a duplicate: that would lose its records without a word.
+ * See docs/protocol.md#deduplication. A producer may start with any epoch, and each epoch starts at sequence 0. A batch
+ * entirely before the remembered ones is a duplicate. A batch that overlaps a remembered one without matching it is
+ * rejected, because treating it as a duplicate would silently lose records.
  */
 export function decideProducer(state: ProducerState | undefined, claim: ProducerClaim): Decision {
   if (state === undefined || claim.epoch > state.epoch) {
@@ -82,20 +78,20 @@ export function decideProducer(state: ProducerState | undefined, claim: Producer
   return { kind: 'duplicate', baseOffset: undefined, recordCount, appendedAtMs: oldest.appendedAtMs }
 }
 
-/** The state after `claim` was appended at `place`. */
+/** The state after `claim` was appended at `position`. */
 export function afterAppend(
   state: ProducerState | undefined,
   claim: ProducerClaim,
-  place: { readonly slot: number; readonly baseOffset: number; readonly appendedAtMs: number },
+  position: { readonly slot: number; readonly baseOffset: number; readonly appendedAtMs: number },
 ): ProducerState {
   const lastSeq = claim.seq + claim.recordCount - 1
-  const { baseOffset, appendedAtMs } = place
+  const { baseOffset, appendedAtMs } = position
   const batch = { firstSeq: claim.seq, lastSeq, baseOffset, appendedAtMs, checksum: claim.checksum }
   const before = state?.epoch === claim.epoch ? state.batches.slice(1 - REMEMBERED_BATCHES_MAX) : []
-  return { epoch: claim.epoch, lastSeq, lastSlot: place.slot, batches: [...before, batch] }
+  return { epoch: claim.epoch, lastSeq, lastSlot: position.slot, batches: [...before, batch] }
 }
 
-/** The producers of one group as of the slot applied last. Which are forgotten is a function of the log alone. */
+/** The producers of one partition. */
 export class ProducerTable {
   /** Least recently used first, since every append puts its producer at the end. */
   readonly #states = new Map<string, ProducerState>()
@@ -161,7 +157,7 @@ export class ProducerTable {
   }
 }
 
-/** First byte of the keys of producer rows. Stored: keep it stable. */
+/** The prefix of these rows. It is stored on disk: do not change it. */
 export const PRODUCER_ROW = 1
 
 function rowKey(id: string): Buffer {
@@ -190,7 +186,7 @@ function decodeState(value: Uint8Array | undefined): ProducerState {
   const count = row[16]!
   const isWhole =
     count >= 1 && count <= REMEMBERED_BATCHES_MAX && row.length === STATE_BYTES + REMEMBERED_BYTES * count
-  invariant(isWhole, 'A stored producer state is whole.')
+  invariant(isWhole, 'A stored producer state has the expected length.')
   const batches: RememberedBatch[] = []
   for (let at = STATE_BYTES; at < row.length; at += REMEMBERED_BYTES) {
     batches.push({

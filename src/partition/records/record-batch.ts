@@ -8,7 +8,6 @@ import { asBuffer, readUint53, requireForm, writeInt53 } from './wire.ts'
 
 export { MalformedBatchError } from './wire.ts'
 
-/** Records of one batch, and bytes of one body. */
 export const RECORDS_PER_BATCH_MAX = 1_000
 export const BATCH_BYTES_MAX = 16 * 1024 * 1024
 /** Bytes of UTF-8. */
@@ -18,7 +17,7 @@ export const IDEMPOTENCY_KEY_BYTES_MAX = 255
 const FINGERPRINT_BYTES = 32
 
 /**
- * RecordBatch version 1, big-endian; the body of a DATA entry. No offset inside: offsets are given at apply.
+ * RecordBatch version 1, big-endian; the body of a DATA entry. Offsets are assigned when the entry is applied.
  *
  * | at | bytes      | what                                                                              |
  * |----|------------|-----------------------------------------------------------------------------------|
@@ -39,10 +38,9 @@ const EXPECTS_OFFSET = 4
 const BOTH = BY_PRODUCER | BY_KEY
 const APPENDED_AT = 2
 const COUNT_AT = 10
-/** The fixed part of the header: all of it where there is neither idempotency nor an expected offset. */
+/** The fixed part of the header. A plain batch has no other header fields. */
 export const BATCH_FIXED_BYTES = 12
 
-/** What the header of a batch says; the records stay encoded. */
 export interface BatchHeader {
   readonly appendedAtMs: number
   readonly recordCount: number
@@ -50,11 +48,11 @@ export interface BatchHeader {
   readonly idempotency: Idempotency | undefined
   /** The offset that the first record must get. */
   readonly expectedOffset: number | undefined
-  /** Where the record lengths begin. From here on every copy of a batch that is sent again has the same bytes. */
+  /** Where the record lengths begin. From here on, a retried batch has the same bytes as the original. */
   readonly contentStart: number
 }
 
-/** What `encodeBatch` is given; `appendedAtMs` may be 0 until the leader sets it. */
+/** `appendedAtMs` may be 0 until the leader sets it. */
 export interface BatchDraft {
   readonly records: readonly RecordDraft[]
   readonly appendedAtMs: number
@@ -63,8 +61,8 @@ export interface BatchDraft {
 }
 
 /**
- * One allocation; each value is copied once. Errors: 'invalid-field', 'record-too-large', 'batch-too-large' for what is
- * beyond the bounds of this file and of record-codec.ts.
+ * Allocates once and copies each value once. Errors: 'invalid-field', 'record-too-large' or 'batch-too-large' if a
+ * limit of this file or of record-codec.ts is exceeded.
  */
 export function encodeBatch(draft: BatchDraft): Buffer {
   const { records } = draft
@@ -83,10 +81,10 @@ export function encodeBatch(draft: BatchDraft): Buffer {
   }
   const body = Buffer.allocUnsafe(total)
   let at = writeHeader(body, draft)
-  invariant(at === contentStart, 'A batch header is as long as was measured.')
+  invariant(at === contentStart, 'A batch header has the computed length.')
   for (const length of lengths) at = body.writeUInt32BE(length, at)
   for (const record of records) at = writeRecord(body, record, at)
-  invariant(at === total, 'A batch is as long as was measured.')
+  invariant(at === total, 'A batch has the computed length.')
   return body
 }
 
@@ -100,7 +98,7 @@ function idempotencyLength({ idempotency, records }: BatchDraft): number {
   requireCounter(idempotency.seq, 'Producer-Seq')
   // Near 2^53 a sum would be rounded back into the range.
   if (idempotency.seq > Number.MAX_SAFE_INTEGER - (records.length - 1)) {
-    const hint = 'Go on with a higher Producer-Epoch, from Producer-Seq 0.'
+    const hint = 'Continue with a higher Producer-Epoch, from Producer-Seq 0.'
     throw new SynodError(
       'invalid-field',
       `The Producer-Seq ${idempotency.seq} leaves no room for its records.`,
@@ -113,7 +111,7 @@ function idempotencyLength({ idempotency, records }: BatchDraft): number {
 function boundedName(name: string, what: string, bytesMax: number): number {
   const length = Buffer.byteLength(name)
   if (length === 0 || length > bytesMax) {
-    const hint = `It has 1 to ${bytesMax} bytes of UTF-8.`
+    const hint = `Use 1 to ${bytesMax} bytes of UTF-8.`
     throw new SynodError('invalid-field', `The ${what} has ${length} bytes.`, { hint })
   }
   return length
@@ -121,7 +119,7 @@ function boundedName(name: string, what: string, bytesMax: number): number {
 
 function requireCounter(value: number, what: string): void {
   if (!Number.isSafeInteger(value) || value < 0) {
-    const hint = 'It is a whole number from 0 to 2^53-1.'
+    const hint = 'Use an integer from 0 to 2^53-1.'
     throw new SynodError('invalid-field', `The ${what} is ${value}.`, { hint })
   }
 }
@@ -151,12 +149,12 @@ function writeHeader(
   return writeInt53(body, expectedOffset, at)
 }
 
-/** Whether an encoded batch has neither idempotency nor an expected offset, so that only its records count. */
+/** A plain batch has neither idempotency fields nor an expected offset. */
 export function isPlainBatch(body: Uint8Array): boolean {
   return body[0] === VERSION && body[1] === 0
 }
 
-/** One plain batch of the records of all of them, in this order; each is a plain batch, within the bounds together. */
+/** Concatenates plain batches in order. Together they must fit the limits of one batch. */
 export function joinBatches(bodies: readonly Uint8Array[]): Buffer {
   const sources = bodies.map(asBuffer)
   const recordCount = sources.reduce((sum, source) => sum + source.readUInt16BE(COUNT_AT), 0)
@@ -180,7 +178,7 @@ export function joinBatches(bodies: readonly Uint8Array[]): Buffer {
   return body
 }
 
-/** Writes the leader's time into an encoded batch, in place. The body's checksum is taken after it. */
+/** Writes the leader's time into an encoded batch, in place. Call it before computing the body's checksum. */
 export function setAppendedAt(body: Uint8Array, appendedAtMs: number): void {
   invariant(body.length >= BATCH_FIXED_BYTES && body[0] === VERSION, 'Only an encoded batch gets a time.')
   invariant(
@@ -198,21 +196,21 @@ export function hasUnknownFlag(body: Uint8Array): boolean {
   )
 }
 
-/** The facts of the header; the record lengths are known to fill the body exactly. Throws `MalformedBatchError`. */
+/** Decodes the header and checks that the record lengths fill the body exactly. Throws `MalformedBatchError`. */
 export function peekBatch(body: Uint8Array): BatchHeader {
   const bytes = asBuffer(body)
   requireForm(
     bytes.length >= BATCH_FIXED_BYTES && bytes.length <= BATCH_BYTES_MAX,
-    'A batch has an impossible length.',
+    'A batch has an invalid length.',
   )
   requireForm(bytes[0] === VERSION, 'A batch has an unknown version.')
   const flags = bytes[1]!
-  requireForm(!hasUnknownFlag(bytes) && (flags & BOTH) !== BOTH, 'A batch has impossible flags.')
+  requireForm(!hasUnknownFlag(bytes) && (flags & BOTH) !== BOTH, 'A batch has invalid flags.')
   const appendedAtMs = readUint53(bytes, APPENDED_AT)
   const recordCount = bytes.readUInt16BE(COUNT_AT)
   requireForm(
     recordCount >= 1 && recordCount <= RECORDS_PER_BATCH_MAX,
-    'A batch has an impossible number of records.',
+    'A batch has an invalid number of records.',
   )
   let at = BATCH_FIXED_BYTES
   let idempotency: Idempotency | undefined
@@ -221,7 +219,7 @@ export function peekBatch(body: Uint8Array): BatchHeader {
     const id = readName(bytes, at + 1, length, PRODUCER_ID_BYTES_MAX)
     const epoch = readUint53(bytes, at + 1 + length)
     const seq = readUint53(bytes, at + 9 + length)
-    requireForm(seq <= Number.MAX_SAFE_INTEGER - (recordCount - 1), 'A sequence passes 2^53-1.')
+    requireForm(seq <= Number.MAX_SAFE_INTEGER - (recordCount - 1), 'A sequence exceeds 2^53-1.')
     idempotency = { kind: 'producer', id, epoch, seq }
     at += 17 + length
   } else if (flags & BY_KEY) {
@@ -241,11 +239,13 @@ export function peekBatch(body: Uint8Array): BatchHeader {
   return { appendedAtMs, recordCount, idempotency, expectedOffset, contentStart: at }
 }
 
-/** Names are compared as strings, so bytes that decode alike without being equal must not pass. */
+/**
+ * Names are compared as strings. Invalid UTF-8 is rejected, because different bytes could decode to the same string.
+ */
 function readName(bytes: Buffer, at: number, length: number, bytesMax: number): string {
   requireForm(
     length >= 1 && length <= bytesMax && at + length <= bytes.length,
-    'A name has an impossible length.',
+    'A name has an invalid length.',
   )
   requireForm(isUtf8(bytes.subarray(at, at + length)), 'A name is not UTF-8.')
   return bytes.toString('utf8', at, at + length)
@@ -272,7 +272,7 @@ function eachRecord(
   }
 }
 
-/** As `peekBatch`, and every record is known to decode: what passes here is readable for ever. */
+/** Like `peekBatch`, but also checks that every record can be decoded. */
 export function checkBatch(body: Uint8Array): BatchHeader {
   const bytes = asBuffer(body)
   const header = peekBatch(bytes)
@@ -280,7 +280,7 @@ export function checkBatch(body: Uint8Array): BatchHeader {
   return header
 }
 
-/** crc32 of the record lengths and records: equal for every copy of a batch that is sent again (docs/protocol.md#deduplication). */
+/** The crc32 of the record lengths and records. It is equal for all retries (docs/protocol.md#deduplication). */
 export function contentChecksum(body: Uint8Array, header: BatchHeader): number {
   return crc32(body.subarray(header.contentStart))
 }
@@ -298,7 +298,7 @@ export function decodeRecords(body: Uint8Array, baseOffset: number): StoredRecor
 }
 
 class StoredBatch implements CommittedBatch {
-  /** Not part of what readers see. */
+  /** Accessed only through `batchBody`. */
   readonly body: Buffer
   readonly baseOffset: number
   readonly recordCount: number
@@ -328,8 +328,9 @@ class StoredBatch implements CommittedBatch {
 }
 
 /**
- * A batch that was applied at `baseOffset`. Only the fixed part is read here; `records` decodes on first use and keeps the
- * result while memory allows: small records are many times as large as objects, and no cache counts those. Throws `MalformedBatchError` when the fixed part is not one of a batch.
+ * Wraps a batch that was applied at `baseOffset`. `records` decodes lazily and holds the result weakly: decoded records
+ * can be many times larger than their bytes, and no cache accounts for them.
+ * Throws `MalformedBatchError` if the fixed header is invalid.
  */
 export function committedBatch(body: Uint8Array, baseOffset: number): CommittedBatch {
   invariant(
@@ -339,12 +340,12 @@ export function committedBatch(body: Uint8Array, baseOffset: number): CommittedB
   )
   requireForm(
     body.length >= BATCH_FIXED_BYTES && body[0] === VERSION,
-    'A stored batch does not begin as one.',
+    'A stored batch has an invalid header.',
   )
   return new StoredBatch(asBuffer(body), baseOffset)
 }
 
-/** The bytes that `committedBatch` was given, to be sent on or stored; not to be changed. */
+/** The bytes that were passed to `committedBatch`. Do not modify them. */
 export function batchBody(batch: CommittedBatch): Uint8Array {
   invariant(batch instanceof StoredBatch, 'Only a batch that came from a log has a body.')
   return batch.body

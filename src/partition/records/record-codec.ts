@@ -3,7 +3,7 @@ import type { RecordDraft, RecordForm, StoredRecord } from '../../types/record.t
 import { SynodError } from '../../errors.ts'
 import { readInt53, requireForm, writeInt53 } from './wire.ts'
 
-/** Bounds of one record in a stored batch, in bytes of UTF-8. What a topic allows may be less, never more. */
+/** Limits of the stored format. The API and topic settings may impose lower ones. */
 export const VALUE_BYTES_MAX = 8 * 1024 * 1024
 export const KEY_BYTES_MAX = 64 * 1024
 export const CONTENT_TYPE_BYTES_MAX = 1024
@@ -12,7 +12,7 @@ export const HEADER_NAME_BYTES_MAX = 256
 export const HEADER_VALUE_BYTES_MAX = 32 * 1024
 
 /**
- * One record of RecordBatch version 1, big-endian; its length stands in the batch's header.
+ * One record of RecordBatch version 1, big-endian; its length is stored in the batch's header.
  *
  * | bytes     | what                                                                                  |
  * |-----------|---------------------------------------------------------------------------------------|
@@ -32,14 +32,14 @@ const HAS_CONTENT_TYPE = 1 << 4
 const HAS_HEADERS = 1 << 5
 const UNUSED_MASK = 0b11000000
 
-function refuse(code: 'invalid-field' | 'record-too-large', detail: string, hint: string): never {
+function reject(code: 'invalid-field' | 'record-too-large', detail: string, hint: string): never {
   throw new SynodError(code, detail, { hint })
 }
 
 function boundedLength(text: string, what: string, bytesMax: number): number {
   const bytes = Buffer.byteLength(text)
   if (bytes > bytesMax) {
-    refuse(
+    reject(
       'invalid-field',
       `The ${what} has ${bytes} bytes.`,
       `A ${what} has at most ${bytesMax} bytes of UTF-8.`,
@@ -48,21 +48,21 @@ function boundedLength(text: string, what: string, bytesMax: number): number {
   return bytes
 }
 
-/** Bytes that `writeRecord` writes. Errors: 'invalid-field' or 'record-too-large' for what is beyond the bounds above. */
+/** The number of bytes that `writeRecord` writes. Errors: 'invalid-field' or 'record-too-large' beyond the limits. */
 export function recordLength(record: RecordDraft): number {
   let length = 1 + record.value.length
   if (record.value.length > VALUE_BYTES_MAX) {
     const hint = `A value has at most ${VALUE_BYTES_MAX} bytes; store larger things elsewhere and produce a link.`
-    refuse('record-too-large', `The value has ${record.value.length} bytes.`, hint)
+    reject('record-too-large', `The value has ${record.value.length} bytes.`, hint)
   }
   if (record.form === 'tombstone' && record.value.length > 0) {
-    refuse('invalid-field', 'A tombstone has a value.', 'Leave the value out, or choose another form.')
+    reject('invalid-field', 'A tombstone has a value.', 'Leave the value out, or choose another form.')
   }
   if (record.timestampMs !== undefined) {
     if (!Number.isSafeInteger(record.timestampMs)) {
-      refuse(
+      reject(
         'invalid-field',
-        `The timestamp ${record.timestampMs} is no whole number.`,
+        `The timestamp ${record.timestampMs} is not an integer.`,
         'Give whole milliseconds.',
       )
     }
@@ -79,7 +79,7 @@ export function recordLength(record: RecordDraft): number {
 function headersLength(headers: RecordDraft['headers']): number {
   if (headers.length > HEADERS_PER_RECORD_MAX) {
     const hint = `A record has at most ${HEADERS_PER_RECORD_MAX} headers.`
-    refuse('invalid-field', `A record has ${headers.length} headers.`, hint)
+    reject('invalid-field', `A record has ${headers.length} headers.`, hint)
   }
   let length = 2
   for (const [name, value] of headers) {
@@ -95,35 +95,35 @@ function writeText16(into: Buffer, text: string, at: number): number {
   return at + 2 + length
 }
 
-/** Writes a record that `recordLength` has measured; returns the place after it. Copies the value once. */
+/** Writes a record that `recordLength` has validated. Returns the position after it. */
 export function writeRecord(into: Buffer, record: RecordDraft, start: number): number {
-  let marks = FORMS.indexOf(record.form)
+  let flags = FORMS.indexOf(record.form)
   let at = start + 1
   if (record.timestampMs !== undefined) {
-    marks |= HAS_TIMESTAMP
+    flags |= HAS_TIMESTAMP
     at = writeInt53(into, record.timestampMs, at)
   }
   if (record.key !== undefined) {
-    marks |= HAS_KEY
+    flags |= HAS_KEY
     const length = into.write(record.key, at + 4)
     into.writeUInt32BE(length, at)
     at += 4 + length
   }
   if (record.contentType !== undefined) {
-    marks |= HAS_CONTENT_TYPE
+    flags |= HAS_CONTENT_TYPE
     at = writeText16(into, record.contentType, at)
   }
   if (record.headers.length > 0) {
-    marks |= HAS_HEADERS
+    flags |= HAS_HEADERS
     at = into.writeUInt16BE(record.headers.length, at)
     for (const [name, value] of record.headers) at = writeText16(into, value, writeText16(into, name, at))
   }
-  into[start] = marks
+  into[start] = flags
   into.set(record.value, at)
   return at + record.value.length
 }
 
-/** A reader of one record's bytes; every step checks that it stays inside. */
+/** Reads the fields of one record, with bounds checks. */
 class RecordReader {
   readonly #bytes: Buffer
   readonly #end: number
@@ -139,7 +139,7 @@ class RecordReader {
     return this.#at
   }
 
-  /** Moves over `length` bytes and returns where they begin. */
+  /** Skips `length` bytes and returns their start. */
   take(length: number): number {
     const start = this.#at
     requireForm(start + length <= this.#end, 'A field ends after its record.')
@@ -147,10 +147,10 @@ class RecordReader {
     return start
   }
 
-  marks(): number {
-    const marks = this.#bytes[this.take(1)]!
-    requireForm((marks & UNUSED_MASK) === 0, 'A record has an unknown mark.')
-    return marks
+  flags(): number {
+    const flags = this.#bytes[this.take(1)]!
+    requireForm((flags & UNUSED_MASK) === 0, 'A record has an unknown flag.')
+    return flags
   }
 
   timestamp(): number {
@@ -159,13 +159,13 @@ class RecordReader {
 
   length16(max: number): number {
     const length = this.#bytes.readUInt16BE(this.take(2))
-    requireForm(length <= max, 'A field of a record is longer than it may be.')
+    requireForm(length <= max, 'A field of a record exceeds its limit.')
     return length
   }
 
   keyLength(): number {
     const length = this.#bytes.readUInt32BE(this.take(4))
-    requireForm(length <= KEY_BYTES_MAX, 'A key is longer than it may be.')
+    requireForm(length <= KEY_BYTES_MAX, 'A key exceeds its limit.')
     return length
   }
 
@@ -178,47 +178,47 @@ class RecordReader {
 /** Throws `MalformedBatchError` unless `readRecord` would succeed on these bytes. Allocates no strings. */
 export function checkRecord(bytes: Buffer, start: number, end: number): void {
   const reader = new RecordReader(bytes, start, end)
-  const marks = reader.marks()
-  if (marks & HAS_TIMESTAMP) reader.timestamp()
-  if (marks & HAS_KEY) reader.take(reader.keyLength())
-  if (marks & HAS_CONTENT_TYPE) reader.take(reader.length16(CONTENT_TYPE_BYTES_MAX))
-  if (marks & HAS_HEADERS) {
+  const flags = reader.flags()
+  if (flags & HAS_TIMESTAMP) reader.timestamp()
+  if (flags & HAS_KEY) reader.take(reader.keyLength())
+  if (flags & HAS_CONTENT_TYPE) reader.take(reader.length16(CONTENT_TYPE_BYTES_MAX))
+  if (flags & HAS_HEADERS) {
     const count = reader.length16(HEADERS_PER_RECORD_MAX)
     for (let index = 0; index < count; index++) {
       reader.take(reader.length16(HEADER_NAME_BYTES_MAX))
       reader.take(reader.length16(HEADER_VALUE_BYTES_MAX))
     }
   }
-  checkValueLength(marks, end - reader.at)
+  checkValueLength(flags, end - reader.at)
 }
 
-function checkValueLength(marks: number, length: number): void {
-  requireForm(length <= VALUE_BYTES_MAX, 'A value is longer than it may be.')
-  requireForm((marks & FORM_MASK) !== TOMBSTONE || length === 0, 'A tombstone has a value.')
+function checkValueLength(flags: number, length: number): void {
+  requireForm(length <= VALUE_BYTES_MAX, 'A value exceeds its limit.')
+  requireForm((flags & FORM_MASK) !== TOMBSTONE || length === 0, 'A tombstone has a value.')
 }
 
-/** The record between `start` and `end`; its value is a view into `bytes`. `appendedAtMs` stands in for a timestamp. */
+/** Decodes one record. Its value is a view into `bytes`. `appendedAtMs` is the default for its timestamp. */
 export function readRecord(
   bytes: Buffer,
-  place: {
+  position: {
     readonly start: number
     readonly end: number
     readonly offset: number
     readonly appendedAtMs: number
   },
 ): StoredRecord {
-  const reader = new RecordReader(bytes, place.start, place.end)
-  const marks = reader.marks()
-  const timestampMs = marks & HAS_TIMESTAMP ? reader.timestamp() : place.appendedAtMs
-  const key = marks & HAS_KEY ? reader.text(reader.keyLength()) : undefined
+  const reader = new RecordReader(bytes, position.start, position.end)
+  const flags = reader.flags()
+  const timestampMs = flags & HAS_TIMESTAMP ? reader.timestamp() : position.appendedAtMs
+  const key = flags & HAS_KEY ? reader.text(reader.keyLength()) : undefined
   const contentType =
-    marks & HAS_CONTENT_TYPE ? reader.text(reader.length16(CONTENT_TYPE_BYTES_MAX)) : undefined
-  const headers = marks & HAS_HEADERS ? readHeaders(reader) : NO_HEADERS
-  checkValueLength(marks, place.end - reader.at)
-  const value = bytes.subarray(reader.at, place.end)
+    flags & HAS_CONTENT_TYPE ? reader.text(reader.length16(CONTENT_TYPE_BYTES_MAX)) : undefined
+  const headers = flags & HAS_HEADERS ? readHeaders(reader) : NO_HEADERS
+  checkValueLength(flags, position.end - reader.at)
+  const value = bytes.subarray(reader.at, position.end)
   return {
-    offset: place.offset,
-    form: FORMS[marks & FORM_MASK]!,
+    offset: position.offset,
+    form: FORMS[flags & FORM_MASK]!,
     key,
     value,
     contentType,

@@ -5,7 +5,7 @@ import { decodeTrim } from '../../paxos/trim/trim-body.ts'
 import type { OffsetMark, Row } from '../../storage/log-store.ts'
 import {
   batchOf,
-  judge,
+  decideAppend,
   remember,
   type DuplicateChanges,
   type DuplicateView,
@@ -17,7 +17,7 @@ import type { AppliedPoint, StateMachine } from '../replica/state-machine.ts'
 import { nextAppendTime, TimeSteps } from './time-steps.ts'
 import { asBuffer, readUint53, writeInt53 } from './wire.ts'
 
-/** What became of an entry. 'control' covers every entry that holds no readable batch; only 'appended' added records. */
+/** The result of applying an entry. Only 'appended' adds records. 'control' is any entry without a valid batch. */
 export type AppliedBatch =
   | ({ readonly kind: 'appended' } & OffsetMark)
   | Exclude<Verdict, { readonly kind: 'append' }>
@@ -25,12 +25,12 @@ export type AppliedBatch =
 
 const CONTROL: AppliedBatch = { kind: 'control' }
 const NO_ROWS: readonly Row[] = []
-/** The row that holds the offset from which records are shown. Stored: keep it stable. */
+/** The key of the row for `shownFrom`. It is stored on disk: do not change it. */
 const SHOWN_ROW_KEY = Buffer.of(3)
 
 /**
- * The records of one partition: gives dense offsets at apply (docs/protocol.md#ballots) and recognises duplicates there (1.15), as a
- * function of the log alone. The records themselves stay in the log.
+ * The state machine of one partition. It assigns dense offsets and detects duplicates (docs/protocol.md#deduplication).
+ * Its state depends only on the log. The records themselves stay in the log.
  */
 export class RecordMachine implements StateMachine<AppliedBatch>, DuplicateView {
   readonly timeSteps = new TimeSteps()
@@ -63,17 +63,17 @@ export class RecordMachine implements StateMachine<AppliedBatch>, DuplicateView 
     return this.#nextOffset
   }
 
-  /** Epoch milliseconds of the newest batch applied, duplicates included; falls only at one of `timeSteps`. */
+  /** The append time of the last applied batch, including duplicates. It decreases only at one of `timeSteps`. */
   get lastAppendedAtMs(): number {
     return this.#lastAppendedAtMs
   }
 
-  /** Where the records of the entry applied last begin; undefined when it added none. */
+  /** The offsets of the last applied entry, or undefined if it added no records. */
   get mark(): OffsetMark | undefined {
     return this.#mark
   }
 
-  /** Records below this offset were trimmed and are not shown, whether they are still held or not. */
+  /** Records below this offset are trimmed. Readers do not see them, even if they are still on disk. */
   get shownFrom(): number {
     return this.#shownFrom
   }
@@ -116,7 +116,7 @@ export class RecordMachine implements StateMachine<AppliedBatch>, DuplicateView 
       this.#keys.forgetAged(appendedAtMs)
       this.#hasChanges = true
     }
-    const verdict = judge(this, batch, appendedAtMs)
+    const verdict = decideAppend(this, batch, appendedAtMs)
     if (verdict.kind !== 'append') return verdict
     const { slot } = entry
     const baseOffset = this.#nextOffset

@@ -13,5 +13,5 @@ function* encoded<State>(
   states: readonly State[],
   rowOf: (id: string, state: State) => Row,
 ): Generator<Row> {
-  for (const [place, state] of states.entries()) yield rowOf(ids[place]!, state)
+  for (const [position, state] of states.entries()) yield rowOf(ids[position]!, state)
 }

@@ -1,10 +1,10 @@
 import type { Row } from '../../storage/log-store.ts'
 import { asBuffer, readUint53, writeInt53 } from './wire.ts'
 
-/** Append time steps back only by more than this; a smaller difference is waited out. All replicas must agree on it. */
+/** Append time steps back only if the clock is behind by more than this. All replicas must use the same value. */
 const STEP_MS_MIN = 60_000
 const STEPS_MAX = 32
-/** Stored: keep it stable. The value holds, for each step: offset 8 | from 8 | to 8. */
+/** Stored on disk: do not change it. The value holds, for each step: offset 8 | from 8 | to 8. */
 const ROW_KEY = Buffer.of(4)
 const STEP_BYTES = 24
 
@@ -20,7 +20,7 @@ export function nextAppendTime(lastMs: number, clockMs: number): number {
   return lastMs - clockMs > STEP_MS_MIN ? clockMs : Math.max(lastMs, clockMs)
 }
 
-/** The places where a partition's append time stepped back because a clock was wrong. A function of the log alone. */
+/** The offsets at which append time stepped back because a clock was wrong. They depend only on the log. */
 export class TimeSteps {
   #steps: readonly Step[] = []
   #isChanged = false

@@ -1,13 +1,12 @@
 import { Buffer } from 'node:buffer'
 
-/** The body of a batch or of a control entry does not follow its layout. Bodies come from the network: expected, not a bug. */
+/** A batch does not follow its layout. Bodies come from the network, so this is an expected error. */
 export class MalformedBatchError extends Error {
   override readonly name = 'MalformedBatchError'
 }
 
-/** Throws `MalformedBatchError` unless the body keeps the rule that `sentence` names. */
-export function requireForm(condition: boolean, sentence: string): asserts condition {
-  if (!condition) throw new MalformedBatchError(sentence)
+export function requireForm(condition: boolean, message: string): asserts condition {
+  if (!condition) throw new MalformedBatchError(message)
 }
 
 /** The same bytes as a Buffer, without a copy. */
@@ -15,7 +14,7 @@ export function asBuffer(bytes: Uint8Array): Buffer {
   return Buffer.isBuffer(bytes) ? bytes : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength)
 }
 
-/** Writes a whole number from -2^53+1 to 2^53-1 into 8 bytes, big-endian, two's complement. Returns the place after it. */
+/** Writes a safe integer as 8 bytes, big-endian, two's complement. Returns the position after it. */
 export function writeInt53(into: Buffer, value: number, at: number): number {
   into.writeInt32BE(Math.floor(value / 2 ** 32), at)
   return into.writeUInt32BE(value >>> 0, at + 4)

@@ -19,12 +19,12 @@ test('a cursor comes back as it was made, whatever its offsets', () => {
     fc.property(
       fc.array(fc.tuple(fc.nat(999), offset), { minLength: 1, maxLength: 50 }),
       fc.nat(999),
-      (places, turn) => {
+      (positions, firstPartition) => {
         const cursor = {
           topicId: id,
           isWholeTopic: false,
-          turn,
-          places: new Map(places.toSorted(byPartition)),
+          firstPartition,
+          positions: new Map(positions.toSorted(byPartition)),
         }
         assert.deepEqual(decodeCursor(encodeCursor(cursor)), cursor)
       },
@@ -32,7 +32,12 @@ test('a cursor comes back as it was made, whatever its offsets', () => {
   )
   fc.assert(
     fc.property(fc.array(offset, { minLength: 1, maxLength: 50 }), (offsets) => {
-      const cursor = { topicId: id, isWholeTopic: true, turn: 0, places: new Map(offsets.entries()) }
+      const cursor = {
+        topicId: id,
+        isWholeTopic: true,
+        firstPartition: 0,
+        positions: new Map(offsets.entries()),
+      }
       assert.deepEqual(decodeCursor(encodeCursor(cursor)), cursor)
     }),
   )
@@ -43,19 +48,24 @@ function byPartition([left]: readonly [number, number], [right]: readonly [numbe
 }
 
 test('a cursor over 1,000 partitions stands in an address within 8 KiB', () => {
-  const places = new Map(Array.from({ length: 1_000 }, (_, partition) => [partition, partition * 2 ** 38]))
-  const text = encodeCursor({ topicId: topicId('t16777215'), isWholeTopic: true, places, turn: 999 })
+  const positions = new Map(Array.from({ length: 1_000 }, (_, partition) => [partition, partition * 2 ** 38]))
+  const text = encodeCursor({
+    topicId: topicId('t16777215'),
+    isWholeTopic: true,
+    positions,
+    firstPartition: 999,
+  })
   assert.ok(text.length <= CURSOR_TEXT_MAX, `${text.length}`)
   assert.equal(encodeURIComponent(text), text)
-  assert.deepEqual(decodeCursor(text).places, places)
+  assert.deepEqual(decodeCursor(text).positions, positions)
 })
 
 test('a cursor that was cut, changed or made up is refused', () => {
-  const places = new Map([
+  const positions = new Map([
     [0, 17],
     [3, 1_000_000],
   ])
-  const text = encodeCursor({ topicId: id, isWholeTopic: false, places, turn: 0 })
+  const text = encodeCursor({ topicId: id, isWholeTopic: false, positions, firstPartition: 0 })
   for (let at = 0; at < text.length; at++) {
     assert.throws(() => decodeCursor(text.slice(0, at)), isInvalid, `cut at ${at}`)
     const other = text[at] === 'A' ? 'B' : 'A'
@@ -72,11 +82,14 @@ test('a cursor that was cut, changed or made up is refused', () => {
 
 test('bytes that are no cursor are refused with a right checksum, too', () => {
   const long = topicId('t'.repeat(200))
-  const places = new Map([
+  const positions = new Map([
     [0, 17],
     [3, 1_000_000],
   ])
-  const made = Buffer.from(encodeCursor({ topicId: long, isWholeTopic: false, places, turn: 0 }), 'base64url')
+  const made = Buffer.from(
+    encodeCursor({ topicId: long, isWholeTopic: false, positions, firstPartition: 0 }),
+    'base64url',
+  )
   const changed = (change: (content: Buffer) => void): string => {
     const bytes = Buffer.from(made)
     const content = bytes.subarray(0, -4)

@@ -139,11 +139,11 @@ test('never throws anything but an invalid-offset', () => {
 })
 
 test('a cursor of the topic says where each partition goes on, and begins those that were added since', () => {
-  const places = new Map([
+  const positions = new Map([
     [0, 5],
     [1, 9],
   ])
-  const from = `cursor:${encodeCursor({ topicId: topic.id, isWholeTopic: true, places, turn: 1 })}`
+  const from = `cursor:${encodeCursor({ topicId: topic.id, isWholeTopic: true, positions, firstPartition: 1 })}`
   assert.deepEqual(plan(from, three), {
     0: { kind: 'offset', offset: 5 },
     1: { kind: 'offset', offset: 9 },
@@ -153,9 +153,9 @@ test('a cursor of the topic says where each partition goes on, and begins those 
 })
 
 test('a cursor without a place for a partition, or of another topic, is refused', () => {
-  const places = new Map([[1, 9]])
+  const positions = new Map([[1, 9]])
   const from = (id: string) =>
-    `cursor:${encodeCursor({ topicId: topicId(id), isWholeTopic: false, places, turn: 0 })}`
+    `cursor:${encodeCursor({ topicId: topicId(id), isWholeTopic: false, positions, firstPartition: 0 })}`
   assert.throws(
     () => parseFrom(from('t7'), three),
     (error) => error instanceof SynodError && error.code === 'invalid-cursor',

@@ -189,7 +189,12 @@ test('an id beyond the end of a restored topic is a reset', async (t) => {
   const { url, ports } = await openGateway(t)
   const topic = ports.topics.add('t')
   ports.log.put(topic, 0, [{ value: 'a' }])
-  const id = encodeCursor({ topicId: topic.id, isWholeTopic: true, places: new Map([[0, 9]]), turn: 0 })
+  const id = encodeCursor({
+    topicId: topic.id,
+    isWholeTopic: true,
+    positions: new Map([[0, 9]]),
+    firstPartition: 0,
+  })
   const seen = await listen(t, `${url}${EVENTS}`, { 'Last-Event-ID': id })
   await eventually(() => assert.match(seen.text(), /event: reset\ndata: .*"offset-out-of-range"[^]*"a"/))
 })

@@ -4,7 +4,7 @@ import { test } from 'node:test'
 import {
   namedPartition,
   partitionOfKey,
-  PartitionTurns,
+  StickyPartitioner,
 } from '../../../src/gateway/records/partition-choice.ts'
 import { fakePorts } from '../fakes.ts'
 
@@ -19,21 +19,21 @@ test('a key goes where zlib’s crc32 of its UTF-8 says, in every client', () =>
 test('requests that come together share a partition, and one after the other go through all', () => {
   const topic = fakePorts().topics.add('t', 3)
   const waiting: (() => void)[] = []
-  let isCalm = false
-  const turns = new PartitionTurns(
-    () => isCalm,
+  let isIdle = false
+  const sticky = new StickyPartitioner(
+    () => isIdle,
     (run) => void waiting.push(run),
   )
   const seen = [1, 2, 3].map(() => {
-    const together = new Set([turns.next(topic), turns.next(topic), turns.next(topic)])
+    const together = new Set([sticky.next(topic), sticky.next(topic), sticky.next(topic)])
     assert.equal(together.size, 1)
     assert.equal(waiting.length, 1)
     waiting.pop()!()
     return [...together][0]
   })
   assert.deepEqual(new Set(seen), new Set([0, 1, 2]))
-  isCalm = true
-  assert.equal(new Set([turns.next(topic), turns.next(topic), turns.next(topic)]).size, 3)
+  isIdle = true
+  assert.equal(new Set([sticky.next(topic), sticky.next(topic), sticky.next(topic)]).size, 3)
 })
 
 test('a named partition has to exist', () => {

@@ -13,7 +13,7 @@ import {
   RECORD_HEADERS_MAX,
 } from '../../../src/gateway/records/record-draft.ts'
 
-const refuse = (detail: string, hint: string) => new SynodError('invalid-field', detail, { hint })
+const makeError = (detail: string, hint: string) => new SynodError('invalid-field', detail, { hint })
 
 test('types are JSON by their essence', () => {
   for (const type of [
@@ -42,22 +42,22 @@ test('JSON may escape a lone surrogate, but not contain one', () => {
 })
 
 test('keys and headers are taken up to their bounds', () => {
-  checkKey('é'.repeat(KEY_BYTES_MAX / 2), refuse)
-  assert.throws(() => checkKey(`${'é'.repeat(KEY_BYTES_MAX / 2)}x`, refuse), { code: 'invalid-field' })
-  assert.throws(() => checkKey('\udc00', refuse), { code: 'invalid-field' })
+  checkKey('é'.repeat(KEY_BYTES_MAX / 2), makeError)
+  assert.throws(() => checkKey(`${'é'.repeat(KEY_BYTES_MAX / 2)}x`, makeError), { code: 'invalid-field' })
+  assert.throws(() => checkKey('\udc00', makeError), { code: 'invalid-field' })
   const many = (count: number) =>
     Array.from({ length: count }, (_, index): [string, string] => [`h${index}`, ''])
-  checkHeaders(many(RECORD_HEADERS_MAX), refuse)
-  assert.throws(() => checkHeaders(many(RECORD_HEADERS_MAX + 1), refuse), { code: 'invalid-field' })
-  checkHeaders([['a', 'x'.repeat(RECORD_HEADERS_BYTES_MAX - 1)]], refuse)
-  assert.throws(() => checkHeaders([['a', 'x'.repeat(RECORD_HEADERS_BYTES_MAX)]], refuse), {
+  checkHeaders(many(RECORD_HEADERS_MAX), makeError)
+  assert.throws(() => checkHeaders(many(RECORD_HEADERS_MAX + 1), makeError), { code: 'invalid-field' })
+  checkHeaders([['a', 'x'.repeat(RECORD_HEADERS_BYTES_MAX - 1)]], makeError)
+  assert.throws(() => checkHeaders([['a', 'x'.repeat(RECORD_HEADERS_BYTES_MAX)]], makeError), {
     code: 'invalid-field',
   })
   for (const name of ['', 'A', 'a b', 'a:b', 'é', 'x'.repeat(129)])
-    assert.throws(() => checkHeaders([[name, '']], refuse), { code: 'invalid-field' }, name)
-  checkHeaders([['a', 'tab\tand é €']], refuse)
+    assert.throws(() => checkHeaders([[name, '']], makeError), { code: 'invalid-field' }, name)
+  checkHeaders([['a', 'tab\tand é €']], makeError)
   for (const value of ['\r', '\n', '\0', '\u007f', '\ud800'])
-    assert.throws(() => checkHeaders([['a', value]], refuse), { code: 'invalid-field' })
+    assert.throws(() => checkHeaders([['a', value]], makeError), { code: 'invalid-field' })
 })
 
 test('key, value and headers count in bytes', () => {

@@ -20,7 +20,7 @@ test('zones and fractions are understood', () => {
   assert.equal(parseTimestamp('2024-02-29T00:00:00Z'), Date.UTC(2024, 1, 29))
 })
 
-test('what is no RFC 3339 time of a real day from 1970 to 9999 is refused', () => {
+test('what is not an RFC 3339 time of a real day from 1970 to 9999 is refused', () => {
   for (const text of [
     '',
     '2026-01-31',

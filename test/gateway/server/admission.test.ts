@@ -33,9 +33,9 @@ test('a produce that is larger than the bound is stored alone', () => {
 test('calm is when no more than one produce is being stored', () => {
   const admission = new Admission(100, () => 0)
   const leaves = [admission.enter(0), admission.enter(0)]
-  assert.equal(admission.isCalm, false)
+  assert.equal(admission.isIdle, false)
   leaves.pop()!()
-  assert.equal(admission.isCalm, true)
+  assert.equal(admission.isIdle, true)
 })
 
 test('a large batch is stored among small ones with the least memory, and costs them nothing when it is refused', () => {

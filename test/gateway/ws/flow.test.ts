@@ -47,20 +47,20 @@ class FakeFollower {
 /** A socket whose bytes leave when the test says so. */
 class FakeConnection {
   readonly isOpen = true
-  #whenGone: (() => void)[] = []
+  #onFlushed: (() => void)[] = []
   #hasRoom = true
   #whenRoom: (() => void)[] = []
 
-  get underWayCount(): number {
-    return this.#whenGone.length
+  get inFlightCount(): number {
+    return this.#onFlushed.length
   }
 
   get hasRoom(): boolean {
     return this.#hasRoom
   }
 
-  write(_frames: readonly Buffer[], whenGone?: () => void): void {
-    if (whenGone !== undefined) this.#whenGone.push(whenGone)
+  write(_frames: readonly Buffer[], onFlushed?: () => void): void {
+    if (onFlushed !== undefined) this.#onFlushed.push(onFlushed)
   }
 
   room(): Promise<void> | undefined {
@@ -74,7 +74,7 @@ class FakeConnection {
   /** All that was written leaves, and there is room again. */
   drain(): void {
     this.#hasRoom = true
-    for (const gone of this.#whenGone.splice(0)) gone()
+    for (const gone of this.#onFlushed.splice(0)) gone()
     for (const resolve of this.#whenRoom.splice(0)) resolve()
   }
 }
@@ -117,7 +117,7 @@ test('No reachable state has lag, credit, an idle socket with room, and nothing 
       const running = flow.run()
       for (const step of plan) {
         const before = sent.length
-        const wasUnderWay = connection.underWayCount > 0
+        const wasUnderWay = connection.inFlightCount > 0
         if (step.kind === 'add') {
           sizes.push(...step.sizes)
           follower.add(step.sizes)
@@ -148,7 +148,7 @@ test('No reachable state has lag, credit, an idle socket with room, and nothing 
           credit!.records > 0 &&
           credit!.bytes > 0 &&
           connection.hasRoom &&
-          connection.underWayCount === 0
+          connection.inFlightCount === 0
         assert.ok(!isStuck, `stuck at record ${sent.length} after ${step.kind}`)
       }
       flow.stop()

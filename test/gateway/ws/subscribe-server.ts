@@ -11,7 +11,7 @@ import {
 } from '../../../src/gateway/ws/subscribe.ts'
 import { Admission, ByteBudget } from '../../../src/gateway/server/byte-budget.ts'
 import type { GatewayContext } from '../../../src/gateway/server/context.ts'
-import { PartitionTurns } from '../../../src/gateway/records/partition-choice.ts'
+import { StickyPartitioner } from '../../../src/gateway/records/partition-choice.ts'
 import { TopicCreator } from '../../../src/gateway/records/topic-lookup.ts'
 import { DEFAULT_GATEWAY_OPTIONS } from '../../../src/gateway/options.ts'
 import { fakePorts, type FakePorts } from '../fakes.ts'
@@ -70,7 +70,7 @@ export async function startSubscribeServer(
       gateway,
       produce: {
         creator: new TopicCreator(gateway),
-        turns: new PartitionTurns(() => true),
+        sticky: new StickyPartitioner(() => true),
         admission: new Admission(1_000_000),
       },
       budget,

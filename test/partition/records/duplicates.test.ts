@@ -4,7 +4,7 @@ import { ENTRY_KIND } from '../../../src/paxos/state.ts'
 import {
   batchOf,
   decide,
-  judge,
+  decideAppend,
   readOffered,
   type DuplicateView,
 } from '../../../src/partition/records/duplicates.ts'
@@ -48,7 +48,7 @@ test('producers and keys are looked up each in their own table', () => {
 
 test('the expected offset counts only for what would be appended', () => {
   const offered = (expectedOffset: number, seq: number) =>
-    judge(view, readOffered(batch({ expectedOffset, idempotency: producer('p', 1, seq) })), 1_000)
+    decideAppend(view, readOffered(batch({ expectedOffset, idempotency: producer('p', 1, seq) })), 1_000)
   assert.deepEqual(offered(6, 1), { kind: 'offset-mismatch', highWatermark: 7 })
   assert.deepEqual(offered(7, 1), { kind: 'append' })
   assert.equal(offered(0, 0).kind, 'duplicate')

@@ -16,7 +16,7 @@ export function isBehindHalfDuplexProxy({ headers }: IncomingMessage): boolean {
   )
 }
 
-/** Receipts that wait for the end of the upload. They leave half of the ingests' memory to the lines themselves. */
+/** Receipts that wait for the end of the upload. They may fill at most half of the ingest budget. */
 export class HeldReceipts {
   readonly #budget: ByteBudget
   #pieces: Buffer[] = []
@@ -27,7 +27,7 @@ export class HeldReceipts {
     this.#budget = budget
   }
 
-  /** No more lines should be read. Receipts of those under way are still kept. */
+  /** If true, stop reading lines. Receipts of lines in flight are still accepted. */
   get isFull(): boolean {
     return this.#isFull
   }

@@ -10,8 +10,8 @@ interface InflowParts {
 }
 
 /**
- * The body of an ingest, taken no faster than there is room: for its lines, in the budget of all ingests, and for its receipts
- * on the way out. What is not taken stays in the client's hands: node reads no more of the socket.
+ * Reads the body of an ingest with backpressure. Reading pauses while the shared ingest budget is exhausted or the
+ * client does not read its receipts.
  */
 export class Inflow {
   readonly #request: IncomingMessage
@@ -20,7 +20,7 @@ export class Inflow {
   /** Read from the socket, and waiting for room in the budget. */
   #chunk: Buffer | undefined
   #takenBytes = 0
-  /** Since when one and the same line, or chunk, is waited for. */
+  /** When the wait for the current line or chunk began. */
   #stuckSinceMs: number | undefined
   #isOver = false
   #resolve: (() => void) | undefined
@@ -32,7 +32,6 @@ export class Inflow {
     this.#parts = parts
     request.on('readable', this.#wake).on('end', this.#wake).on('close', this.#wake).on('error', this.#wake)
     response.on('drain', this.#wake).on('close', this.#wake).on('error', this.#wake)
-    // Every ingest listens here, so the usual limit of listeners does not mean a leak.
     parts.context.closing.addEventListener('abort', this.#wake)
   }
 
@@ -42,12 +41,12 @@ export class Inflow {
   }
 
   /**
-   * The next piece of the body, 'none' when there is none or no room for it now, or 'end'. `heldBytes`: of the line that has not
-   * ended. Errors: 'request-timeout' for a line that does not end in time, 'overloaded' when no room comes.
+   * Returns the next chunk, 'end', or 'none' if the caller has to wait. `heldBytes` is the size of the unfinished line.
+   * Errors: 'request-timeout' if a line does not end in time, 'overloaded' if the budget stays exhausted.
    */
   next(state: { readonly isFull: boolean; readonly heldBytes: number }): Buffer | 'none' | 'end' {
     if (state.isFull || this.#response.writableNeedDrain) {
-      // The log's pace, or the client's own: no line is late.
+      // Time spent under backpressure does not count against a line.
       this.#stuckSinceMs = undefined
       return 'none'
     }
@@ -62,7 +61,7 @@ export class Inflow {
       this.#chunk = chunk
       this.#checkTime(
         'overloaded',
-        `All ${this.#parts.context.ingests.bytesMax} bytes for ingests are taken.`,
+        `All ${this.#parts.context.ingests.bytesMax} bytes of the ingest buffer are in use.`,
       )
       this.#parts.context.ingests.onRoom(this.#wake)
       return 'none'
@@ -73,13 +72,13 @@ export class Inflow {
     return chunk
   }
 
-  /** Lines are answered, or were blank. */
+  /** Releases the budget of lines that were acknowledged or blank. */
   give(byteCount: number): void {
     this.#takenBytes -= byteCount
     this.#parts.context.ingests.give(byteCount)
   }
 
-  /** Resolves when anything has happened that may let the ingest go on. */
+  /** Resolves after any event that may let the ingest continue. */
   async change(): Promise<void> {
     const { timers, context } = this.#parts
     const leftMs = context.options.bodyTimeoutMs - (timers.nowMs() - (this.#stuckSinceMs ?? 0))
@@ -93,7 +92,7 @@ export class Inflow {
     this.#resolve = undefined
   }
 
-  /** Gives all back that is still taken, and listens no more. */
+  /** Releases the remaining budget and removes the listeners. */
   end(): void {
     if (this.#isOver) return
     this.#isOver = true

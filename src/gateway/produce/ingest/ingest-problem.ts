@@ -5,10 +5,10 @@ import type { Entry, Receipts } from './receipts.ts'
 
 /** How an ingest ended. */
 export interface Ending {
-  /** Undefined: with the end of its body. */
+  /** Undefined if the body ended normally. */
   readonly error: unknown
-  /** The log recognises what is sent again. */
-  readonly isRecognised: boolean
+  /** Whether the log deduplicates retried lines. */
+  readonly isIdempotent: boolean
 }
 
 /**
@@ -24,7 +24,7 @@ export function ingestProblem(
   const left = receipts.left()
   const [first] = left
   if (ending.error === undefined && first === undefined) return undefined
-  const problemOf = (error: unknown) => toProblem(error, context.requestId, context.path, ending.isRecognised)
+  const problemOf = (error: unknown) => toProblem(error, context.requestId, context.path, ending.isIdempotent)
   const line = first === undefined ? {} : { line: first.line }
   const lastTouched = left.findLastIndex((entry, index) => index > 0 && mayBeStored(entry))
   if (first === undefined || lastTouched === -1)
@@ -38,9 +38,9 @@ export function ingestProblem(
     )
   const partial = new SynodError(
     'partial-append',
-    `Line ${first.line} was not stored, and lines after it may be.`,
+    `Line ${first.line} was not stored, but later lines may have been.`,
     {
-      hint: 'Look at `results`, which begin with this line: send again what has a problem there, and all lines after them.',
+      hint: '`results` begins with this line. Resend the lines that have a problem there, and all lines after the last result.',
       facts: { results },
     },
   )

@@ -35,14 +35,15 @@ export class IngestResponse {
   }
 
   /**
-   * Asks for the body. Some streaming clients send no record until they have seen the head, so they get it after a silence. It must
-   * not follow `100 Continue` at once: HAProxy would take the pair for a response without a body.
+   * Requests the body. Some streaming clients send nothing until they have the response headers, so these are sent
+   * after a short silence. They must not follow `100 Continue` immediately: HAProxy would treat the pair as a response
+   * without a body.
    */
-  invite(awaitsContinue: boolean): void {
+  requestBody(awaitsContinue: boolean): void {
     const { req: request } = this.#response
     if (awaitsContinue) this.#response.writeContinue()
     if (!this.#parts.wantsReceipts || this.#held !== undefined) return
-    // A client that knows the length has its whole body at hand. It is slow, not waiting.
+    // A client that knows the length already has its whole body. It is slow, not waiting.
     if (request.headers['content-length'] !== undefined) return
     // After `100 Continue` the body needs another round trip.
     const silenceMs = this.#parts.options.ingestSilenceMs * (awaitsContinue ? 2 : 1)
@@ -81,13 +82,13 @@ export class IngestResponse {
     this.#response.end(jsonLine({ end: true, accepted }))
   }
 
-  /** `isIdempotent`: the request has idempotency fields, so the log recognises lines that are sent again. */
+  /** `isIdempotent` is true if the log deduplicates retried lines. */
   fail(problem: Problem, isIdempotent: boolean): void {
     this.holdHead()
     this.#held?.release()
     const response = this.#response
     if (response.headersSent) return abortWithProblem(response, problem, this.#parts.options)
-    // As a whole response the problem speaks for the whole request, including the lines that were stored.
+    // With an error status, the problem describes the whole request, including the lines that were stored.
     const partly = { sideEffects: 'possible', retryable: problem.retryable && isIdempotent } as const
     sendProblem(
       response.req,

@@ -3,8 +3,8 @@ import type { IncomingMessage, ServerResponse } from 'node:http'
 import { SynodError } from '../../../errors.ts'
 import type { Topic } from '../../../types/topic.ts'
 import { SYSTEM_CLOCK, type Timers } from '../../../time/clock.ts'
-import { checkSize, placeOf, recordBytesMax, termsOf } from '../../records/append.ts'
-import type { PlacedDraft, ProduceParts, Terms } from '../../records/append.ts'
+import { checkSize, choosePartition, recordBytesMax, parseAppendOptions } from '../../records/append.ts'
+import type { PlacedDraft, ProduceParts, AppendOptions } from '../../records/append.ts'
 import { parseRecord } from '../../records/batch-body.ts'
 import type { RequestContext } from '../../server/context.ts'
 import { ingestProducer } from '../../records/idempotency.ts'
@@ -20,7 +20,7 @@ import { Lane } from './lane.ts'
 import { LineSplitter, type SourceLine } from './line-splitter.ts'
 import { Receipts } from './receipts.ts'
 
-/** Records of one request without a receipt; beyond it nothing more is read. */
+/** Reading pauses while this many records of one request have no receipt. */
 export const INGEST_RECORDS_MAX = 10_000
 
 const TYPES = ['application/x-ndjson', 'application/ndjson', 'application/jsonl']
@@ -28,14 +28,14 @@ const TYPES = ['application/x-ndjson', 'application/ndjson', 'application/jsonl'
 export interface IngestInput {
   readonly query: Query
   readonly parts: ProduceParts
-  /** The client wants to hear `100 Continue` before it sends its body. */
+  /** The client waits for `100 Continue` before it sends its body. */
   readonly awaitsContinue: boolean
   readonly timers?: Timers
 }
 
 /**
- * POST /v1/topics/{topic}/ingest: records as lines, without an end; receipts as lines, in the same order. Rejects with a
- * SynodError before the body is read; `IngestResponse` reports later failures.
+ * POST /v1/topics/{topic}/ingest: a stream of record lines in, and a stream of receipt lines out, in the same order.
+ * Rejects with a SynodError only before the body is read. `IngestResponse` reports later failures.
  */
 export async function handleIngest(
   request: IncomingMessage,
@@ -44,11 +44,11 @@ export async function handleIngest(
   input: IngestInput,
 ): Promise<void> {
   checkType(request.headers['content-type'])
-  const terms = ingestTerms(request, context, input)
+  const appendOptions = ingestAppendOptions(request, context, input)
   const wantsReceipts = choice(input.query, 'receipts', ['true', 'false']) !== 'false'
   const topic = await input.parts.creator.findOrCreate(context, context.params[0] ?? '')
-  const { idempotency } = terms
-  // With a key of the request, lines with keys of their own still go where those lead.
+  const { idempotency } = appendOptions
+  // With an Idempotency-Key, each line is still partitioned by its own key.
   const isPlaced = idempotency?.kind === 'producer'
   const partitions = isPlaced ? [partitionOfKey(topic, idempotency.id)] : topic.partitions.keys()
   const { query } = input
@@ -57,23 +57,30 @@ export async function handleIngest(
   const timers = input.timers ?? SYSTEM_CLOCK
   const inflow = new Inflow(request, response, { context, timers })
   const answer = new IngestResponse(response, { ...context, timers, wantsReceipts })
-  answer.invite(input.awaitsContinue)
-  await new Ingest(answer, { context, timers, terms, topic, inflow, parts: input.parts }).run()
+  answer.requestBody(input.awaitsContinue)
+  await new Ingest(answer, { context, timers, appendOptions, topic, inflow, parts: input.parts }).run()
 }
 
 /** Errors: 'invalid-parameter'. */
-function ingestTerms(request: IncomingMessage, context: RequestContext, { query }: IngestInput): Terms {
-  const terms = termsOf(request, context.search, { query, body: Buffer.alloc(0) })
-  if (terms.idempotency?.kind !== 'key' || terms.expectedOffset === undefined) return terms
+function ingestAppendOptions(
+  request: IncomingMessage,
+  context: RequestContext,
+  { query }: IngestInput,
+): AppendOptions {
+  const appendOptions = parseAppendOptions(request, context.search, { query, body: Buffer.alloc(0) })
+  if (appendOptions.idempotency?.kind !== 'key' || appendOptions.expectedOffset === undefined)
+    return appendOptions
   throw new SynodError('invalid-parameter', 'The ingest has an Idempotency-Key and an Expected-Offset.', {
-    hint: 'Expected-Offset is about one partition: send it with Producer-Id, or without either.',
+    hint: 'Expected-Offset applies to one partition: send it with Producer-Id, or without either.',
   })
 }
 
-/** The terms of each group of lines: a key becomes a producer, whose numbers count the lines of each partition. */
-function groupTerms(terms: Terms): Terms {
-  const { idempotency } = terms
-  return idempotency?.kind === 'key' ? { ...terms, idempotency: ingestProducer(idempotency.key) } : terms
+/** Replaces an idempotency key with a producer. See `ingestProducer`. */
+function laneAppendOptions(appendOptions: AppendOptions): AppendOptions {
+  const { idempotency } = appendOptions
+  return idempotency?.kind === 'key'
+    ? { ...appendOptions, idempotency: ingestProducer(idempotency.key) }
+    : appendOptions
 }
 
 /** Errors: 'unsupported-media-type'. */
@@ -89,7 +96,7 @@ function checkType(contentType: string | undefined): void {
 interface IngestParts {
   readonly context: RequestContext
   readonly timers: Timers
-  readonly terms: Terms
+  readonly appendOptions: AppendOptions
   readonly topic: Topic
   readonly inflow: Inflow
   readonly parts: ProduceParts
@@ -103,11 +110,11 @@ class Ingest {
   readonly #receipts = new Receipts()
   readonly #lanes = new Map<number, Lane>()
   #topic: Topic
-  /** The partition of lines without a key: one for the whole request, as for any other. */
-  #turn: number | undefined
-  /** Why no more is read. What was read before is stored all the same. */
+  /** The partition for all lines of this request that have no key. */
+  #fallback: number | undefined
+  /** Why reading stopped. Lines that were already read are still stored. */
   #readError: unknown
-  /** Why nothing more is sent to the log. */
+  /** Why appending stopped. */
   #stopError: unknown
 
   constructor(response: IngestResponse, parts: IngestParts) {
@@ -118,7 +125,7 @@ class Ingest {
   }
 
   async run(): Promise<void> {
-    const { inflow, context, terms } = this.#parts
+    const { inflow, context, appendOptions } = this.#parts
     try {
       await this.#read()
     } catch (error) {
@@ -133,13 +140,13 @@ class Ingest {
     const error = this.#stopError ?? this.#readError
     if (error !== undefined && !(error instanceof SynodError))
       context.options.log.error({ error, requestId: context.requestId }, 'An ingest failed')
-    const isRecognised = terms.idempotency !== undefined
-    const problem = ingestProblem(context, this.#receipts, { error, isRecognised })
+    const isIdempotent = appendOptions.idempotency !== undefined
+    const problem = ingestProblem(context, this.#receipts, { error, isIdempotent })
     if (problem === undefined) this.#response.end(this.#receipts.takenCount)
-    else this.#response.fail(problem, isRecognised)
+    else this.#response.fail(problem, isIdempotent)
   }
 
-  /** Until the body ends, or nothing more can be taken of it. Errors: of the line, 'request-timeout', 'overloaded'. */
+  /** Reads until the body ends or the ingest stops. Errors: 'request-timeout', 'overloaded', and those of a line. */
   async #read(): Promise<void> {
     const { inflow, context } = this.#parts
     for (;;) {
@@ -165,10 +172,10 @@ class Ingest {
     if (this.#stopError !== undefined) return
     if (this.#parts.context.closing.aborted) this.#stopError = draining()
     else if (this.#parts.inflow.isClientGone)
-      this.#stopError = new SynodError('request-timeout', 'The client went away before its body ended.')
+      this.#stopError = new SynodError('request-timeout', 'The client disconnected before its body ended.')
   }
 
-  /** Errors: what is wrong with the line, with its number. */
+  /** Throws if the line is invalid. The error names the line's number. */
   #take(line: SourceLine): void {
     if (isBlank(line.source)) return this.#parts.inflow.give(line.byteCount)
     this.#response.holdHead()
@@ -185,14 +192,19 @@ class Ingest {
   }
 
   #placed(line: SourceLine): { readonly draft: PlacedDraft['draft']; readonly partition: number } {
-    const { context, terms, parts } = this.#parts
+    const { context, appendOptions, parts } = this.#parts
     try {
       const placed = parseRecord(line.source)
-      checkSize(placed.draft, { bytesMax: recordBytesMax(context, this.#topic), place: '' })
-      const turn = (): number => (this.#turn ??= parts.turns.next(this.#topic))
-      // Lines that leave it to the request go to one partition, also when the topic grows meanwhile.
+      checkSize(placed.draft, { bytesMax: recordBytesMax(context, this.#topic), pointer: '' })
+      const fallback = (): number => (this.#fallback ??= parts.sticky.next(this.#topic))
+      // Lines without a key or partition stay in one partition, even if the topic grows meanwhile.
       const isFree = placed.partition === undefined && placed.draft.key === undefined
-      const partition = placeOf(placed, isFree ? this.#parts.topic : this.#topic, terms, turn)
+      const partition = choosePartition(
+        placed,
+        isFree ? this.#parts.topic : this.#topic,
+        appendOptions,
+        fallback,
+      )
       this.#checkLane(partition)
       return { draft: placed.draft, partition }
     } catch (error) {
@@ -204,29 +216,29 @@ class Ingest {
     }
   }
 
-  /** Errors: 'invalid-parameter' for what is about one partition when there are several. */
+  /** Errors: 'invalid-parameter' if Producer-Seq or Expected-Offset spans several partitions. */
   #checkLane(partition: number): void {
-    const { idempotency, expectedOffset } = this.#parts.terms
+    const { idempotency, expectedOffset } = this.#parts.appendOptions
     if (idempotency?.kind !== 'producer' && expectedOffset === undefined) return
     const [first] = this.#lanes.keys()
     if (first === undefined || first === partition) return
     const what = idempotency === undefined ? 'Expected-Offset' : 'Producer-Seq'
     throw new SynodError(
       'invalid-parameter',
-      `${what} is about one partition: the lines before go to ${first}, this one to ${partition}.`,
-      { hint: 'Send the lines of one partition in a request, and name it in each of them.' },
+      `${what} applies to one partition, but earlier lines go to ${first}, this one to ${partition}.`,
+      { hint: 'Send one request per partition, and set `partition` in each line.' },
     )
   }
 
   #laneOf(partition: number): Lane {
     const known = this.#lanes.get(partition)
     if (known !== undefined) return known
-    const { context, timers, terms } = this.#parts
+    const { context, timers, appendOptions } = this.#parts
     const lane = new Lane(partition, {
       context,
       timers,
-      terms: groupTerms(terms),
-      isKeyed: terms.idempotency?.kind === 'key',
+      appendOptions: laneAppendOptions(appendOptions),
+      isKeyed: appendOptions.idempotency?.kind === 'key',
       topic: () => this.#currentTopic(),
       isStopped: () => this.#stopError !== undefined,
       settled: (error) => this.#settled(error),
@@ -235,10 +247,10 @@ class Ingest {
     return lane
   }
 
-  /** Who closes a topic, or gives it more partitions, is heard by those that write already. */
+  /** A running ingest must notice when its topic is closed or gets more partitions. */
   async #currentTopic(): Promise<Topic> {
     const found = await this.#parts.context.ports.topics.find(this.#topic.name)
-    // One that is gone, or was made anew, is refused by the log.
+    // If the topic was deleted or recreated, the log rejects the append.
     if (found?.id === this.#topic.id) this.#topic = found
     return this.#topic
   }

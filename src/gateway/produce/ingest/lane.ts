@@ -6,7 +6,7 @@ import type { Topic } from '../../../types/topic.ts'
 import type { AppendReceipt } from '../../ports.ts'
 import { sleep, type Timers } from '../../../time/clock.ts'
 import { append, receiptJson } from '../../records/append.ts'
-import type { StoredAt, Terms } from '../../records/append.ts'
+import type { StoredAt, AppendOptions } from '../../records/append.ts'
 import { BATCH_RECORDS_MAX } from '../../records/batch-body.ts'
 import type { RequestContext } from '../../server/context.ts'
 import type { Entry } from './receipts.ts'
@@ -17,29 +17,27 @@ const PAUSE_MS = 200
 export interface LaneParts {
   readonly context: RequestContext
   readonly timers: Timers
-  readonly terms: Terms
-  /** The producer is a key's: lines that were stored are looked up, since the key stands for their content. */
+  readonly appendOptions: AppendOptions
+  /** The request has an Idempotency-Key, so duplicate lines are compared with the stored records. */
   readonly isKeyed: boolean
-  /** The topic as it is now: it may have been closed, or grown, since the request began. */
+  /** The current topic. It may have been closed or have grown since the request began. */
   readonly topic: () => Promise<Topic>
-  /** No further group is to be sent. */
   readonly isStopped: () => boolean
-  /** A group has its answers. */
+  /** Called when a group has been stored or has failed. */
   readonly settled: (error: unknown) => void
 }
 
 /**
- * One partition's part of an ingest. One group of records is under way at a time, so that their order is that of the lines
- * whatever happens to a group; what arrives meanwhile is the next group. So no record is held back for the sake of others:
- * the pace is that of the log.
+ * Appends the lines of an ingest that go to one partition. Only one group of lines is in flight at a time, which
+ * preserves their order across retries. Lines that arrive meanwhile form the next group, so no timer delays a record.
  */
 export class Lane {
   readonly #partition: number
   readonly #parts: LaneParts
   readonly #waiting: Entry[] = []
-  /** Records of this request that the partition has. */
+  /** Records of this request that the partition has stored. */
   #storedCount = 0
-  /** How many of them came before the number 0: the log forgot the producer then. */
+  /** The value of `#storedCount` when the log last evicted the producer and its sequence restarted at 0. */
   #unnumberedCount = 0
   #storedLines: StoredLines | undefined
   #isSending = false
@@ -57,7 +55,7 @@ export class Lane {
     this.#waiting.push(entry)
   }
 
-  /** Sends what waits, unless a group is under way. */
+  /** Sends the waiting lines, unless a group is in flight. */
   pump(): void {
     if (this.#isSending || this.#waiting.length === 0 || this.#parts.isStopped()) return
     this.#isSending = true
@@ -83,8 +81,8 @@ export class Lane {
       const topic = await this.#parts.topic()
       try {
         const receipt = await this.#append(topic, rest)
-        if (receipt.baseOffset !== undefined) return this.#answer(topic, rest, receipt)
-        return await this.#recall(topic, rest)
+        if (receipt.baseOffset !== undefined) return this.#acknowledge(topic, rest, receipt)
+        return await this.#acknowledgeDuplicates(topic, rest)
       } catch (error) {
         if (this.#isForgotten(error)) {
           this.#unnumberedCount = this.#storedCount
@@ -92,40 +90,41 @@ export class Lane {
         }
         const knownCount = this.#knownCount(error, rest.length)
         if (knownCount === 0) throw error
-        await this.#recall(topic, rest.slice(0, knownCount))
+        await this.#acknowledgeDuplicates(topic, rest.slice(0, knownCount))
         rest = rest.slice(knownCount)
       }
     }
   }
 
-  /** Tries again what was certainly not stored, or what the log recognises, for as long as one produce may take. */
+  /** Retries for up to `produceTimeoutMs`. An unknown outcome is retried only if the log deduplicates the append. */
   async #append(topic: Topic, entries: readonly Entry[]): Promise<AppendReceipt> {
-    const { context, timers, terms } = this.#parts
-    const isRecognised = terms.idempotency !== undefined
+    const { context, timers, appendOptions } = this.#parts
+    const isIdempotent = appendOptions.idempotency !== undefined
     const endMs = timers.nowMs() + context.options.produceTimeoutMs
     const part = { partition: this.#partition, drafts: entries.map(({ draft }) => draft) }
-    let lost: SynodError | undefined
+    let unknownOutcome: SynodError | undefined
     for (;;) {
       try {
-        return await append(context, topic, this.#termsNow(), part)
+        return await append(context, topic, this.#nextAppendOptions(), part)
       } catch (error) {
         if (!(error instanceof SynodError)) throw error
         const isUnknown = error.code === 'outcome-unknown'
-        if (isUnknown) lost = error
-        // The one answer that tells what became of an earlier try.
-        // But if the log forgot the producer meanwhile, it does not tell, and beginning anew might store the lines twice.
-        if (error.code === 'sequence-gap') throw (this.#isForgotten(error) ? lost : undefined) ?? error
-        const mayRetry = isUnknown ? isRecognised : isTransient(error, 'append')
-        // What an earlier try may have stored is not told to be missing because the last one was refused.
-        if (!mayRetry || timers.nowMs() >= endMs || this.#parts.isStopped()) throw lost ?? error
+        if (isUnknown) unknownOutcome = error
+        // Only 'sequence-gap' reveals the outcome of an earlier attempt, and only if the log still knows the producer.
+        // Otherwise, restarting the sequence could store the lines twice.
+        if (error.code === 'sequence-gap')
+          throw (this.#isForgotten(error) ? unknownOutcome : undefined) ?? error
+        const mayRetry = isUnknown ? isIdempotent : isTransient(error, 'append')
+        // If an earlier attempt may have succeeded, report 'outcome-unknown' instead of the last rejection.
+        if (!mayRetry || timers.nowMs() >= endMs || this.#parts.isStopped()) throw unknownOutcome ?? error
         await sleep(timers, error.retryAfterMs ?? PAUSE_MS)
       }
     }
   }
 
-  /** Producer-Seq and Expected-Offset count on from group to group. */
-  #termsNow(): Terms {
-    const { idempotency, expectedOffset, acks } = this.#parts.terms
+  /** Producer-Seq and Expected-Offset advance with each group. */
+  #nextAppendOptions(): AppendOptions {
+    const { idempotency, expectedOffset, acks } = this.#parts.appendOptions
     return {
       acks,
       idempotency:
@@ -137,45 +136,46 @@ export class Lane {
   }
 
   /**
-   * How many of a group the partition has already. A producer that begins again with the first line that it has no receipt for
-   * meets groups that were cut otherwise, so the log recognises none of them as a whole; it says which number comes next, and
-   * by the producer's own count all below it are stored.
+   * How many records of a group are already stored. A resumed ingest groups its lines differently, so the log does not
+   * recognise a whole group as a duplicate. It reports the next expected sequence number; all below that are stored.
    */
   #knownCount(error: unknown, count: number): number {
-    const { idempotency } = this.#termsNow()
+    const { idempotency } = this.#nextAppendOptions()
     if (idempotency?.kind !== 'producer' || !(error instanceof SynodError)) return 0
     const expectedSeq = error.code === 'sequence-gap' ? error.facts['expectedSeq'] : undefined
     if (typeof expectedSeq !== 'number') return 0
     return Math.min(count, Math.max(0, expectedSeq - idempotency.seq))
   }
 
-  /** A key's numbers begin anew when nothing came of it for so long that the log forgot them; a producer counts for itself. */
+  /**
+   * Whether the log evicted a key's producer, so that its sequence must restart. Explicit producers do that themselves.
+   */
   #isForgotten(error: unknown): boolean {
     if (!this.#parts.isKeyed || !(error instanceof SynodError) || error.code !== 'sequence-gap') return false
     return error.facts['expectedSeq'] === 0 && this.#storedCount > this.#unnumberedCount
   }
 
-  /** Answers lines that were stored before, at places that the log does not say by itself. */
-  async #recall(topic: Topic, entries: readonly Entry[]): Promise<void> {
-    if (!this.#parts.isKeyed) return this.#answer(topic, entries, forgotten(entries.length))
+  /** Acknowledges duplicate lines for which the log returned no offsets. */
+  async #acknowledgeDuplicates(topic: Topic, entries: readonly Entry[]): Promise<void> {
+    if (!this.#parts.isKeyed) return this.#acknowledge(topic, entries, forgotten(entries.length))
     for (const entry of entries) {
       const record = await this.#find(topic).catch((error: unknown) => {
-        throw storedSomewhere(entry.line, error)
+        throw offsetUnreadable(entry.line, error)
       })
-      if (record !== undefined && !isSameRecord(entry.draft, record)) throw otherLine(entry.line)
-      this.#answer(topic, [entry], record === undefined ? forgotten(1) : storedAs(record))
+      if (record !== undefined && !isSameRecord(entry.draft, record)) throw lineDiffers(entry.line)
+      this.#acknowledge(topic, [entry], record === undefined ? forgotten(1) : storedAs(record))
     }
   }
 
-  /** The record that the next line was stored as; undefined when it was trimmed since. */
+  /** The stored record for the next line, or undefined if it has been trimmed. */
   #find(topic: Topic): Promise<StoredRecord | undefined> {
-    const { idempotency } = this.#termsNow()
+    const { idempotency } = this.#nextAppendOptions()
     invariant(idempotency?.kind === 'producer', 'Lines of a key are numbered.')
     const { context, timers } = this.#parts
     this.#storedLines ??= new StoredLines({
       log: context.ports.log,
       timers,
-      patienceMs: context.options.produceTimeoutMs,
+      retryForMs: context.options.produceTimeoutMs,
       topic,
       partition: this.#partition,
       producerId: idempotency.id,
@@ -183,7 +183,7 @@ export class Lane {
     return this.#storedLines.find(idempotency.seq)
   }
 
-  #answer(topic: Topic, entries: readonly Entry[], receipt: StoredAt): void {
+  #acknowledge(topic: Topic, entries: readonly Entry[], receipt: StoredAt): void {
     for (const [index, entry] of entries.entries())
       entry.receipt = receiptJson(topic, this.#partition, { receipt, index, draft: entry.draft })
     this.#storedCount += entries.length
@@ -194,24 +194,24 @@ function storedAs({ offset, timestampMs }: StoredRecord): StoredAt {
   return { baseOffset: offset, recordCount: 1, appendedAtMs: timestampMs, duplicate: true }
 }
 
-function otherLine(line: number): SynodError {
+function lineDiffers(line: number): SynodError {
   return new SynodError(
     'idempotency-key-reused',
-    `Line ${line} is another one than this Idempotency-Key came with before.`,
+    `Line ${line} differs from the line that was first sent with this Idempotency-Key.`,
     { facts: { line } },
   )
 }
 
-/** What the log recognises is stored, though nobody can read it now to say where. */
-function storedSomewhere(line: number, cause: unknown): SynodError {
+/** The line is a duplicate, but its stored record cannot be read now. */
+function offsetUnreadable(line: number, cause: unknown): SynodError {
   return new SynodError(
     'outcome-unknown',
-    `Line ${line} is stored since an earlier try, and where cannot be read now.`,
+    `Line ${line} was stored by an earlier attempt, but its offset cannot be read now.`,
     { cause },
   )
 }
 
-/** Stored by an earlier try, at a place that is not known here any more and not later than now. */
+/** The receipt of a duplicate whose offset is no longer known. Its time is an upper bound. */
 function forgotten(recordCount: number): StoredAt {
   return { baseOffset: undefined, recordCount, appendedAtMs: Date.now(), duplicate: true }
 }

@@ -3,16 +3,16 @@ import { withoutBom } from '../../records/json-slices.ts'
 
 const NEWLINE = 0x0a
 
-/** One line of an endless body, without its line break. Each line may begin with a byte order mark, as after `cat a b`: it is dropped. */
+/** One line of a body, without its line break and without a byte order mark (`cat a b` can put one on any line). */
 export interface SourceLine {
   /** From 1; blank lines count. */
   readonly number: number
   readonly source: Buffer
-  /** What it took of the body, line break included. */
+  /** Its size in the body, including the line break. */
   readonly byteCount: number
 }
 
-/** Cuts a body into lines as it arrives. Holds one unfinished line, of at most `lineBytesMax`. */
+/** Splits a body into lines as it arrives. Buffers one unfinished line of at most `lineBytesMax`. */
 export class LineSplitter {
   readonly #lineBytesMax: number
   #pieces: Buffer[] = []
@@ -28,7 +28,7 @@ export class LineSplitter {
     return this.#heldBytes
   }
 
-  /** The lines that end in this chunk. Error: 'record-too-large', after the lines before. */
+  /** Yields the lines that end in this chunk. Errors: 'record-too-large', after yielding the preceding lines. */
   *push(chunk: Buffer): Generator<SourceLine> {
     let from = 0
     for (let at = chunk.indexOf(NEWLINE); at !== -1; at = chunk.indexOf(NEWLINE, from)) {

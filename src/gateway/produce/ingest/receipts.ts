@@ -1,7 +1,7 @@
 import { invariant } from '../../../types/invariant.ts'
 import type { RecordDraft } from '../../../types/record.ts'
 
-/** A record on its way from its line to its receipt. */
+/** A line whose receipt has not been sent yet. */
 export interface Entry {
   /** The number of its line. */
   readonly line: number
@@ -9,28 +9,28 @@ export interface Entry {
   readonly draft: RecordDraft
   /** The receipt, once it is stored. */
   receipt: string | undefined
-  /** Why it was not stored, or may not be. */
+  /** Set if the append failed or its outcome is unknown. */
   error: unknown
 }
 
-/** Records without an answer, in the order of their lines. What is answered leaves at the front only. */
+/** Releases receipts in line order, although partitions complete in any order. */
 export class Receipts {
   #entries: Entry[] = []
   #head = 0
   #byteCount = 0
   #takenCount = 0
 
-  /** How many wait for an answer, or for the answer of one before them. */
+  /** Lines that wait for their own receipt or for an earlier one. */
   get count(): number {
     return this.#entries.length - this.#head
   }
 
-  /** Bytes of the lines of those that wait. */
+  /** The size of the waiting lines. */
   get byteCount(): number {
     return this.#byteCount
   }
 
-  /** Receipts that were taken so far. */
+  /** The number of receipts that `takeDue` has returned. */
   get takenCount(): number {
     return this.#takenCount
   }
@@ -40,7 +40,7 @@ export class Receipts {
     this.#byteCount += entry.byteCount
   }
 
-  /** The receipts that are due, a line each, and what their lines had in bytes. */
+  /** Removes the receipts that can be sent. Returns them as NDJSON, with the size of their source lines. */
   takeDue(): { readonly text: string; readonly byteCount: number } {
     let text = ''
     let byteCount = 0
@@ -53,8 +53,8 @@ export class Receipts {
       this.#takenCount++
     }
     this.#byteCount -= byteCount
-    invariant(this.#byteCount >= 0, 'Lines give back the bytes that they took.')
-    // Moving what is left down costs less than it saves once half of the list is behind.
+    invariant(this.#byteCount >= 0, 'The byte count is never negative.')
+    // Compact only when half of the array is consumed, which amortises the copy.
     if (this.#head * 2 >= this.#entries.length) {
       this.#entries = this.#entries.slice(this.#head)
       this.#head = 0
@@ -62,7 +62,7 @@ export class Receipts {
     return { text, byteCount }
   }
 
-  /** Those that wait, the first without a receipt in front. */
+  /** The remaining lines. The first has no receipt. */
   left(): readonly Entry[] {
     return this.#entries.slice(this.#head)
   }

@@ -5,37 +5,36 @@ import type { Freshness, Log, ReadResult } from '../../ports.ts'
 import { retryFor } from '../../follow/retry.ts'
 import type { Timers } from '../../../time/clock.ts'
 
-/** Records looked through in one step back from the end. */
+/** Records scanned in each backward step. */
 const STEP_RECORDS = 10_000
 /** Small, since each partition of an ingest may hold one such page. */
 const PAGE_BYTES_MAX = 256 * 1024
-/** What somebody was told to be stored is there. */
+/** The scan must see every acknowledged record. */
 const FRESHNESS: Freshness = { consistency: 'linearizable' }
 
 export interface StoredLinesParts {
   readonly log: Log
   readonly timers: Timers
-  readonly patienceMs: number
+  readonly retryForMs: number
   readonly topic: Topic
   readonly partition: number
   readonly producerId: string
 }
 
-/** A batch of the producer that is looked for. */
+/** A batch of this producer. */
 interface OwnBatch {
   readonly batch: CommittedBatch
   readonly firstSeq: number
 }
 
 /**
- * Finds again what a producer has stored in one partition, by the numbers of its records. The log knows where the last batches
- * of a producer are, and of those before only that they are stored; so this looks for the first that is asked for from the
- * end of the partition back, and reads on from there.
+ * Finds a producer's stored records in one partition by sequence number. The log remembers offsets only for a
+ * producer's last few batches. So the first lookup scans backward from the end, and later lookups read forward.
  */
 export class StoredLines {
   readonly #parts: StoredLinesParts
   #current: OwnBatch | undefined
-  /** Read, and behind the current one. */
+  /** Batches after the current one that are already read. */
   #page: readonly CommittedBatch[] = []
   #nextOffset = 0
 
@@ -44,8 +43,8 @@ export class StoredLines {
   }
 
   /**
-   * The record with this number, which is stored and not below the one asked for before; undefined when it was trimmed since.
-   * Errors: those of reading, once the patience is over.
+   * Returns the record, or undefined if it has been trimmed. `seq` must be stored, and must not decrease between calls.
+   * Errors: those of `Log.read`, after retrying for `retryForMs`.
    */
   async find(seq: number): Promise<StoredRecord | undefined> {
     for (;;) {
@@ -61,11 +60,11 @@ export class StoredLines {
     }
   }
 
-  /** The last batch that begins at or below the number, or else the first that there is. */
+  /** The last batch that begins at or below `seq`, or else the producer's oldest remaining batch. */
   async #locate(seq: number): Promise<OwnBatch | undefined> {
     const { log, topic, partition } = this.#parts
     const ask = (kind: 'earliest' | 'latest') =>
-      this.#patiently(() => log.resolve(topic, partition, { kind }, FRESHNESS))
+      this.#retrying(() => log.resolve(topic, partition, { kind }, FRESHNESS))
     const logStart = await ask('earliest')
     let endOffset = await ask('latest')
     let found: OwnBatch | undefined
@@ -105,11 +104,11 @@ export class StoredLines {
     }
   }
 
-  /** From this offset on, or from where the log begins now. */
+  /** Reads from the offset, or from the log start if the offset has been trimmed. */
   async #read(fromOffset: number): Promise<readonly CommittedBatch[]> {
     const { log, topic, partition } = this.#parts
     const read = (offset: number): Promise<ReadResult> =>
-      this.#patiently(() =>
+      this.#retrying(() =>
         log.read({
           topic,
           partition,
@@ -130,8 +129,8 @@ export class StoredLines {
     }
   }
 
-  #patiently<T>(attempt: () => Promise<T>): Promise<T> {
-    return retryFor(this.#parts.patienceMs, this.#parts.timers, attempt)
+  #retrying<T>(attempt: () => Promise<T>): Promise<T> {
+    return retryFor(this.#parts.retryForMs, this.#parts.timers, attempt)
   }
 
   #ownOf(batch: CommittedBatch): OwnBatch | undefined {
@@ -141,7 +140,7 @@ export class StoredLines {
   }
 }
 
-/** Whether the line would be stored as this record. A line without a time of its own got the log's. */
+/** Whether the draft would be stored as this record. A draft without a timestamp matches any time. */
 export function isSameRecord(draft: RecordDraft, stored: StoredRecord): boolean {
   return (
     draft.form === stored.form &&

@@ -3,7 +3,7 @@ import { isUtf8 } from 'node:buffer'
 import { SynodError } from '../../../errors.ts'
 import type { RecordForm } from '../../../types/record.ts'
 import type { PlacedDraft } from '../../records/append.ts'
-import { placeHeads } from '../../records/batch-body.ts'
+import { parseRecordHeads } from '../../records/batch-body.ts'
 import { isJson } from '../../records/json-slices.ts'
 import { recordsOf, type Chunk } from '../../follow/follow.ts'
 import { cachedEncoding } from '../../follow/cached-encoding.ts'
@@ -14,18 +14,18 @@ import type { ClientFrameOf } from './session-frames.ts'
 import { producedJson, readFrame, recordsJson } from './session-json.ts'
 
 const LENGTH_BYTES = 4
-/** Up to here a message is copied into one piece: many small values cost more as a write each. */
+/** Messages up to this size are copied into one buffer, which is cheaper than one write per value. */
 const COPIED_BYTES_MAX = 64 * 1024
 const FORMS: readonly unknown[] = ['json', 'text', 'bytes'] satisfies RecordForm[]
 
 /**
- * `synod.v1.bin`: each frame is one binary message of the length of a header (u32, big-endian), the header, which is the
- * frame's JSON with `form` and `size` instead of each value, and the values as they are.
+ * `synod.v1.bin`: a frame is one binary message with the header's length (u32, big-endian), the header, and the raw
+ * values. The header is the frame's JSON, with `form` and `size` instead of each value.
  */
 export const BINARY_CODEC: SessionCodec = {
   read(data, isBinary) {
     if (!isBinary)
-      throw new SynodError('unsupported-media-type', 'A text message came, and this session is binary.', {
+      throw new SynodError('unsupported-media-type', 'This binary session received a text message.', {
         hint: 'Open the session with the subprotocol synod.v1.json.',
       })
     const { header, values } = split(data)
@@ -40,7 +40,7 @@ export const BINARY_CODEC: SessionCodec = {
   records: recordsMessage,
 }
 
-/** Clients mostly give their subscriptions the same names: those at the same place share a message. */
+/** Most clients use the same subscription ids, so clients at the same position can share a message. */
 function recordsMessage(chunk: Chunk, head: RecordsHead): readonly Buffer[] {
   const { sid, epoch, cursor } = head
   return cachedEncoding(chunk, 'binaryFrame', `${epoch} ${cursor} ${sid}`, () => {
@@ -70,11 +70,11 @@ function split(data: Buffer): { readonly header: Buffer; readonly values: Buffer
   return { header: data.subarray(LENGTH_BYTES, end), values: data.subarray(end) }
 }
 
-/** Errors: those of `parseBatch` for what the header says; 'invalid-field' for values that do not fit it. */
+/** Errors: those of `parseBatch` for the header; 'invalid-field' if the values do not match the header. */
 function placedDrafts(data: Buffer, { records }: ClientFrameOf<'produce'>): PlacedDraft[] {
   const { values } = split(data)
   const shapes = Array.isArray(records) ? records.map(shapeOf) : []
-  const placed = placeHeads(Array.isArray(records) ? shapes.map(({ rest }) => rest) : records)
+  const placed = parseRecordHeads(Array.isArray(records) ? shapes.map(({ rest }) => rest) : records)
   let at = 0
   const drafts = placed.map(({ draft, partition }, index): PlacedDraft => {
     const { form, size } = shapes[index] ?? {}
@@ -91,7 +91,7 @@ function placedDrafts(data: Buffer, { records }: ClientFrameOf<'produce'>): Plac
 interface Shape {
   readonly form?: unknown
   readonly size?: unknown
-  /** What a batch over HTTP has too. */
+  /** The fields that a record also has in an HTTP batch. */
   readonly rest: unknown
 }
 
@@ -99,13 +99,13 @@ function shapeOf(record: unknown, index: number): Shape {
   if (typeof record !== 'object' || record === null || Array.isArray(record)) return { rest: record }
   const { form, size, value, text, base64, ...rest } = record as Readonly<Record<string, unknown>>
   if ((value ?? text ?? base64 ?? undefined) !== undefined)
-    throw invalid(`/records/${index}`, 'A value stands in the header, and belongs behind it.')
+    throw invalid(`/records/${index}`, 'In a binary frame, values must follow the header.')
   return { form: form ?? undefined, size: size ?? undefined, rest }
 }
 
 function slice(values: Buffer, at: number, size: unknown, pointer: string): Buffer {
   if (typeof size !== 'number' || !Number.isInteger(size) || size < 0)
-    throw invalid(`${pointer}/size`, 'The size is not a whole number from 0.')
+    throw invalid(`${pointer}/size`, 'The size is not a non-negative integer.')
   if (at + size > values.length)
     throw invalid(`${pointer}/size`, `The value has ${size} bytes, and ${values.length - at} are left.`)
   return values.subarray(at, at + size)
@@ -113,16 +113,17 @@ function slice(values: Buffer, at: number, size: unknown, pointer: string): Buff
 
 function formOf(form: unknown, value: Buffer, pointer: string): RecordForm {
   if (form === undefined) return 'bytes'
-  if (!FORMS.includes(form)) throw invalid(`${pointer}/form`, 'The form is none of json, text and bytes.')
-  if (form === 'json' && !isJson(value)) throw invalid(pointer, 'The value is said to be JSON and is none.')
+  if (!FORMS.includes(form)) throw invalid(`${pointer}/form`, 'The form must be json, text or bytes.')
+  if (form === 'json' && !isJson(value))
+    throw invalid(pointer, 'The form is json, but the value is not valid JSON.')
   if (form === 'text' && !isUtf8(value))
-    throw invalid(pointer, 'The value is said to be text and is no UTF-8.')
+    throw invalid(pointer, 'The form is text, but the value is not valid UTF-8.')
   return form as RecordForm
 }
 
 function invalid(pointer: string, detail: string): SynodError {
   return new SynodError('invalid-field', detail, {
-    hint: 'GET /asyncapi.json shows how a binary frame is made.',
+    hint: 'GET /asyncapi.json describes the layout of a binary frame.',
     facts: { errors: [{ pointer, code: 'invalid-field', detail }] },
   })
 }

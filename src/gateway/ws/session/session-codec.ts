@@ -2,7 +2,7 @@ import type { PlacedDraft } from '../../records/append.ts'
 import type { Chunk } from '../../follow/follow.ts'
 import type { ClientFrame, ClientFrameOf, ServerFrame } from './session-frames.ts'
 
-/** What stands around the records of a frame. */
+/** The envelope of a `records` frame. */
 export interface RecordsHead {
   readonly topicName: string
   readonly sid: string
@@ -10,14 +10,11 @@ export interface RecordsHead {
   readonly cursor: string
 }
 
-/** How a session's frames stand in messages: the two subprotocols differ in nothing else. */
+/** Maps frames to WebSocket messages. This is the only difference between the two subprotocols. */
 export interface SessionCodec {
-  /**
-   * One message of the client. Errors, all of which mean that it is no frame: 'malformed-json', 'unknown-field',
-   * 'invalid-field', 'unsupported-media-type'.
-   */
+  /** Parses a client message. Errors: 'malformed-json', 'unknown-field', 'invalid-field', 'unsupported-media-type'. */
   read(data: Buffer, isBinary: boolean): ClientFrame
-  /** The records of a produce frame that `read` made of `data`; they may be views into it. Errors: those of `parseBatch`. */
+  /** The records of a frame that `read` parsed from `data`. They may be views into it. Errors: as `parseBatch`. */
   recordsOf(data: Buffer, frame: ClientFrameOf<'produce'>): PlacedDraft[]
   frame(frame: ServerFrame): Buffer
   /** `results`: receipts as JSON. */

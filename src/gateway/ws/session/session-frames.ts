@@ -14,19 +14,19 @@ import {
 import { BATCH_RECORDS_MAX } from '../../records/batch-body.ts'
 
 /*
- * The frames of a session, once: the broker reads clients' frames with these, tests read its own with these, and both
- * documents are made from them.
+ * The only definition of the session frames. The broker parses client frames with it, tests validate server frames
+ * with it, and the OpenAPI and AsyncAPI documents are generated from it.
  */
 
 const ID_LENGTH_MAX = 64
 const id = bounded(z.string().min(1).max(ID_LENGTH_MAX)).openapi({
-  description: 'The client’s own name for this request; the answer has it too.',
+  description: 'A request id that the client chooses. The response repeats it.',
 })
 const sid = bounded(z.string().min(1).max(ID_LENGTH_MAX)).openapi({
-  description: 'The client’s own name for a subscription of this socket.',
+  description: 'A subscription id that the client chooses. It must be unique within the session.',
   example: 'a',
 })
-const epoch = count('Begins at 0 and grows when the subscription begins anew at another place.')
+const epoch = count('Starts at 0 and increases whenever a seek or reset moves the subscription.')
 const from = bounded(z.string().min(1).max(16_384)).openapi({
   description: 'Where to start, as in the query of a stream; `latest` if neither this nor a cursor is given.',
 })
@@ -50,22 +50,24 @@ const subscribe = z
     topic: topicNameSchema,
     partitions: bounded(z.array(partitionNumber).min(1).max(1_000))
       .optional()
-      .openapi({ description: 'All of them, later ones too, if left out.' }),
+      .openapi({ description: 'Default: all partitions, including those added later.' }),
     from: from.optional(),
     cursor: cursorText.optional(),
     credit,
   })
-  .openapi('SubscribeFrame', { description: 'Begins a subscription; `subscribed` or `error` answers it.' })
+  .openapi('SubscribeFrame', {
+    description: 'Starts a subscription. The response is `subscribed` or `error`.',
+  })
 
 const grant = z
   .strictObject({
     type: z.literal('credit'),
     sid,
-    records: count('Records that may be sent besides.'),
-    bytes: count('Bytes of keys and values that may be sent besides.'),
+    records: count('Additional records that the broker may send.'),
+    bytes: count('Additional bytes of keys and values that the broker may send.'),
   })
   .openapi('CreditFrame', {
-    description: 'Adds to what may be sent. Of no effect on a subscription that has ended.',
+    description: 'Adds credit to a subscription. Ignored if the subscription has ended.',
   })
 
 const produceEnvelope = z.strictObject({
@@ -76,45 +78,50 @@ const produceEnvelope = z.strictObject({
   producer: z
     .strictObject({
       id: z.string().regex(/^[\x21-\x7e]{1,64}$/),
-      epoch: count('A higher one fences off the lower ones.'),
+      epoch: count('A higher epoch fences all lower ones.'),
       seq: count('Counts the producer’s records in the partition, from 0.'),
     })
     .optional()
-    .openapi({ description: 'Makes sending again safe; all records go to one partition.' }),
+    .openapi({ description: 'Makes retries safe. All records must go to one partition.' }),
 })
 const produce = produceEnvelope
   .extend({ records: bounded(z.array(recordInputSchema).min(1).max(BATCH_RECORDS_MAX)) })
-  .openapi('ProduceFrame', { description: 'Stores records; `produced` or `error` answers it.' })
+  .openapi('ProduceFrame', { description: 'Stores records. The response is `produced` or `error`.' })
 
 const seek = z
   .strictObject({ type: z.literal('seek'), id, sid, from: from.optional(), cursor: cursorText.optional() })
   .openapi('SeekFrame', {
-    description: 'Goes on at another place, in a new epoch, with the credit that is left.',
+    description:
+      'Moves a subscription to another position. It starts a new epoch and keeps its remaining credit.',
   })
 const unsubscribe = z
   .strictObject({ type: z.literal('unsubscribe'), id, sid })
-  .openapi('UnsubscribeFrame', { description: 'Ends a subscription; `end` answers it.' })
+  .openapi('UnsubscribeFrame', { description: 'Ends a subscription. The response is `end`.' })
 const ping = z
   .strictObject({ type: z.literal('ping'), id: id.optional() })
-  .openapi('PingFrame', { description: 'Asks for a `pong`; browsers cannot send pings of the protocol.' })
+  .openapi('PingFrame', {
+    description: 'Requests a `pong`. For browsers, which cannot send WebSocket pings.',
+  })
 
 const welcome = z
   .strictObject({
     type: z.literal('welcome'),
-    session: z.string().openapi({ description: 'Names this socket in the broker’s log.' }),
+    session: z.string().openapi({ description: 'Identifies this session in the broker’s log.' }),
     broker: z.string(),
-    heartbeatMs: count('How often a `heartbeat` comes.'),
+    heartbeatMs: count('The interval between `heartbeat` frames.'),
     limits: z.strictObject({
-      subscriptions: count('Subscriptions at the same time.'),
+      subscriptions: count('The maximum number of concurrent subscriptions.'),
       frameBytes: count('The largest frame that the client may send.'),
       serverFrameBytes: count('The largest frame that the broker sends. The client has to accept this size.'),
-      recordBytes: count('Key, value and headers of one record.'),
+      recordBytes: count('The largest record: key, value and headers together.'),
     }),
   })
   .openapi('WelcomeFrame', { description: 'The first frame.' })
 const subscribed = z
   .strictObject({ type: z.literal('subscribed'), id, sid, epoch, positions, cursor: cursorText })
-  .openapi('SubscribedFrame', { description: 'The start is fixed: records come from these positions.' })
+  .openapi('SubscribedFrame', {
+    description: 'The subscription has started. Records follow from these positions.',
+  })
 const records = z
   .strictObject({
     type: z.literal('records'),
@@ -124,13 +131,12 @@ const records = z
     cursor: cursorText,
   })
   .openapi('RecordsFrame', {
-    description:
-      'Records of one partition in the order of their offsets, none skipped or repeated in an epoch.',
+    description: 'Records of one partition in offset order. Within an epoch, none is skipped or repeated.',
   })
 const produced = z
   .strictObject({ type: z.literal('produced'), id, results: z.array(receiptSchema) })
   .openapi('ProducedFrame', {
-    description: 'All records are durable on a majority; receipts in their order.',
+    description: 'All records are durable on a majority. The receipts are in record order.',
   })
 const heartbeat = z
   .strictObject({
@@ -139,23 +145,23 @@ const heartbeat = z
       z
         .strictObject({
           sid,
-          highWatermark: count(
-            'The first offset not yet readable when last read, summed over its partitions.',
-          ),
+          highWatermark: count('The sum of its partitions’ high watermarks, as of their last read.'),
           lag: count('Records that are known and not yet sent.'),
           creditLeft: z.strictObject({
             records: count('Records that may still be sent.'),
             bytes: z.number().int().openapi({
               format: 'int64',
               description:
-                'Below 0 after a record that was larger than what was left: grants pay for it first.',
+                'Negative after a record that exceeded the remaining credit. Later grants repay that first.',
             }),
           }),
         })
         .openapi('SubscriptionState'),
     ),
   })
-  .openapi('HeartbeatFrame', { description: 'Says that the broker lives, and where each subscription is.' })
+  .openapi('HeartbeatFrame', {
+    description: 'Shows that the broker is alive, and reports the progress of each subscription.',
+  })
 const reset = z
   .strictObject({
     type: z.literal('reset'),
@@ -167,14 +173,22 @@ const reset = z
     cursor: cursorText,
   })
   .openapi('ResetFrame', {
-    description: 'What came next is gone: a new epoch begins at the first record that is there.',
+    description:
+      'The next records were trimmed. The subscription continues at the earliest remaining record.',
   })
 const end = z
   .strictObject({ type: z.literal('end'), id, sid })
-  .openapi('EndFrame', { description: 'The subscription has ended as asked; no frame of it follows.' })
+  .openapi('EndFrame', {
+    description: 'The subscription has ended as requested. No more frames follow for it.',
+  })
 const goaway = z
-  .strictObject({ type: z.literal('goaway'), closeInMs: count('When the broker closes the socket.') })
-  .openapi('GoawayFrame', { description: 'The broker stops: go on with the cursors on another one.' })
+  .strictObject({
+    type: z.literal('goaway'),
+    closeInMs: count('The time until the broker closes the socket.'),
+  })
+  .openapi('GoawayFrame', {
+    description: 'The broker is shutting down. Resume from your cursors on another broker.',
+  })
 const error = z
   .strictObject({
     type: z.literal('error'),
@@ -183,14 +197,14 @@ const error = z
     problem: problemSchema,
   })
   .openapi('ErrorFrame', {
-    description: 'With `id`: that request failed. With `sid`: that subscription has ended, all others go on.',
+    description:
+      'With `id`: that request failed. With `sid`: that subscription has ended, and all others continue.',
   })
 const pong = z.strictObject({ type: z.literal('pong'), id: id.optional() }).openapi('PongFrame')
 
-/** What clients send, as the documents have it. */
+/** The client frames as they are documented. */
 export const CLIENT_FRAMES = { subscribe, credit: grant, produce, seek, unsubscribe, ping } as const
 
-/** What the broker sends. */
 export const SERVER_FRAMES = {
   welcome,
   subscribed,
@@ -204,7 +218,7 @@ export const SERVER_FRAMES = {
   pong,
 } as const
 
-/** The frame `subscribe` is the schema SubscribeFrame of the documents. */
+/** For example, `subscribe` becomes SubscribeFrame. */
 export function frameSchemaName(frame: string): string {
   return `${frame.charAt(0).toUpperCase()}${frame.slice(1)}Frame`
 }
@@ -212,10 +226,10 @@ export function frameSchemaName(frame: string): string {
 const binaryForm = z
   .enum(['json', 'text', 'bytes'])
   .optional()
-  .openapi({ description: 'What the value is; bytes if left out.' })
+  .openapi({ description: 'The kind of the value. Default: bytes.' })
 const binarySize = count('Bytes of the value, which follows the header; a tombstone has none.').optional()
 
-/** What is different in `synod.v1.bin`: values follow the header in the order of the records. */
+/** The frames that differ in `synod.v1.bin`. Values follow the header, in record order. */
 export const BINARY_FRAMES = {
   binaryProduce: produceEnvelope
     .extend({
@@ -245,7 +259,7 @@ export const BINARY_FRAMES = {
     .openapi('BinaryRecordsFrame', { description: '`records` in synod.v1.bin.' }),
 } as const
 
-/** As clients' frames are read: the records of a produce are looked at one by one later, each with its own fault. */
+/** The client frames as they are parsed. Records are validated later, so that an invalid one fails only its request. */
 export const READ_FRAMES = { ...CLIENT_FRAMES, produce: produceEnvelope } as const
 
 export type ClientFrame = {

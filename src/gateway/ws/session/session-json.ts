@@ -9,13 +9,13 @@ import type { RecordsHead } from './session-codec.ts'
 import { READ_FRAMES, type ClientFrame } from './session-frames.ts'
 
 /*
- * What both subprotocols share: a frame is a JSON object, and records are encoded once for all subscribers.
+ * Shared by both subprotocols: a frame is a JSON object, and records are encoded once for all subscribers.
  */
 
-const FRAMES_HINT = 'GET /asyncapi.json shows what each frame holds.'
+const FRAMES_HINT = 'GET /asyncapi.json describes the fields of each frame.'
 const LINES_OF = { elements: batchLines, heads: batchHeads } as const
 
-/** Errors: 'malformed-json', 'unknown-field', 'invalid-field' with a pointer: the frame is no frame. */
+/** Errors: 'malformed-json', and 'unknown-field' or 'invalid-field' with a pointer. */
 export function readFrame(json: Buffer): ClientFrame {
   const body = parseJson(withoutBom(json), BATCH_DEPTH)
   const type: unknown = typeof body === 'object' && body !== null && 'type' in body ? body.type : undefined
@@ -39,7 +39,7 @@ export function readFrame(json: Buffer): ClientFrame {
     const name = (issue.keys[0] ?? '').slice(0, 128)
     throw fault('unknown-field', `${pointer}/${name}`, `There is no field '${name}' here.`, FRAMES_HINT)
   }
-  const detail = `The frame '${type}' does not fit at '${pointer}': ${issue?.message ?? 'it is invalid'}.`
+  const detail = `The frame '${type}' is invalid at '${pointer}': ${issue?.message ?? 'it is invalid'}.`
   throw fault('invalid-field', pointer, detail, FRAMES_HINT)
 }
 
@@ -48,7 +48,7 @@ export function producedJson(id: string, results: readonly string[]): string {
   return `{"type":"produced","id":${JSON.stringify(id)},"results":[${results.join(',')}]}`
 }
 
-/** The frame `records` in pieces: with whole records as its elements, or with their heads alone. */
+/** The pieces of a `records` frame. Its records include their values ('elements') or omit them ('heads'). */
 export function recordsJson(chunk: Chunk, head: RecordsHead, form: keyof typeof LINES_OF): readonly Buffer[] {
   const parts = chunk.batches.flatMap((batch): Buffer[] => {
     const { bytes, starts } = encodedOnce(batch, form, () =>
@@ -58,7 +58,7 @@ export function recordsJson(chunk: Chunk, head: RecordsHead, form: keyof typeof 
     const end = Math.min(batch.recordCount, chunk.nextOffset - batch.baseOffset)
     return begin >= end ? [] : [bytes.subarray(starts[begin], starts[end] ?? bytes.length)]
   })
-  // Each element brings a comma; the last one's is left out.
+  // Each element ends with a comma. Drop the last one.
   const last = parts.length - 1
   const elements = parts.map((part, index) => (index === last ? part.subarray(0, -1) : part))
   const { sid, epoch, cursor } = head

@@ -2,14 +2,14 @@ import type { ProduceParts } from '../../records/append.ts'
 import type { ByteBudget } from '../../server/byte-budget.ts'
 import type { GatewayContext } from '../../server/context.ts'
 
-/** What all sessions of a broker share. */
+/** State that all sessions of a broker share. */
 export interface SessionParts {
   readonly gateway: GatewayContext
   readonly produce: ProduceParts
-  /** What produces hold until they are stored. */
+  /** For produce frames that are not yet stored. */
   readonly budget: ByteBudget
-  /** What messages hold until they have ended. */
+  /** For partially received messages. */
   readonly unfinished: ByteBudget
-  /** A frame of a client. */
+  /** The largest frame that a client may send. */
   readonly frameBytesMax: number
 }

@@ -8,9 +8,9 @@ import type { WebSocketConnection } from '../connection.ts'
 import type { SessionCodec } from './session-codec.ts'
 import type { ClientFrameOf } from './session-frames.ts'
 
-/** Produces of one session under way, as many as requests of one connection. */
+/** Concurrent produces per session, the same limit as for requests per HTTP connection. */
 const PRODUCES_MAX = 1_000
-/** Producers of one session whose epoch is remembered, the latest ones. */
+/** A session remembers the epochs of this many recent producers. */
 export const OWN_PRODUCERS_MAX = 64
 
 type Producer = NonNullable<ClientFrameOf<'produce'>['producer']>
@@ -19,19 +19,19 @@ export interface SessionProducesOptions {
   readonly parts: SessionParts
   readonly codec: SessionCodec
   readonly connection: WebSocketConnection
-  /** Of the session as a whole: its produces are not answered by operation, so they share all but the frame. */
+  /** Shared by all produces of the session. */
   readonly context: RequestContext
-  readonly sayError: (error: unknown, about: { readonly id: string }, isIdempotent: boolean) => void
-  /** None is under way any more. */
+  readonly sendError: (error: unknown, about: { readonly id: string }, isIdempotent: boolean) => void
+  /** Called when the last pending produce has finished. */
   readonly onIdle: () => void
 }
 
 /** The produces of one session. */
 export class SessionProduces {
   readonly #options: SessionProducesOptions
-  /** The highest epoch that this session itself has used of a producer. */
+  /** The highest epoch that this session has used, by producer id. */
   readonly #epochs = new Map<string, number>()
-  /** By topic, the last one that is under way. */
+  /** The latest pending lookup, by topic. */
   readonly #lookups = new Map<string, Promise<unknown>>()
   #count = 0
   #isFenced = false
@@ -44,17 +44,17 @@ export class SessionProduces {
     return this.#count === 0
   }
 
-  /** Another instance has taken over a producer of this session, so nothing more is to be stored for it. */
+  /** Another instance has taken over one of this session's producers. The session must store nothing more. */
   get isFenced(): boolean {
     return this.#isFenced
   }
 
   async store(frame: ClientFrameOf<'produce'>, data: Buffer): Promise<void> {
     const { id, topic, producer } = frame
-    const { parts, codec, connection, context, sayError } = this.#options
+    const { parts, codec, connection, context, sendError } = this.#options
     const { admission } = parts.produce
     if (this.#count === PRODUCES_MAX || !parts.budget.take(data.length)) {
-      sayError(new SynodError('overloaded', 'Too much is being stored already.'), { id }, false)
+      sendError(new SynodError('overloaded', 'Too many produces are in progress.'), { id }, false)
       return
     }
     let leave: (() => void) | undefined
@@ -63,13 +63,13 @@ export class SessionProduces {
     const idempotency = producer === undefined ? undefined : ({ kind: 'producer', ...producer } as const)
     try {
       leave = admission.enter(data.length)
-      const terms = { idempotency, expectedOffset: undefined, acks: 'majority' } as const
+      const appendOptions = { idempotency, expectedOffset: undefined, acks: 'majority' } as const
       const placed = codec.recordsOf(data, frame)
       const found = await this.#find(topic, placed)
-      const { results } = await storeBatch(context, parts.produce, { topic: found, terms, placed })
+      const { results } = await storeBatch(context, parts.produce, { topic: found, appendOptions, placed })
       if (connection.isOpen) connection.write([codec.produced(id, results)])
     } catch (error) {
-      sayError(error, { id }, idempotency !== undefined)
+      sendError(error, { id }, idempotency !== undefined)
       this.#isFenced ||= this.#isTakenOver(error, producer)
     } finally {
       this.#count--
@@ -79,18 +79,20 @@ export class SessionProduces {
     }
   }
 
-  /** What came later for a topic that has to be looked up elsewhere does not overtake what waits for that. */
+  /**
+   * Lookups of one topic complete in order, so that a later produce cannot overtake one that waits for the controller.
+   */
   async #find(topicName: string, placed: readonly PlacedDraft[]): Promise<Topic> {
     const { parts, context } = this.#options
     const found = findTopicFor(context, parts.produce, { topicName, placed })
     const before = this.#lookups.get(topicName)
-    const turn = before === undefined ? found : Promise.allSettled([before, found])
-    this.#lookups.set(topicName, turn)
+    const scheduled = before === undefined ? found : Promise.allSettled([before, found])
+    this.#lookups.set(topicName, scheduled)
     try {
-      await turn
+      await scheduled
       return await found
     } finally {
-      if (this.#lookups.get(topicName) === turn) this.#lookups.delete(topicName)
+      if (this.#lookups.get(topicName) === scheduled) this.#lookups.delete(topicName)
     }
   }
 
@@ -103,7 +105,7 @@ export class SessionProduces {
     if (this.#epochs.size > OWN_PRODUCERS_MAX && oldest !== undefined) this.#epochs.delete(oldest)
   }
 
-  /** Who began a new epoch itself knows about the late ones of the epoch before. */
+  /** If this session started the newer epoch itself, a fenced request is merely late. */
   #isTakenOver(error: unknown, producer: Producer | undefined): boolean {
     if (!(error instanceof SynodError) || error.code !== 'producer-fenced' || producer === undefined)
       return false

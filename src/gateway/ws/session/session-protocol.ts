@@ -2,7 +2,7 @@ import { BINARY_CODEC } from './session-binary.ts'
 import type { SessionCodec } from './session-codec.ts'
 import { TEXT_CODEC } from './session-text.ts'
 
-/** What sessions speak, the default first. */
+/** The default comes first. */
 export const SUBPROTOCOLS = ['synod.v1.json', 'synod.v1.bin'] as const
 
 const CODECS: Readonly<Record<(typeof SUBPROTOCOLS)[number], SessionCodec>> = {
@@ -10,7 +10,7 @@ const CODECS: Readonly<Record<(typeof SUBPROTOCOLS)[number], SessionCodec>> = {
   'synod.v1.bin': BINARY_CODEC,
 }
 
-/** What is spoken with a client that offered these; undefined when none of them is known here. */
+/** The codec for a Sec-WebSocket-Protocol header, or undefined if it offers no supported subprotocol. */
 export function codecOf(offered: string | undefined): SessionCodec | undefined {
   if (offered === undefined) return TEXT_CODEC
   const names = new Set(offered.split(',').map((name) => name.trim()))

@@ -11,7 +11,7 @@ export interface SessionStart {
   readonly topic: Topic
   readonly isWholeTopic: boolean
   readonly starts: ReadonlyMap<number, number>
-  /** Records that a cursor had before it and that are trimmed. */
+  /** Records after the cursor that have been trimmed. */
   readonly lostCount: number
 }
 
@@ -29,14 +29,13 @@ export interface StartPorts {
 }
 
 /**
- * Finds the topic and the first offset of each partition. An offset that was named and is gone is an error; one of a cursor
- * is not, since a reader that goes on is to be told how much it lost and to go on. Errors: those of `findTarget` and of
- * `resolvePlan`, 'offset-trimmed' without a cursor only.
+ * Finds the topic and the first offset of each partition. A trimmed explicit offset is an error. A trimmed cursor is
+ * not: the reader learns how many records it lost, and continues. Errors: those of `findTarget` and `resolvePlan`.
  */
 export async function findStart({ ports, timers }: StartPorts, request: StartRequest): Promise<SessionStart> {
   const { cursor, from } = request
   if (cursor !== undefined && from !== undefined)
-    throw new SynodError('invalid-field', 'A start has both `from` and `cursor`.', {
+    throw new SynodError('invalid-field', 'The frame has both `from` and `cursor`.', {
       hint: 'Give one of the two.',
     })
   const target = await findTarget(ports.topics, {

@@ -27,23 +27,23 @@ export interface SessionSubscriptionOptions extends StartPorts {
   readonly onFailed: (error: unknown) => void
 }
 
-interface Stage {
+interface EpochState {
   readonly topic: Topic
   readonly isWholeTopic: boolean
   readonly epoch: number
   readonly flow: Flow
   readonly follower: TopicFollower
-  /** What comes next of each partition after what was sent. */
-  readonly places: Map<number, number>
+  /** The next offset to send, by partition. */
+  readonly positions: Map<number, number>
 }
 
 /**
- * One subscription of a session: where it is, and its epochs. A new place is a new epoch with its own flow, so nothing of
- * the one before can follow it.
+ * One subscription of a session. Each seek or reset starts a new epoch with its own flow, so no record of the old
+ * position can follow it.
  */
 export class SessionSubscription {
   readonly #options: SessionSubscriptionOptions
-  #stage: Stage | undefined
+  #current: EpochState | undefined
   #credit: Credit
   #isStopped = false
 
@@ -52,61 +52,61 @@ export class SessionSubscription {
     this.#credit = options.credit
   }
 
-  /** Begins, or begins anew, at a start that was found for the request `id`. */
+  /** Starts a new epoch in response to the `subscribe` or `seek` request `id`. */
   begin(start: SessionStart, id: string): void {
     if (this.#isStopped) return
-    const stage = this.#enter(start)
+    const current = this.#enter(start)
     const { sid, send } = this.#options
     send({
       type: 'subscribed',
       id,
       sid,
-      epoch: stage.epoch,
-      positions: positionsOf(stage.places),
-      cursor: cursorOf(stage),
+      epoch: current.epoch,
+      positions: positionsOf(current.positions),
+      cursor: cursorOf(current),
     })
-    if (start.lostCount > 0) this.#sayReset(stage, start.lostCount)
-    void this.#run(stage)
+    if (start.lostCount > 0) this.#sendReset(current, start.lostCount)
+    void this.#run(current)
   }
 
   grant(grant: CreditGrant): void {
-    // A client need not wait for its start to be found.
-    if (this.#stage === undefined) this.#credit = granted(this.#credit, grant)
-    else this.#stage.flow.grant(grant)
+    // A client may grant credit before the start is resolved.
+    if (this.#current === undefined) this.#credit = granted(this.#credit, grant)
+    else this.#current.flow.grant(grant)
   }
 
-  /** The partitions that were named, for a seek; undefined when it reads all of them. */
+  /** The topic and partitions for a seek. Undefined until the subscription has started. */
   get target():
     { readonly topicName: string; readonly partitions: readonly number[] | undefined } | undefined {
-    const stage = this.#stage
-    if (stage === undefined) return undefined
+    const current = this.#current
+    if (current === undefined) return undefined
     return {
-      topicName: stage.topic.name,
-      partitions: stage.isWholeTopic ? undefined : [...stage.places.keys()],
+      topicName: current.topic.name,
+      partitions: current.isWholeTopic ? undefined : [...current.positions.keys()],
     }
   }
 
-  /** Undefined before it has begun. */
+  /** Undefined until the subscription has started. */
   state(): Extract<ServerFrame, { type: 'heartbeat' }>['subs'][number] | undefined {
-    const stage = this.#stage
-    if (stage === undefined) return undefined
+    const current = this.#current
+    if (current === undefined) return undefined
     let highWatermark = 0
     let lag = 0
-    for (const [partition, nextOffset] of stage.places) {
-      const known = Math.max(nextOffset, stage.follower.highWatermarks.get(partition) ?? 0)
+    for (const [partition, nextOffset] of current.positions) {
+      const known = Math.max(nextOffset, current.follower.highWatermarks.get(partition) ?? 0)
       highWatermark += known
       lag += known - nextOffset
     }
-    return { sid: this.#options.sid, highWatermark, lag, creditLeft: stage.flow.credit ?? this.#credit }
+    return { sid: this.#options.sid, highWatermark, lag, creditLeft: current.flow.credit ?? this.#credit }
   }
 
   stop(): void {
     this.#isStopped = true
-    this.#stage?.flow.stop()
+    this.#current?.flow.stop()
   }
 
-  #enter({ topic, isWholeTopic, starts }: SessionStart): Stage {
-    const before = this.#stage
+  #enter({ topic, isWholeTopic, starts }: SessionStart): EpochState {
+    const before = this.#current
     before?.flow.stop()
     this.#credit = before?.flow.credit ?? this.#credit
     const { ports, timers, connection, fanOut } = this.#options
@@ -114,84 +114,84 @@ export class SessionSubscription {
       ends: undefined,
       bytesMax: CHUNK_BYTES_MAX,
       timers,
-      patienceMs: UNREADABLE_MS_MAX,
+      retryForMs: UNREADABLE_MS_MAX,
       findTopic: isWholeTopic ? (name) => ports.topics.find(name) : undefined,
     })
     const flow = new Flow({
       follower,
       connection,
       credit: this.#credit,
-      encode: (chunk) => frameSizedParts(chunk).flatMap((part) => this.#encode(stage, part)),
+      encode: (chunk) => frameSizedParts(chunk).flatMap((part) => this.#encode(current, part)),
       fanOut,
     })
     const epoch = before === undefined ? 0 : before.epoch + 1
-    const stage: Stage = { topic, isWholeTopic, epoch, flow, follower, places: new Map(starts) }
-    this.#stage = stage
-    return stage
+    const current: EpochState = { topic, isWholeTopic, epoch, flow, follower, positions: new Map(starts) }
+    this.#current = current
+    return current
   }
 
-  #encode(stage: Stage, chunk: Chunk): readonly Buffer[] {
-    const { places, topic, epoch } = stage
-    addPlaces(stage)
-    const next = places.get(chunk.partition) ?? 0
+  #encode(current: EpochState, chunk: Chunk): readonly Buffer[] {
+    const { positions, topic, epoch } = current
+    addNewPartitions(current)
+    const next = positions.get(chunk.partition) ?? 0
     invariant(chunk.fromOffset === next, 'Records of a partition are sent without gap or repetition.')
-    places.set(chunk.partition, chunk.nextOffset)
+    positions.set(chunk.partition, chunk.nextOffset)
     const { sid, encode } = this.#options
-    return encode(chunk, { topicName: topic.name, sid, epoch, cursor: cursorOf(stage) })
+    return encode(chunk, { topicName: topic.name, sid, epoch, cursor: cursorOf(current) })
   }
 
-  async #run(stage: Stage): Promise<void> {
+  async #run(current: EpochState): Promise<void> {
     try {
-      await stage.flow.run()
+      await current.flow.run()
     } catch (error) {
-      if (this.#isStopped || this.#stage !== stage) return
+      if (this.#isStopped || this.#current !== current) return
       const logStart = trimmedTo(error)
       if (logStart === undefined) this.#options.onFailed(error)
-      else this.#goOnAfterLoss(stage, logStart, error)
+      else this.#resumeAfterTrim(current, logStart, error)
     }
   }
 
   /**
-   * Records went before this subscriber had them: it is told how many, and goes on where that log begins now. The other partitions
-   * are not asked: one that has no leader for a moment is waited for as ever.
+   * Reports how many records were trimmed before delivery, and continues at the new log start. The other partitions are
+   * not resolved again, so one that is briefly without a leader cannot fail the subscription.
    */
-  #goOnAfterLoss(stage: Stage, logStart: number, loss: unknown): void {
-    addPlaces(stage)
-    const { places, follower, isWholeTopic } = stage
+  #resumeAfterTrim(current: EpochState, logStart: number, loss: unknown): void {
+    addNewPartitions(current)
+    const { positions, follower, isWholeTopic } = current
     const partition = follower.failedPartition
-    const lost = partition === undefined ? 0 : logStart - (places.get(partition) ?? 0)
-    // Who is told again and again that nothing was lost would never come further.
+    const lost = partition === undefined ? 0 : logStart - (positions.get(partition) ?? 0)
+    // Restarting without progress would loop forever.
     if (partition === undefined || lost <= 0) return this.#options.onFailed(loss)
-    const starts = new Map(places).set(partition, logStart)
+    const starts = new Map(positions).set(partition, logStart)
     const next = this.#enter({ topic: follower.topic, isWholeTopic, starts, lostCount: lost })
-    this.#sayReset(next, lost)
+    this.#sendReset(next, lost)
     void this.#run(next)
   }
 
-  #sayReset(stage: Stage, lost: number): void {
+  #sendReset(current: EpochState, lost: number): void {
     const { sid, send } = this.#options
     send({
       type: 'reset',
       sid,
-      epoch: stage.epoch,
+      epoch: current.epoch,
       reason: 'offset-trimmed',
       lost,
-      resumeFrom: positionsOf(stage.places),
-      cursor: cursorOf(stage),
+      resumeFrom: positionsOf(current.positions),
+      cursor: cursorOf(current),
     })
   }
 }
 
-/** Partitions that were added are followed from their first record, whichever of them has one first. */
-function addPlaces({ isWholeTopic, follower, places }: Stage): void {
+/** Adds all new partitions at offset 0, because a cursor of a whole topic must have no gaps. */
+function addNewPartitions({ isWholeTopic, follower, positions }: EpochState): void {
   const count = isWholeTopic ? follower.topic.partitions.length : 0
-  for (let added = places.size; added < count; added++) places.set(added, 0)
+  for (let added = positions.size; added < count; added++) positions.set(added, 0)
 }
 
-function positionsOf(places: ReadonlyMap<number, number>): { partition: number; nextOffset: number }[] {
-  return [...places].map(([partition, nextOffset]) => ({ partition, nextOffset }))
+function positionsOf(positions: ReadonlyMap<number, number>): { partition: number; nextOffset: number }[] {
+  return [...positions].map(([partition, nextOffset]) => ({ partition, nextOffset }))
 }
 
-function cursorOf({ topic, isWholeTopic, places }: Stage): string {
-  return encodeCursor({ topicId: topic.id, isWholeTopic, places, turn: 0 })
+function cursorOf({ topic, isWholeTopic, positions }: EpochState): string {
+  return encodeCursor({ topicId: topic.id, isWholeTopic, positions, firstPartition: 0 })
 }

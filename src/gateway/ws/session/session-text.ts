@@ -10,7 +10,7 @@ import { producedJson, readFrame, recordsJson } from './session-json.ts'
 export const TEXT_CODEC: SessionCodec = {
   read(data, isBinary) {
     if (!isBinary) return readFrame(data)
-    throw new SynodError('unsupported-media-type', 'A binary message came, and this session speaks text.', {
+    throw new SynodError('unsupported-media-type', 'This text session received a binary message.', {
       hint: 'Open the session with the subprotocol synod.v1.bin.',
     })
   },
@@ -20,7 +20,7 @@ export const TEXT_CODEC: SessionCodec = {
   records: recordsText,
 }
 
-/** The body of a batch, as HTTP takes it, cut out of a produce frame so that values stay byte for byte. */
+/** Slices a produce frame into the body of an HTTP batch, which preserves values byte for byte. */
 function batchOf(data: Buffer): Buffer {
   const records = memberSlices(withoutBom(data)).get('records') ?? Buffer.from('null')
   return Buffer.concat([Buffer.from('{"records":'), records, Buffer.from('}')])

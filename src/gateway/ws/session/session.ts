@@ -15,29 +15,29 @@ import type { ServedSocket } from '../simple-session.ts'
 import type { UnfinishedMessage } from '../unfinished-message.ts'
 
 export const SESSION_PATH = '/v1/ws'
-/** Subscriptions of one session at the same time. */
+/** Concurrent subscriptions per session. */
 export const SUBSCRIPTIONS_MAX = 64
-/** Starts that are being looked for, those of subscriptions that have ended meanwhile among them. */
+/** Pending start lookups, including those of subscriptions that have since ended. */
 const STARTS_MAX = SUBSCRIPTIONS_MAX
 const HEARTBEAT_MS = 15_000
 
 export interface SessionOptions {
   readonly parts: SessionParts
   readonly codec: SessionCodec
-  /** The client offered subprotocols of which none is known here: it is told so in text. */
+  /** The client offered only unsupported subprotocols. It gets an error as a text frame. */
   readonly isProtocolUnknown: boolean
   readonly timers: Timers
-  /** The session's name, in the log too. */
+  /** Identifies the session in `welcome` and in the broker's log. */
   readonly requestId: string
   readonly host: string
 }
 
-/** Many subscriptions and produces on one socket (api 'WebSocket'). */
+/** Multiplexes subscriptions and produces on one socket. See docs/sessions.md. */
 export class Session implements ServedSocket {
   readonly #connection: WebSocketConnection
   readonly #options: SessionOptions
   readonly #subscriptions = new Map<string, SessionSubscription>()
-  /** Subscriptions whose new place is being looked for. */
+  /** Subscriptions with a pending seek. */
   readonly #seeking = new Set<SessionSubscription>()
   readonly #produces: SessionProduces
   #unfinished: UnfinishedMessage | undefined
@@ -54,7 +54,7 @@ export class Session implements ServedSocket {
       codec,
       connection,
       context: { ...parts.gateway, requestId, path: SESSION_PATH, search: '', params: [], host },
-      sayError: (error, about, isIdempotent) => this.#sayError(error, about, isIdempotent),
+      sendError: (error, about, isIdempotent) => this.#sendError(error, about, isIdempotent),
       onIdle: () => {
         if (this.#produces.isFenced) this.close(CLOSE_CODE.FENCED, 'producer-fenced')
       },
@@ -67,11 +67,13 @@ export class Session implements ServedSocket {
     const closed = this.#connection.closed()
     if (this.#options.isProtocolUnknown) {
       const hint = `Offer ${SUBPROTOCOLS.join(' or ')}, or none.`
-      const error = new SynodError('not-acceptable', 'None of the subprotocols offered is known.', { hint })
-      this.#refuse(error, {}, CLOSE_CODE.SUBPROTOCOL)
+      const error = new SynodError('not-acceptable', 'None of the offered subprotocols is supported.', {
+        hint,
+      })
+      this.#fail(error, {}, CLOSE_CODE.SUBPROTOCOL)
       return closed
     }
-    this.#unfinished = this.#connection.watchUnfinished(parts.unfinished, () => this.#sayFull())
+    this.#unfinished = this.#connection.watchUnfinished(parts.unfinished, () => this.#closeOverloaded())
     this.#connection.onMessage((data, isBinary) => this.#take(data, isBinary))
     this.#send({
       type: 'welcome',
@@ -95,7 +97,7 @@ export class Session implements ServedSocket {
     if (nowMs - this.#heartbeatAtMs < HEARTBEAT_MS) return
     this.#heartbeatAtMs = nowMs
     const subs = [...this.#subscriptions.values()].flatMap((subscription) => subscription.state() ?? [])
-    this.#connection.writeIdly(this.#options.codec.frame({ type: 'heartbeat', subs }))
+    this.#connection.writeHeartbeat(this.#options.codec.frame({ type: 'heartbeat', subs }))
   }
 
   announceClose(closeInMs: number): boolean {
@@ -121,7 +123,7 @@ export class Session implements ServedSocket {
     if (this.#connection.isOpen) this.#connection.write([this.#options.codec.frame(frame)])
   }
 
-  /** A message of which nothing more comes must not keep its room from others. */
+  /** A stalled message must not occupy the shared budget forever. */
   #checkUnfinished(nowMs: number): void {
     const timeoutMs = this.#options.parts.gateway.options.bodyTimeoutMs
     if (this.#unfinished?.isLate(nowMs, timeoutMs) !== true) return
@@ -129,14 +131,14 @@ export class Session implements ServedSocket {
     this.#giveUp(new SynodError('request-timeout', detail), CLOSE_CODE.FAILED)
   }
 
-  #sayFull(): void {
-    const detail = `All ${this.#options.parts.unfinished.bytesMax} bytes for frames on their way are taken.`
+  #closeOverloaded(): void {
+    const detail = `All ${this.#options.parts.unfinished.bytesMax} bytes for incoming frames are in use.`
     this.#giveUp(new SynodError('overloaded', detail), CLOSE_CODE.TRY_LATER)
   }
 
   #giveUp(error: SynodError, code: number): void {
     if (!this.#connection.isOpen) return
-    this.#sayError(error, {})
+    this.#sendError(error, {})
     this.#stop()
     this.#connection.giveUp(code, error.code)
   }
@@ -147,7 +149,7 @@ export class Session implements ServedSocket {
     try {
       frame = this.#options.codec.read(data, isBinary)
     } catch (error) {
-      this.#refuse(error, {}, CLOSE_CODE.BAD_FRAME)
+      this.#fail(error, {}, CLOSE_CODE.BAD_FRAME)
       return
     }
     this.#handle(frame, data)
@@ -158,7 +160,7 @@ export class Session implements ServedSocket {
       case 'subscribe':
         return this.#subscribe(frame)
       case 'credit':
-        // It may have been on its way when the subscription ended, so an unknown one is no fault.
+        // Ignore an unknown sid: the grant may have been in flight when the subscription ended.
         return this.#subscriptions.get(frame.sid)?.grant(frame)
       case 'produce':
         return void this.#produces.store(frame, data)
@@ -174,17 +176,17 @@ export class Session implements ServedSocket {
   #subscribe(frame: ClientFrameOf<'subscribe'>): void {
     const { id, sid } = frame
     if (this.#subscriptions.has(sid)) {
-      const detail = `There is a subscription '${sid}' already.`
-      this.#sayError(new SynodError('invalid-field', detail, { hint: 'Choose another sid.' }), { id })
+      const detail = `The subscription '${sid}' already exists.`
+      this.#sendError(new SynodError('invalid-field', detail, { hint: 'Choose another sid.' }), { id })
       return
     }
     if (this.#subscriptions.size === SUBSCRIPTIONS_MAX) {
-      const detail = `The session has its ${SUBSCRIPTIONS_MAX} subscriptions.`
+      const detail = `The session has reached its limit of ${SUBSCRIPTIONS_MAX} subscriptions.`
       const error = new SynodError('overloaded', detail, { hint: 'Open another session for more.' })
-      this.#refuse(error, { id }, CLOSE_CODE.TOO_MANY_SUBSCRIPTIONS)
+      this.#fail(error, { id }, CLOSE_CODE.TOO_MANY_SUBSCRIPTIONS)
       return
     }
-    if (this.#startCount === STARTS_MAX) return this.#sayTooManyStarts(id)
+    if (this.#startCount === STARTS_MAX) return this.#rejectTooManyStarts(id)
     const { parts, timers, codec } = this.#options
     const subscription = new SessionSubscription({
       ports: parts.gateway.ports,
@@ -197,7 +199,7 @@ export class Session implements ServedSocket {
       fanOut: parts.gateway.options.stages.fanOut,
       onFailed: (error) => {
         this.#drop(sid, subscription, error)
-        this.#leaveToOthers(error)
+        this.#closeIfNoQuorum(error)
       },
     })
     this.#subscriptions.set(sid, subscription)
@@ -208,18 +210,18 @@ export class Session implements ServedSocket {
     const { id, sid } = frame
     const subscription = this.#subscriptions.get(sid)
     const target = subscription?.target
-    if (subscription === undefined || target === undefined) return this.#sayUnknown(id, sid)
+    if (subscription === undefined || target === undefined) return this.#rejectUnknownSid(id, sid)
     if (this.#seeking.has(subscription)) {
-      const detail = `The subscription '${sid}' is looking for another place already.`
-      return this.#sayError(new SynodError('overloaded', detail), { id })
+      const detail = `The subscription '${sid}' already has a pending seek.`
+      return this.#sendError(new SynodError('overloaded', detail), { id })
     }
-    if (this.#startCount === STARTS_MAX) return this.#sayTooManyStarts(id)
+    if (this.#startCount === STARTS_MAX) return this.#rejectTooManyStarts(id)
     this.#seeking.add(subscription)
     await this.#begin(subscription, frame, target.topicName, target.partitions)
     this.#seeking.delete(subscription)
   }
 
-  /** A first start that is not found ends the subscription; a later one leaves it where it was. */
+  /** A failed `subscribe` ends the subscription. A failed `seek` leaves it unchanged. */
   async #begin(
     subscription: SessionSubscription,
     { type, id, sid, from, cursor }: ClientFrameOf<'subscribe' | 'seek'>,
@@ -234,22 +236,24 @@ export class Session implements ServedSocket {
       if (this.#subscriptions.get(sid) === subscription) subscription.begin(start, id)
     } catch (error) {
       if (this.#subscriptions.get(sid) !== subscription) return
-      if (type === 'seek') this.#sayError(error, { id })
+      if (type === 'seek') this.#sendError(error, { id })
       else this.#drop(sid, subscription, error, id)
     } finally {
       this.#startCount--
     }
   }
 
-  /** None of its subscriptions gets through, and nothing else is under way: the client is better off at another broker. */
-  #leaveToOthers(error: unknown): void {
+  /**
+   * Closes an otherwise idle session whose last subscription found no quorum, so that the client tries another broker.
+   */
+  #closeIfNoQuorum(error: unknown): void {
     if (this.#subscriptions.size > 0 || !this.#produces.isIdle || !findsNoQuorum(error)) return
     this.close(CLOSE_CODE.NO_QUORUM, 'no-quorum')
   }
 
   #unsubscribe({ id, sid }: ClientFrameOf<'unsubscribe'>): void {
     const subscription = this.#subscriptions.get(sid)
-    if (subscription === undefined) return this.#sayUnknown(id, sid)
+    if (subscription === undefined) return this.#rejectUnknownSid(id, sid)
     subscription.stop()
     this.#subscriptions.delete(sid)
     this.#send({ type: 'end', id, sid })
@@ -259,33 +263,33 @@ export class Session implements ServedSocket {
     if (this.#subscriptions.get(sid) !== subscription) return
     subscription.stop()
     this.#subscriptions.delete(sid)
-    this.#sayError(error, { id, sid })
+    this.#sendError(error, { id, sid })
   }
 
-  #sayTooManyStarts(id: string): void {
-    const detail = `The session looks for ${STARTS_MAX} starts already.`
-    this.#sayError(new SynodError('overloaded', detail, { hint: 'Wait for an answer first.' }), { id })
+  #rejectTooManyStarts(id: string): void {
+    const detail = `The session already has ${STARTS_MAX} pending subscribe or seek requests.`
+    this.#sendError(new SynodError('overloaded', detail, { hint: 'Wait for a response first.' }), { id })
   }
 
-  #sayUnknown(id: string, sid: string): void {
-    const detail = `There is no subscription '${sid}' that has begun.`
-    this.#sayError(new SynodError('not-found', detail, { hint: 'Subscribe first.' }), { id })
+  #rejectUnknownSid(id: string, sid: string): void {
+    const detail = `There is no active subscription '${sid}'.`
+    this.#sendError(new SynodError('not-found', detail, { hint: 'Subscribe first.' }), { id })
   }
 
-  #sayError(
+  #sendError(
     error: unknown,
     about: { readonly id?: string | undefined; readonly sid?: string | undefined },
     isIdempotent = false,
   ): void {
     const { requestId, parts } = this.#options
     if (!(error instanceof SynodError))
-      parts.gateway.options.log.error({ error, requestId }, 'A request of a session failed')
+      parts.gateway.options.log.error({ error, requestId }, 'A session request failed')
     const problem = toProblem(error, requestId, SESSION_PATH, isIdempotent)
     this.#send({ type: 'error', ...about, problem: { ...problem } })
   }
 
-  #refuse(error: unknown, about: { readonly id?: string }, code: number): void {
-    this.#sayError(error, about)
+  #fail(error: unknown, about: { readonly id?: string }, code: number): void {
+    this.#sendError(error, about)
     this.close(code, error instanceof SynodError ? error.code : 'internal')
   }
 }

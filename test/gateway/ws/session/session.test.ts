@@ -34,7 +34,7 @@ test('rule 1: subscribed comes before any record, with the start positions, fixe
     { partition: 2, nextOffset: 0 },
   ])
   assert.deepEqual([epoch, id], [0, 'subscribe a'])
-  assert.deepEqual([...decodeCursor(cursor).places.values()], [0, 2, 0])
+  assert.deepEqual([...decodeCursor(cursor).positions.values()], [0, 2, 0])
   server.ports.log.put(topic, 1, [{ value: 'c' }])
   await client.next('records')
   assert.deepEqual(
