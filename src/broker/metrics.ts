@@ -3,7 +3,6 @@ import type { HttpTransport } from '../transport/http-transport.ts'
 import type { DiskWatch } from './monitors/disk-watch.ts'
 import type { Engine } from './engine.ts'
 
-/** Numbers of the broker's parts for `/metrics`, asked at each scrape: none of them costs anything between two. */
 export function describeMetrics(
   metrics: Metrics,
   parts: { readonly engine: Engine; readonly transport: HttpTransport; readonly disk: DiskWatch },
@@ -11,83 +10,39 @@ export function describeMetrics(
   const { engine, transport, disk } = parts
   const { registry, store } = engine
   const { queued } = engine.host
-  const { gauge, counter } = namedIn(metrics)
-  gauge('replicas', 'Partitions that this broker holds a replica of.', () => registry.replicaCount)
+  const { gauge, counter } = metrics
+  const usage = () => store.usage()
+  const checks = engine.digests
+  gauge('replicas', 'Partition replicas on this broker.', () => registry.replicaCount)
   gauge('leaders', 'Partitions that this broker leads.', () => registry.leaderCount)
-  counter(
-    'consistency_checks_total',
-    'Messages by which this broker told others what it holds, for comparison.',
-    () => engine.digests.sentCount,
-  )
+  counter('consistency_checks_total', 'Consistency check messages sent to peers.', () => checks.sentCount)
   counter(
     'consistency_check_failures_total',
-    'Times at which another broker held something else at the same slot: never, unless data is damaged.',
-    () => engine.digests.differenceCount,
+    'Consistency checks that found a difference between replicas. Must stay 0.',
+    () => checks.differenceCount,
   )
-  gauge('append_queue_bytes', 'Bytes that wait to be proposed.', () => queued.bytes)
-  counter(
-    'journal_bytes_total',
-    'Bytes appended to the journal since the start.',
-    () => store.usage().journalBytes,
-  )
-  counter('journal_syncs_total', 'Synced journal writes since the start.', () => store.usage().syncCount)
-  counter(
-    'journal_synced_writes_total',
-    'Persists made durable since the start; several share one sync.',
-    () => store.usage().syncedWriteCount,
-  )
+  gauge('append_queue_bytes', 'Bytes waiting to be proposed.', () => queued.bytes)
+  counter('journal_bytes_total', 'Bytes appended to the journal.', () => usage().journalBytes)
+  counter('journal_syncs_total', 'Journal syncs. Each can cover many writes.', () => usage().syncCount)
+  counter('journal_synced_writes_total', 'Journal writes made durable.', () => usage().syncedWriteCount)
   gauge(
     'journal_oldest_pending_seconds',
-    'Age of the oldest write that waits for its sync.',
-    () => store.usage().oldestPendingMs / 1000,
+    'Age of the oldest write that is not synced yet.',
+    () => usage().oldestPendingMs / 1000,
   )
-  gauge(
-    'damaged_entries',
-    'Entries that the disk does not give back and that are not fetched from another broker yet.',
-    () => registry.damagedCount,
-  )
-  counter(
-    'repaired_entries_total',
-    'Entries that were damaged on the disk and are whole again, since the start.',
-    () => registry.repairedCount,
-  )
+  gauge('damaged_entries', 'Corrupt log entries that are not repaired yet.', () => registry.damagedCount)
+  counter('repaired_entries_total', 'Corrupt log entries that were repaired.', () => registry.repairedCount)
   gauge(
     'clock_correction_seconds',
-    'What the clocks of most other brokers add to the one of this broker: 0 unless it is wrong.',
+    'Correction added to the local clock to match the majority of brokers. Normally 0.',
     () => engine.time.correctionMs / 1000,
   )
-  gauge('disk_free_bytes', 'Free bytes of the disk that holds the data folder.', () => disk.freeBytes ?? 0)
-  describeLanes(counter, transport)
-}
-
-type Describe = (name: string, help: string, read: () => number) => void
-
-function namedIn(metrics: Metrics): { readonly gauge: Describe; readonly counter: Describe } {
-  return {
-    gauge: (name, help, read) => metrics.gauge({ name: `synod_${name}`, help }, read),
-    counter: (name, help, read) => metrics.counter({ name: `synod_${name}`, help }, read),
-  }
-}
-
-function describeLanes(counter: Describe, transport: HttpTransport): void {
-  const lanes = Object.keys(transport.counters().lanes) as (keyof ReturnType<
-    HttpTransport['counters']
-  >['lanes'])[]
-  for (const lane of lanes) {
-    counter(
-      `lane_${lane}_frames_sent_total`,
-      `Frames sent on the ${lane} lanes.`,
-      () => transport.counters().lanes[lane].framesOut,
-    )
-    counter(
-      `lane_${lane}_bytes_sent_total`,
-      `Bytes sent on the ${lane} lanes.`,
-      () => transport.counters().lanes[lane].bytesOut,
-    )
-    counter(
-      `lane_${lane}_dropped_total`,
-      `Frames given up on the ${lane} lanes.`,
-      () => transport.counters().lanes[lane].dropped,
-    )
+  gauge('disk_free_bytes', 'Free space on the disk of the data folder.', () => disk.freeBytes ?? 0)
+  const { lanes } = transport.counters()
+  for (const lane of Object.keys(lanes) as (keyof typeof lanes)[]) {
+    const counts = () => transport.counters().lanes[lane]
+    counter(`lane_${lane}_frames_sent_total`, `Frames sent on the ${lane} lanes.`, () => counts().framesOut)
+    counter(`lane_${lane}_bytes_sent_total`, `Bytes sent on the ${lane} lanes.`, () => counts().bytesOut)
+    counter(`lane_${lane}_dropped_total`, `Frames dropped on the ${lane} lanes.`, () => counts().dropped)
   }
 }
