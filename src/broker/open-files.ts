@@ -1,22 +1,22 @@
-/** What is left is for the store, which ends the broker when it cannot open its next file, and for the other brokers. */
+/** The rest is reserved for peers and for the store, which stops the broker if it cannot open a file. */
 const CLIENTS_SHARE = 3 / 4
 
-/** How many connections clients may have at once, so that they never take the last file that this process may open. */
+/** The limit of client connections. It keeps clients from exhausting the file descriptors. */
 export function connectionsWithin(openFilesMax: number): number {
   return Math.floor(openFilesMax * CLIENTS_SHARE)
 }
 
-/** Of what clients leave, the half: the store needs the rest. */
+/** Half of the reserve. The store needs the other half. */
 const BROKERS_SHARE = 1 / 8
-/** The lanes of 64 brokers, also where few files may be open. */
+/** Enough for the lanes of 64 brokers, even with a low descriptor limit. */
 const BROKER_CONNECTIONS_MIN = 256
 
-/** How many connections other brokers may have to this one at once. */
+/** The limit of incoming connections from peers. */
 export function brokerConnectionsWithin(openFilesMax: number): number {
   return Math.max(BROKER_CONNECTIONS_MIN, Math.floor(openFilesMax * BROKERS_SHARE))
 }
 
-/** Files and sockets that this process may have open; Infinity where the system sets no bound, or does not tell. */
+/** The file descriptor limit of this process. Infinity if it is unlimited or unknown. */
 export function openFilesMax(): number {
   const { userLimits } = process.report.getReport() as {
     readonly userLimits?: { readonly open_files?: { readonly soft?: unknown } }

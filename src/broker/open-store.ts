@@ -7,17 +7,17 @@ import { setStoreAside } from '../storage/recovery/set-aside.ts'
 import { DamagedStoreError } from '../storage/storage-errors.ts'
 
 export interface OpenStoreOptions extends LevelStoreOptions {
-  /** Others hold the data too. A broker alone has nobody to get it from: its damaged store is never replaced. */
+  /** A single broker cannot rebuild its data, so its damaged store is never replaced. */
   readonly hasPeers: boolean
-  /** Whether the cluster works without this store. `clusterId` is undefined when the store does not say. */
+  /** Whether the cluster works without this store. `clusterId` is undefined if the store's identity is unreadable. */
   canBeRebuilt(clusterId: string | undefined): Promise<boolean>
   warn(sentence: string): void
 }
 
 /**
- * Opens a broker's store. One that is damaged as a whole, or that an earlier start found to be, is set aside, and an empty one
- * takes its place: it has no vote, and asks for one. That happens only while the cluster works without it, because the same
- * damage may have hit every broker. Errors: as `openLevelStore`.
+ * Opens a broker's store. A store that is unusable or fenced is set aside and replaced by an empty one, which cannot
+ * vote until the controller admits it. That happens only if the cluster works without this broker, because the same
+ * damage may have hit every broker. Errors: as `LevelLogStore.open`.
  */
 export async function openBrokerStore(folder: string, options: OpenStoreOptions): Promise<LevelLogStore> {
   const { hasPeers, canBeRebuilt, warn, ...storeOptions } = options
@@ -39,8 +39,8 @@ export async function openBrokerStore(folder: string, options: OpenStoreOptions)
 }
 
 /**
- * Makes room for a new store, and returns where the old one is. The note keeps the new one from ever founding a cluster: all
- * stores of one may have been damaged at once. It comes first, because after a crash nothing else may tell of the old one.
+ * Sets the store aside and returns its new path. The note keeps the new store from bootstrapping a cluster, in case all
+ * stores were damaged at once. It is written first: after a crash, it may be the only trace of the old store.
  */
 async function replace(folder: string, storeId: string): Promise<string> {
   await new NotesOnDisk(folder).write('replaces', { storeId })

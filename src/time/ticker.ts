@@ -8,7 +8,7 @@ export class Ticker {
   readonly #clock: Pick<Clock, 'later'>
   readonly #task: () => void | Promise<void>
   readonly #onError: ((error: unknown) => void) | undefined
-  /** The task may change this to choose the time of its next run. */
+  /** The task may change this to choose the time of its next run. With Infinity, only `runNow` runs it. */
   intervalMs: number
   #timer: Timer | undefined
   #isRunning = false
@@ -34,7 +34,7 @@ export class Ticker {
   start(delayMs = this.intervalMs): void {
     if (this.#isStopped) return
     this.#timer?.cancel()
-    this.#timer = this.#clock.later(() => this.runNow(), delayMs)
+    if (delayMs !== Infinity) this.#timer = this.#clock.later(() => this.runNow(), delayMs)
   }
 
   /** Runs the task now, unless it is already running, and periodically from then on. */

@@ -3,13 +3,13 @@ import { test } from 'node:test'
 import {
   EXCHANGE_MS,
   FULL_EXCHANGE_EVERY,
-  LOOKS_MAX,
-  LOOK_EVERY_MS,
+  RECHECKS_MAX,
+  RECHECK_MS,
 } from '../../src/partition/hosting/consistency-checks.ts'
 import { TestCluster } from '../support/cluster.ts'
 
 /** Until everything that was to be told of an idle group has been, or a difference is settled. */
-const PERIOD_MS = EXCHANGE_MS * FULL_EXCHANGE_EVERY + LOOK_EVERY_MS * (LOOKS_MAX + 2)
+const PERIOD_MS = EXCHANGE_MS * FULL_EXCHANGE_EVERY + RECHECK_MS * (RECHECKS_MAX + 2)
 
 async function withRecord(t: Parameters<typeof TestCluster.start>[0]) {
   const cluster = await TestCluster.start(t)

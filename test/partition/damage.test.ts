@@ -37,8 +37,8 @@ test('a page that this broker cannot read comes from another one, and the damage
   assert.deepEqual([registry.damagedCount, registry.repairedCount], [0, 1])
   cluster.isolate(id)
   assert.deepEqual(await cluster.finish(cluster.read(id, topic)), ['first', 'second', 'third'])
-  const [warning] = cluster.broker(id).warnings.filter((sentence) => sentence.includes('does not give back'))
-  assert.match(warning ?? '', /1 entries, the first is slot 2 of group \d+/)
+  const [warning] = cluster.broker(id).warnings.filter((sentence) => sentence.includes('corrupt log entries'))
+  assert.match(warning ?? '', /1 corrupt log entries \(first: slot 2 of group \d+/)
 })
 
 test('what was mended stays counted when its topic is deleted: a counter that falls looks like a new start', async (t) => {

@@ -3,7 +3,7 @@ import { test } from 'node:test'
 import fc from 'fast-check'
 import { initialState, type Checkpoint } from '../../src/paxos/state.ts'
 import { CHECKPOINTS_MAX, withCheckpoint } from '../../src/paxos/trim/trim.ts'
-import { nextStep, type Holdings } from '../../src/partition/log/retention.ts'
+import { nextStep, type LogExtent } from '../../src/partition/log/retention.ts'
 import { slot } from '../../src/types/ids.ts'
 
 const MEBIBYTE = 1024 * 1024
@@ -21,7 +21,7 @@ class TrimmedLog {
   readonly #appendedAtMs: number[] = []
   #nowMs = 0
   #slots = 0
-  #holdings: Holdings = {
+  #extent: LogExtent = {
     logStart: EMPTY,
     checkpoints: [],
     end: { offset: 0, logBytes: 0 },
@@ -35,12 +35,12 @@ class TrimmedLog {
   }
 
   get keptBytes(): number {
-    return this.#holdings.end.logBytes - this.#holdings.logStart.logBytes
+    return this.#extent.end.logBytes - this.#extent.logStart.logBytes
   }
 
   /** Of the oldest record that is shown. */
   get oldestMs(): number {
-    return this.#nowMs - (this.#appendedAtMs[this.#holdings.shownFrom] ?? this.#nowMs)
+    return this.#nowMs - (this.#appendedAtMs[this.#extent.shownFrom] ?? this.#nowMs)
   }
 
   append(afterMs: number, bytes: number): void {
@@ -49,15 +49,15 @@ class TrimmedLog {
       this.#nowMs = Math.max(this.#nowMs, dueMs)
     this.#nowMs = atMs
     this.#slots++
-    const { offset, logBytes } = this.#holdings.end
-    this.#holdings = { ...this.#holdings, end: { offset: offset + 1, logBytes: logBytes + bytes } }
+    const { offset, logBytes } = this.#extent.end
+    this.#extent = { ...this.#extent, end: { offset: offset + 1, logBytes: logBytes + bytes } }
     this.#appendedAtMs.push(atMs)
     this.#look()
   }
 
   /** As an operator does: only the newest few records are left. */
   hide(count: number): void {
-    const shownFrom = Math.max(this.#holdings.shownFrom, this.#holdings.end.offset - count)
+    const shownFrom = Math.max(this.#extent.shownFrom, this.#extent.end.offset - count)
     this.#mark({ upTo: 0, beforeOffset: shownFrom })
     this.#look()
   }
@@ -65,7 +65,7 @@ class TrimmedLog {
   /** Trims and marks until nothing is due; returns when something will be. */
   #look(): number {
     for (;;) {
-      const step = nextStep(this.#rules, this.#holdings, this.#nowMs, () => this.#slots)
+      const step = nextStep(this.#rules, this.#extent, this.#nowMs, () => this.#slots)
       if (step.kind === 'rest') return step.againAtMs
       this.#mark(step.trim)
     }
@@ -73,13 +73,13 @@ class TrimmedLog {
 
   #mark({ upTo, beforeOffset }: { readonly upTo: number; readonly beforeOffset: number }): void {
     this.#slots++
-    const { end, checkpoints } = this.#holdings
+    const { end, checkpoints } = this.#extent
     const lastAppendedAtMs = this.#appendedAtMs.at(-1) ?? 0
     const own: Checkpoint = { ...EMPTY, ...end, slot: slot(this.#slots + 1), lastAppendedAtMs }
-    const logStart = checkpoints.findLast((one) => one.slot <= upTo + 1) ?? this.#holdings.logStart
+    const logStart = checkpoints.findLast((one) => one.slot <= upTo + 1) ?? this.#extent.logStart
     const left = checkpoints.filter((one) => one.slot > logStart.slot)
-    const shownFrom = Math.max(this.#holdings.shownFrom, beforeOffset)
-    this.#holdings = { ...this.#holdings, logStart, checkpoints: this.#keep(logStart, left, own), shownFrom }
+    const shownFrom = Math.max(this.#extent.shownFrom, beforeOffset)
+    this.#extent = { ...this.#extent, logStart, checkpoints: this.#keep(logStart, left, own), shownFrom }
   }
 }
 

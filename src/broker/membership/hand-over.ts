@@ -2,36 +2,35 @@ import type { BrokerId } from '../../types/ids.ts'
 import { SynodError } from '../../errors.ts'
 import type { Engine } from '../engine.ts'
 
-/** Groups that are handed over at once: each costs a moment in which nothing is admitted. */
+/** The limit of concurrent transfers. Each one briefly holds back the writes of its group. */
 const CONCURRENT_MAX = 64
 /**
- * All of them together; what is left afterwards resigns, and the others elect (docs/protocol.md#leader-transfer). With it a process that is asked to
- * stop has time left to close, before whoever asked ends it: that is 10 s for many.
+ * The total time for all transfers. It leaves time to shut down within the common grace period of 10 s. The remaining
+ * leaders then resign, and their groups hold elections (docs/protocol.md#leader-transfer).
  */
 const BUDGET_MS = 5_000
-/** An attempt that is given up is not announced: looked for so often. */
-const LOOK_MS = 50
+/** An aborted transfer raises no event, so it is polled for. */
+const POLL_MS = 50
 
 export type HandOverParts = Pick<Engine, 'self' | 'registry' | 'heartbeats' | 'loop'>
 type Led = ReturnType<Engine['registry']['led']>[number]
 
 /**
- * Hands every leadership of this broker to replicas that are in sync, spread over their brokers, before it stops or while its
- * disk has no room. Groups that
- * nobody can take are left at once: a whole cluster that stops does not wait for itself. After `BUDGET_MS` nothing new is tried.
+ * Transfers all leaderships of this broker evenly to in-sync replicas, before a shutdown or while the disk is full.
+ * Groups without an eligible target are skipped, so that a shutdown of the whole cluster does not wait.
  */
 export async function handOverAll(parts: HandOverParts): Promise<void> {
   const waiting = parts.registry.led()[Symbol.iterator]()
   const given = new Map<BrokerId, number>()
   const untilMs = parts.loop.clock.nowMs() + BUDGET_MS
   const work = async (): Promise<void> => {
-    // One iterator for all, so that each group has one worker.
+    // The workers share one iterator, so each group is taken once.
     for (const replica of waiting) await handOver(parts, replica, given, untilMs)
   }
   await Promise.all(Array.from({ length: CONCURRENT_MAX }, work))
 }
 
-/** One target after the other, each once. */
+/** Tries each eligible target once. */
 async function handOver(
   parts: HandOverParts,
   replica: Led,
@@ -49,14 +48,14 @@ async function handOver(
       await replica.transfer(target)
     } catch (error) {
       if (!(error instanceof SynodError)) throw error
-      // A transfer that somebody else ordered is as good.
+      // Another transfer may be in progress, which serves the same purpose.
     }
     while (replica.paxos.transferTarget !== undefined && clock.nowMs() < untilMs)
-      await parts.registry.leaderChanges.next(replica.group, LOOK_MS, clock)
+      await parts.registry.leaderChanges.next(replica.group, POLL_MS, clock)
   }
 }
 
-/** Of those who can lead, the one that got the fewest so far. */
+/** The eligible broker that has received the fewest leaderships so far. */
 function targetOf(
   { self, heartbeats, loop }: HandOverParts,
   replica: Led,

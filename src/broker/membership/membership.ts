@@ -9,17 +9,17 @@ import type { StartOfGroup } from '../../partition/group.ts'
 import { initialState, type StateRecord } from '../../paxos/state.ts'
 import type { Replica as ReplicaId } from '../../types/ids.ts'
 import type { LogStore, RecoveredGroup } from '../../storage/log-store.ts'
-import type { ClusterBootstrap as ToldFormation, Hello, PeerAddress } from '../../transport/transport.ts'
+import type { ClusterBootstrap as BootstrapRequest, Hello, PeerAddress } from '../../transport/transport.ts'
 import { PeerAddresses } from './peer-addresses.ts'
 
 export interface MembershipOptions {
   readonly config: BrokerConfig
   readonly store: LogStore
-  /** Asks the broker at an address who it is, before there is a cluster; rejects when nobody answers. */
+  /** Requests the identity of the broker at an address. Rejects if there is no response. */
   askHello(address: PeerAddress): Promise<Hello>
-  /** Tells the broker at an address which cluster it belongs to. */
-  tellFormation(address: PeerAddress, formation: ToldFormation): Promise<void>
-  /** Who votes on the metadata, once this broker knows. */
+  /** Sends the cluster's first configuration to a seed. */
+  tellFormation(address: PeerAddress, formation: BootstrapRequest): Promise<void>
+  /** The voters of the metadata group, once they are known. */
   controllers(): readonly ReplicaId[] | undefined
   drawClusterId(): string
   warn(sentence: string): void
@@ -27,24 +27,24 @@ export interface MembershipOptions {
   pause(delayMs: number): Promise<void>
 }
 
-/** Of the configuration that a cluster is formed with, and of one that only says whom a new broker learns from. */
+/** Configuration numbers: of a new cluster, and of the placeholder that a joining broker starts with. */
 const FIRST_NUMBER = 1
 const LEARNER_NUMBER = 0
 
 /**
- * How a store becomes part of a cluster: formed once out of empty stores, afterwards remembered. The order on disk is the
- * controller's group first, then the cluster's id, so that a store that names a cluster always has its group.
+ * Bootstraps or joins a cluster, once per store. The metadata group is written before the cluster id, so a store with a
+ * cluster id always has that group.
  */
 export class Membership {
-  /** Where the other founding brokers are. */
+  /** Excludes this broker. */
   readonly seedAddresses: ReadonlyMap<BrokerId, PeerAddress>
   readonly addresses: PeerAddresses
   readonly #options: MembershipOptions
-  readonly #formation: ClusterBootstrap
+  readonly #bootstrap: ClusterBootstrap
   #first: StateRecord | undefined
-  /** The store is read: only now it takes writes, and is known to hold no group yet. */
+  /** Before recovery, the store accepts no writes and its groups are unknown. */
   #isStoreRead = false
-  /** The store is read, and it did not take the place of another one, which was part of a cluster. */
+  /** The store is recovered, and it does not replace a store of an existing cluster. */
   #mayFound = false
 
   constructor(options: MembershipOptions) {
@@ -53,7 +53,7 @@ export class Membership {
     const others = config.seeds.filter((seed) => seed.id !== config.brokerId)
     this.seedAddresses = new Map(others.map((seed) => [seed.id, { host: seed.host, port: seed.port }]))
     this.addresses = new PeerAddresses(config.brokerId, this.seedAddresses)
-    this.#formation = new ClusterBootstrap({
+    this.#bootstrap = new ClusterBootstrap({
       ...this.#calls(),
       seeds: [config.brokerId, ...this.seedAddresses.keys()],
       adopt: (configuration) => this.#adopt(configuration, FIRST_NUMBER),
@@ -64,15 +64,15 @@ export class Membership {
     })
   }
 
-  /** `empty` only when a cluster may be founded with it. */
+  /** Reports `empty` only if this store may bootstrap a cluster. */
   hello(): Hello {
     const status = this.#status()
-    return { ...status, empty: status.empty && this.#mayFound, founder: this.#formation.founder }
+    return { ...status, empty: status.empty && this.#mayFound, founder: this.#bootstrap.founder }
   }
 
-  /** What keeps this broker from forming or joining a cluster. */
+  /** Why this broker cannot bootstrap or join a cluster yet. */
   get obstacle(): string | undefined {
-    return this.#formation.obstacle
+    return this.#bootstrap.obstacle
   }
 
   #status() {
@@ -81,14 +81,14 @@ export class Membership {
     return { brokerId, storeId: ownStore, clusterId, empty: clusterId === '', controllers }
   }
 
-  /** The controller's group as this store has it, once the store is part of a cluster; undefined when stopped before. */
+  /** Waits until the store belongs to a cluster, and returns its metadata group. Undefined if stopped first. */
   async join(recovered: readonly RecoveredGroup[]): Promise<StartOfGroup | undefined> {
     const { store } = this.#options
     const found = recovered.find(({ group }) => group === CONTROLLER_GROUP)
     this.#first = found?.state
     this.#isStoreRead = true
     this.#mayFound = (await store.notes.read('replaces')) === undefined
-    if (store.identity.clusterId === '') await this.#formation.join()
+    if (store.identity.clusterId === '') await this.#bootstrap.join()
     if (store.identity.clusterId === '') return undefined
     if (found === undefined)
       return {
@@ -110,24 +110,24 @@ export class Membership {
     }
   }
 
-  /** The broker that formed the cluster told this one; who was told too early is told again. */
+  /** Adopts the first configuration from another seed. The sender retries if this rejects. */
   async accept(configuration: FirstConfiguration): Promise<void> {
     const { clusterId, brokerId } = this.#options.store.identity
     if (clusterId === configuration.clusterId) return
     if (clusterId !== '')
       throw new Error(`Broker ${brokerId} belongs to cluster ${clusterId} and takes no other.`)
     if (!this.#isStoreRead) throw new Error(`Broker ${brokerId} still reads its store.`)
-    await this.#formation.accept(configuration)
+    await this.#bootstrap.accept(configuration)
   }
 
   /**
-   * Makes sure, in the background, that every founding broker has the first configuration. Each of them does: the one that formed
-   * the cluster may have lost its disk before it told all (broker seed 36994).
+   * Sends the first configuration to all other seeds in the background. Every seed does this, because the one that
+   * bootstrapped the cluster may lose its disk before it reaches them all.
    */
   spread(): void {
     const { store } = this.#options
     const { configuration } = this.#firstState()
-    // Whoever joined later, or knows of later voters, has nothing to tell of the first ones.
+    // This broker joined later, or the voters have changed since.
     if (configuration.number !== FIRST_NUMBER) return
     const voters = configuration.voters.map(voterOf)
     void spreadConfiguration({ clusterId: store.identity.clusterId, voters }, this.#calls())

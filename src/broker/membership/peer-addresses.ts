@@ -3,15 +3,15 @@ import type { Metadata } from '../../controller/metadata/metadata.ts'
 import { isSameAddress, type PeerAddress, type PeerPlace } from '../../transport/transport.ts'
 import type { BrokerId, Replica } from '../../types/ids.ts'
 
-/** Where other brokers reach this one: as the seeds say, else where it listens. */
+/** This broker's address for peers: its entry in the seeds, or else its listen address. */
 export function ownAddress(config: BrokerConfig, internalPort: number): PeerAddress {
   const seed = config.seeds.find((each) => each.id === config.brokerId)
   return { host: seed?.host ?? config.internal.host, port: seed?.port ?? internalPort }
 }
 
 /**
- * Where the other brokers are. What a broker announced itself comes first, because recording a move in the metadata takes a
- * majority that may need that very broker. The metadata comes second, and the seeds are the fallback.
+ * Resolves the addresses of peers. A peer's own announcement comes first, because recording a new address in the
+ * metadata takes a majority that may need that peer. The metadata comes second, and the seeds are the fallback.
  */
 export class PeerAddresses {
   readonly #self: BrokerId
@@ -30,7 +30,7 @@ export class PeerAddresses {
     return known === undefined || !isSameAddress(known, address)
   }
 
-  /** `voters`: of the metadata group; founders vote before they are registered. */
+  /** `voters` are those of the metadata group. Seeds vote before they are registered. */
   peers(metadata: Metadata, voters: readonly Replica[]): ReadonlyMap<BrokerId, PeerPlace> {
     const peers = new Map<BrokerId, PeerPlace>(this.#seeds)
     for (const { id, internalHost: host, internalPort: port } of metadata.brokers())

@@ -1,6 +1,7 @@
 import { SynodError } from '../../errors.ts'
 import type { Logger } from '../../observability/logger.ts'
-import type { Clock } from '../../time/clock.ts'
+import { sleep, type Clock } from '../../time/clock.ts'
+import { Ticker } from '../../time/ticker.ts'
 import type { PeerAddress } from '../../transport/transport.ts'
 import { IncompatibleVersionError } from '../../types/feature-level.ts'
 import type { ControlPlane } from '../control-plane.ts'
@@ -17,63 +18,63 @@ export interface RegistrationOptions {
   /** The cluster removed this broker while it was down. */
   readonly onRemoved: () => void
   readonly isStopped: () => boolean
-  /** What nobody expected: the broker has to end. */
+  /** Stops the broker after an unexpected error. */
   readonly fail: (error: unknown) => void
 }
 
 const RETRY_MS = 200
-/** A broker whose store waits to be replaced looks so often whether it was. */
-const REPLACED_LOOK_MS = 2_000
-/** A broker that hears no other one asks so often whether it was removed. */
-const UNHEARD_LOOK_MS = 10_000
-/** Who waits longer than a failover takes tells its operator why, and again each time the reason is another one. */
-const PATIENCE_MS = 5_000
+/** How often a broker checks whether its store replacement is complete. */
+const REPLACEMENT_POLL_MS = 2_000
+/** How often a broker without live peers asks whether it was removed. */
+const REMOVAL_POLL_MS = 10_000
+/** Without a controller for this long, log the reason, and again whenever it changes. */
+const WARN_AFTER_MS = 5_000
 
-/** How a broker tells the cluster where it is, and which store it has: only then it is ready. */
+/** Registers this broker's addresses and store with the controller. The broker is not ready before that. */
 export class Registration {
   readonly #options: RegistrationOptions
-  #told = ''
+  #loggedReason = ''
 
   constructor(options: RegistrationOptions) {
     this.#options = options
   }
 
-  /** Why no controller has answered yet, for whoever asks whether the broker is ready. */
+  /** Why no controller has responded yet, for the readiness check. */
   get whyWaiting(): string {
     const { group, links, self } = this.#options.control
     const { configuration, leader, isVoter } = group.replica.paxos
     return missingQuorumReason({ self, configuration, leader, isVoter, view: links })
   }
 
-  /** Tried until it succeeds: without a controller there is nobody to tell. Rejects with what must end the broker. */
+  /** Retries until a controller responds. A rejection is fatal. */
   async register(): Promise<void> {
     const { control, vouching, logger, clock, addresses } = this.#options
     const startMs = clock.nowMs()
-    // A broker that has forgotten learns nothing, so that it would wait for ever to see itself registered.
+    // A fenced broker receives no metadata, so it would never see its own registration.
     while (!this.#options.isStopped() && !vouching.hasLostWrites) {
       try {
         await control.register(addresses())
         if (vouching.reason !== undefined)
           logger.info({}, 'The store of this broker has been replaced: it votes again in all its groups.')
         vouching.registeredWith(undefined)
-        return this.#watch()
+        return this.#watchForRemoval()
       } catch (error) {
         if (!(error instanceof SynodError)) throw error
         if (error.facts.incompatible === true) throw new IncompatibleVersionError(error.message)
         const { registeredStore } = error.facts
         if (typeof registeredStore === 'string') {
-          const hasAsked = await this.#askForVotes(registeredStore)
-          if (hasAsked) return this.#awaitVotes()
+          const hasAsked = await this.#requestReplacement(registeredStore)
+          if (hasAsked) return this.#awaitReplacement()
         } else if (error.facts.removed === true) return this.#options.onRemoved()
         else if (error.code === 'internal') throw error
-        else if (clock.nowMs() - startMs >= PATIENCE_MS) this.#tellWhy(error)
-        await this.#pause()
+        else if (clock.nowMs() - startMs >= WARN_AFTER_MS) this.#logReason(error)
+        await sleep(clock, RETRY_MS)
       }
     }
   }
 
-  /** The cluster knows this broker with another store. With this one it only learns, until it is given the votes of that one. */
-  async #askForVotes(registered: string): Promise<boolean> {
+  /** This broker is registered with another store. It remains a learner until the controller replaces that store. */
+  async #requestReplacement(registered: string): Promise<boolean> {
     const { control, vouching, logger } = this.#options
     vouching.registeredWith(registered)
     try {
@@ -81,33 +82,34 @@ export class Registration {
       return true
     } catch (error) {
       if (!(error instanceof SynodError)) throw error
-      logger.debug({ code: error.code }, 'The broker could not ask for its votes yet.')
+      logger.debug({ code: error.code }, 'The broker could not request the replacement of its store yet.')
       return false
     }
   }
 
-  /** It serves what it learns meanwhile. */
-  #awaitVotes(): void {
+  /** Retries in the background, so that the broker can serve reads meanwhile. */
+  #awaitReplacement(): void {
     const { clock, isStopped, fail } = this.#options
     clock.later(() => {
       if (!isStopped()) this.register().catch(fail)
-    }, REPLACED_LOOK_MS)
+    }, REPLACEMENT_POLL_MS)
   }
 
   /**
-   * A broker that is removed while nobody can tell it (it is cut off, or stands still) would take itself for a member for ever:
-   * the others send it nothing any more. So who hears none of them asks, as one that they do not know.
+   * A broker that is removed while it is partitioned or paused never learns of it, because its peers stop sending. So a
+   * broker without live peers asks the controller.
    */
-  #watch(): void {
+  #watchForRemoval(): void {
     const { clock, isStopped, fail } = this.#options
-    clock.later(() => {
-      if (isStopped()) return
-      const asked = this.#isUnheard ? this.#askWhetherRemoved() : Promise.resolve()
-      asked.then(() => this.#watch(), fail)
-    }, UNHEARD_LOOK_MS)
+    const check = async () => {
+      if (isStopped()) ticker.stop()
+      else if (this.#isIsolated) await this.#askWhetherRemoved()
+    }
+    const ticker: Ticker = new Ticker(clock, REMOVAL_POLL_MS, check, fail)
+    ticker.start()
   }
 
-  get #isUnheard(): boolean {
+  get #isIsolated(): boolean {
     const { group, links } = this.#options.control
     if (group.metadata.brokers().length <= 1) return false
     for (const { alive } of links?.peers.values() ?? []) if (alive) return false
@@ -124,14 +126,10 @@ export class Registration {
     }
   }
 
-  #tellWhy(error: SynodError): void {
+  #logReason(error: SynodError): void {
     const reason = this.whyWaiting
-    if (reason === this.#told) return
-    this.#told = reason
+    if (reason === this.#loggedReason) return
+    this.#loggedReason = reason
     this.#options.logger.warn({ code: error.code }, reason)
-  }
-
-  #pause(): Promise<void> {
-    return new Promise((resolve) => this.#options.clock.later(resolve, RETRY_MS))
   }
 }

@@ -1,4 +1,5 @@
 import type { Timers } from '../../time/clock.ts'
+import { Ticker } from '../../time/ticker.ts'
 import type { StoreId } from '../../types/ids.ts'
 import type { SeenStore } from '../../detector/heartbeat.ts'
 import { FENCED } from '../../detector/seen-stores.ts'
@@ -7,10 +8,10 @@ import type { StorageLossDetector } from '../../detector/storage-loss-detector.t
 import type { Heartbeats } from '../../partition/hosting/heartbeats.ts'
 import type { LogStore } from '../../storage/log-store.ts'
 
-/** What was seen of others' stores is written down so often while it changes; it is knowledge, not a promise. */
-const NOTE_EVERY_MS = 10_000
-/** Sooner when a store was found to have forgotten. */
-const LOOK_EVERY_MS = 1_000
+/** How often observations of peers' stores are saved. They are not promises, so they may be saved late. */
+const SAVE_EVERY_MS = 10_000
+/** An observation of lost writes is saved within this time. */
+const URGENT_SAVE_MS = 1_000
 
 export interface VoteEligibilityOptions {
   readonly store: Pick<LogStore, 'begin' | 'recoveredLsn' | 'hasLostWrites' | 'notes' | 'identity'>
@@ -23,23 +24,23 @@ export interface VoteEligibilityOptions {
 }
 
 /**
- * Whether this broker's store may vote, and what this broker remembers of the others' (docs/protocol.md#lost-writes, 'Silent loss of the
- * newest writes'): keeps the witness' knowledge over a restart, and a store out of every vote that forgot something.
+ * Decides whether this broker's store may vote (docs/protocol.md#lost-writes). Persists the state of the storage loss
+ * detector across restarts, and fences a store that has lost writes.
  */
 export class VoteEligibility {
   readonly #options: VoteEligibilityOptions
   #reason: string | undefined
   #waiting: string | undefined
-  #timer: { cancel(): void } | undefined
-  #notedAtMs = -Infinity
+  readonly #ticker: Ticker
+  #savedAtMs = -Infinity
   #writing: Promise<void> = Promise.resolve()
-  #isStopped = false
 
   constructor(options: VoteEligibilityOptions) {
     this.#options = options
+    this.#ticker = new Ticker(options.clock, URGENT_SAVE_MS, () => this.#saveIfDue())
   }
 
-  /** Why this broker votes in nothing; undefined while it may. */
+  /** Why this broker may not vote. Undefined if it may. */
   get reason(): string | undefined {
     return this.#reason ?? this.#waiting
   }
@@ -48,19 +49,19 @@ export class VoteEligibility {
     return this.#reason !== undefined
   }
 
-  /** After the store was recovered and before heartbeats: makes the start durable, and takes up what earlier ones knew. */
+  /** Records this startup and loads earlier observations. Call it after recovery and before the first heartbeat. */
   async begin(): Promise<void> {
     const { store, lossDetector, heartbeats } = this.#options
     await store.begin()
-    const { starts } = await this.#noteStart()
+    const { starts } = await this.#saveStart()
     lossDetector.began(starts, seenStores(await store.notes.read('seen')))
     const isLost = store.hasLostWrites || hasShrunk(starts)
     if (isLost || (await store.notes.read('fenced')) !== undefined) heartbeats.exclude()
-    this.#look()
+    this.#ticker.runNow()
   }
 
-  /** Before anybody hears of this start: a later one must know that it was there. */
-  async #noteStart(): Promise<NotedStarts> {
+  /** Must be durable before any peer learns of this startup, so that later startups know of it too. */
+  async #saveStart(): Promise<NotedStarts> {
     const { store, bootId } = this.#options
     const { notes, identity, recoveredLsn } = store
     const start = { bootId, recovered: recoveredLsn }
@@ -69,7 +70,7 @@ export class VoteEligibility {
     return noted
   }
 
-  /** The witness says so, or the store itself. Told once. */
+  /** A peer or the store itself has detected lost writes. */
   forgotten(): void {
     if (this.#reason !== undefined) return
     const { store, error, fatal } = this.#options
@@ -79,70 +80,66 @@ export class VoteEligibility {
     this.#write(() => store.notes.write('fenced', { storeId, reason: this.#reason })).catch(fatal)
   }
 
-  /** Ends where it is, as a process that is killed. */
+  /** Stops without saving, like a killed process. */
   halt(): void {
-    this.#isStopped = true
-    this.#timer?.cancel()
+    this.#ticker.stop()
   }
 
-  /** The cluster knows this broker with another store, or (undefined) with this one. Told once. */
+  /** `registered` is the other store that this broker is registered with, or undefined if the stores match. */
   registeredWith(registered: string | undefined): void {
     const { storeId } = this.#options.store.identity
     const sentence =
       registered === undefined
         ? undefined
-        : `This broker is registered with store ${registered}, but its data folder holds store ${storeId}: it takes part in no vote until its store is replaced, which it has asked for.`
+        : `This broker is registered with store ${registered}, but its data folder holds store ${storeId}: it takes part in no vote until its store is replaced. The replacement has been requested.`
     if (sentence !== undefined && sentence !== this.#waiting) this.#options.error(sentence)
     this.#waiting = sentence
   }
 
-  /** The store is damaged as a whole: the next start sets it aside. */
+  /** Marks the whole store as damaged. The next startup sets it aside. */
   async fence(damage: string): Promise<void> {
     const { store } = this.#options
     await this.#write(() => store.notes.write('fenced', { storeId: store.identity.storeId, reason: damage }))
   }
 
-  /** Writes down what is new. */
   async stop(): Promise<void> {
     this.halt()
-    await this.#note()
+    await this.#save()
   }
 
   #proof(storeId: StoreId): string {
     const { store, lossDetector } = this.#options
     const subject = `The disk of this broker (store ${storeId}) has lost writes that it had confirmed`
-    const found = `this start found its journal up to number ${store.recoveredLsn}`
+    const found = `at startup, its journal ended at record ${store.recoveredLsn}`
     const { lost } = lossDetector
-    if (lost === undefined) return `${subject}: ${found}, an earlier one knew it longer.`
+    if (lost === undefined) return `${subject}: ${found}, but it was longer before.`
     return lost === FENCED
-      ? `${subject}: other brokers found that out before.`
-      : `${subject}: ${found}, another broker saw number ${lost}.`
+      ? `${subject}: other brokers detected this earlier.`
+      : `${subject}: ${found}, but another broker saw record ${lost}.`
   }
 
-  #look(): void {
-    if (this.#isStopped) return
+  #saveIfDue(): void {
     const { clock, lossDetector, fatal } = this.#options
-    if (lossDetector.hasUrgentNews || clock.nowMs() - this.#notedAtMs >= NOTE_EVERY_MS)
-      this.#note().catch(fatal)
-    this.#timer = clock.later(() => this.#look(), LOOK_EVERY_MS)
+    if (lossDetector.hasUrgentNews || clock.nowMs() - this.#savedAtMs >= SAVE_EVERY_MS)
+      this.#save().catch(fatal)
   }
 
-  #note(): Promise<void> {
+  #save(): Promise<void> {
     const { store, lossDetector, clock } = this.#options
     const seen = lossDetector.takeNews()
     if (seen === undefined) return this.#writing
-    this.#notedAtMs = clock.nowMs()
+    this.#savedAtMs = clock.nowMs()
     return this.#write(() => store.notes.write('seen', seen))
   }
 
-  /** One after the other: two notes are never written at once. */
+  /** Serializes the writes of notes. */
   #write(write: () => Promise<void>): Promise<void> {
     this.#writing = this.#writing.then(write)
     return this.#writing
   }
 }
 
-/** A note that is not as it should be is no note. */
+/** Ignores malformed content. */
 function seenStores(note: unknown): readonly SeenStore[] {
   return Array.isArray(note) ? note.filter(isSeenStore) : []
 }

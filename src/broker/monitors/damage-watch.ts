@@ -1,46 +1,45 @@
 import type { Registry } from '../../partition/hosting/registry.ts'
 import type { DamageReport, LogStore, RecoveredGroup } from '../../storage/log-store.ts'
 import type { Timers } from '../../time/clock.ts'
+import { Ticker } from '../../time/ticker.ts'
 
-/** A pass of the scrub takes so much of the disk at most: 100 GiB in four hours. */
+/** At this rate, scrubbing 100 GiB takes four hours. */
 const SCRUB_BYTES_PER_SECOND = 8 * 1024 * 1024
-/** The first pass waits until the broker has found its place in the cluster. */
+/** Gives the broker time to join and catch up first. */
 const FIRST_SCRUB_MS = 60_000
-/** What goes on being damaged is told again after this. */
 const WARN_AGAIN_MS = 60_000
 
-export interface DamageWatchOptions {
+interface Parts {
   readonly store: Pick<LogStore, 'scrub'>
   readonly registry: Registry
   readonly clock: Timers
-  /** From the end of a pass of the scrub to the next one; 0: none at all. */
+  /** The pause between two scrubs. 0 disables scrubbing. */
   readonly scrubIntervalMs: number
-  warn(sentence: string): void
+  warn(message: string): void
 }
 
-/** Looks for entries that rot on the disk, and sees to it that their replicas and the operator hear of them. */
+/** Scrubs the store periodically, and reports corrupt entries to their replicas and to the operator. */
 export class DamageWatch {
-  readonly #options: DamageWatchOptions
-  #timer: { cancel(): void } | undefined
-  #isStopped = false
+  readonly #ticker: Ticker
+  readonly #parts: Parts
   #warnedMs = -Infinity
 
-  constructor(options: DamageWatchOptions) {
-    this.#options = options
+  constructor(parts: Parts) {
+    this.#ticker = new Ticker(parts.clock, parts.scrubIntervalMs, () => this.#scrub())
+    this.#parts = parts
   }
 
   start(): void {
-    if (this.#options.scrubIntervalMs > 0) this.#later(FIRST_SCRUB_MS)
+    if (this.#parts.scrubIntervalMs > 0) this.#ticker.start(FIRST_SCRUB_MS)
   }
 
   stop(): void {
-    this.#isStopped = true
-    this.#timer?.cancel()
+    this.#ticker.stop()
   }
 
-  /** What a read or the scrub met. Before the replica is there the damage is met again later. */
+  /** A read or a scrub found damage. If the replica is not running yet, a later one will find it again. */
   met(report: DamageReport): void {
-    const { registry } = this.#options
+    const { registry } = this.#parts
     const { group, entries, isStateLost } = report
     registry.replica(group)?.damaged(report)
     const [first] = entries
@@ -48,7 +47,7 @@ export class DamageWatch {
     else if (isStateLost) this.#warn(1, `the state record of group ${group}`)
   }
 
-  /** What the start met. The replicas begin with it. */
+  /** Logs the damage that recovery found. The replicas get it with their recovered state. */
   recovered(groups: readonly RecoveredGroup[]): void {
     const damaged = groups.flatMap((group) => group.damaged.map(({ slot }) => ({ slot, group: group.group })))
     const [first] = damaged
@@ -56,32 +55,24 @@ export class DamageWatch {
   }
 
   #warn(count: number, first: string): void {
-    const nowMs = this.#options.clock.nowMs()
+    const nowMs = this.#parts.clock.nowMs()
     if (nowMs - this.#warnedMs < WARN_AGAIN_MS) return
     this.#warnedMs = nowMs
-    this.#options.warn(
-      `The disk does not give back what was written: ${count} entries, the first is ${first}. They are not served and are ` +
-        'fetched from other brokers; look at the disk, and at synod_damaged_entries.',
+    this.#parts.warn(
+      `Found ${count} corrupt log entries (first: ${first}). They are not served, and are being repaired from ` +
+        'other replicas. Check the disk and synod_damaged_entries.',
     )
   }
 
-  #later(delayMs: number): void {
-    if (this.#isStopped) return
-    this.#timer = this.#options.clock.later(() => void this.#scrub(), delayMs)
-  }
-
-  /** A store that cannot be read to its end is read again next time: what it lacks, those who need it will say. */
   async #scrub(): Promise<void> {
     try {
-      const { damagedPartCount } = await this.#options.store.scrub(SCRUB_BYTES_PER_SECOND)
+      const { damagedPartCount } = await this.#parts.store.scrub(SCRUB_BYTES_PER_SECOND)
       if (damagedPartCount > 0)
-        this.#options.warn(
-          `${damagedPartCount} parts of checkpoints cannot be read back from the disk. The next trims take their place; who ` +
-            'needs them until then is served by other brokers.',
+        this.#parts.warn(
+          `Found ${damagedPartCount} corrupt checkpoint parts. Other brokers serve them until a trim replaces them.`,
         )
     } catch (error) {
-      if (!this.#isStopped) this.#options.warn(`The scrub ended early (${String(error)}).`)
+      if (!this.#ticker.isStopped) this.#parts.warn(`The scrub ended early (${String(error)}).`)
     }
-    this.#later(this.#options.scrubIntervalMs)
   }
 }

@@ -1,60 +1,50 @@
 import type { LogStore } from '../../storage/log-store.ts'
 import type { Clock } from '../../time/clock.ts'
+import { Ticker } from '../../time/ticker.ts'
 
 const INTERVAL_MS = 2_000
 
-export interface DiskWatchOptions {
+interface Parts {
   readonly store: Pick<LogStore, 'space'>
   readonly clock: Pick<Clock, 'later'>
-  /** After each look: whether the disk is nearly full. */
-  onLook(isFull: boolean): void
-  warn(sentence: string): void
+  readonly fullDisk: { update(isFull: boolean): void }
+  warn(message: string): void
 }
 
-/** Looks at the disk's free space now and then, so that writes are refused before the disk refuses them. */
+/** Polls the free disk space, so that the broker can reject writes before the disk does. */
 export class DiskWatch {
-  readonly #options: DiskWatchOptions
-  #timer: { cancel(): void } | undefined
-  #freeBytes: number | undefined
-  #isFull = false
-  #isStopped = false
-  #isBlind = false
+  readonly #ticker: Ticker
+  readonly #parts: Parts
+  freeBytes: number | undefined
+  isFull = false
+  #hasWarned = false
 
-  constructor(options: DiskWatchOptions) {
-    this.#options = options
-  }
-
-  /** As of the last look. */
-  get freeBytes(): number | undefined {
-    return this.#freeBytes
-  }
-
-  get isFull(): boolean {
-    return this.#isFull
+  constructor(parts: Parts) {
+    this.#ticker = new Ticker(parts.clock, INTERVAL_MS, () => this.#check())
+    this.#parts = parts
   }
 
   async start(): Promise<void> {
-    await this.#look()
-    if (this.#isStopped) return
-    this.#timer = this.#options.clock.later(() => void this.start(), INTERVAL_MS)
+    await this.#check()
+    this.#ticker.start()
   }
 
   stop(): void {
-    this.#isStopped = true
-    this.#timer?.cancel()
+    this.#ticker.stop()
   }
 
-  /** A disk that does not tell its space is taken as it was: a write that fails ends the broker anyway. */
-  async #look(): Promise<void> {
+  /** Keeps the previous values if the query fails. A write that then fails stops the broker anyway. */
+  async #check(): Promise<void> {
+    const { store, fullDisk, warn } = this.#parts
     try {
-      const space = await this.#options.store.space()
-      this.#freeBytes = space.freeBytes
-      this.#isFull = space.full
-      this.#isBlind = false
-      if (!this.#isStopped) this.#options.onLook(space.full)
+      const space = await store.space()
+      this.freeBytes = space.freeBytes
+      this.isFull = space.full
+      this.#hasWarned = false
+      if (!this.#ticker.isStopped) fullDisk.update(space.full)
     } catch (error) {
-      if (!this.#isBlind) this.#options.warn(`The free space of the disk cannot be read (${String(error)}).`)
-      this.#isBlind = true
+      if (!this.#hasWarned) warn(`Cannot read the free disk space (${String(error)}).`)
+      this.#hasWarned = true
     }
   }
 }

@@ -1,14 +1,14 @@
-/** A broker that comes back is refused while the others take the process of before for present: for 5 s at most. */
+/** Peers also reject a restarted broker while they consider its old process alive, but for 5 s at most. */
 const CERTAIN_AFTER_MS = 15_000
-/** It dials several times a second: after a longer pause between two refusals somebody has let it in. */
+/** A rejected broker redials several times per second, so a longer gap means that it was accepted. */
 const SERIES_GAP_MS = 3_000
 
-/** Finds out whether another process runs under the id of this broker, by how long the others refuse this one for it. */
+/** Detects another process with this broker's id by how long peers keep rejecting this one as a duplicate. */
 export class DuplicateIdDetector {
   #sinceMs = -Infinity
   #lastMs = -Infinity
 
-  /** Returns whether it is certain now. */
+  /** Records a rejection. Returns true once the duplicate is certain. */
   refused(nowMs: number): boolean {
     if (nowMs - this.#lastMs > SERIES_GAP_MS) this.#sinceMs = nowMs
     this.#lastMs = nowMs

@@ -3,7 +3,7 @@ import type { Entry } from '../../paxos/state.ts'
 import type { Row } from '../../storage/log-store.ts'
 import type { Slot } from '../../types/ids.ts'
 
-/** The metadata as this store's log has it to its end, or to the first entry that is damaged: chosen or not, as if all were. */
+/** Replays the stored metadata log, including entries that may not be chosen, up to its end or first damaged entry. */
 export function heldMetadata(held: {
   readonly rows: readonly Row[]
   readonly applied: Slot

@@ -16,47 +16,46 @@ import { reachableVoters } from '../membership/reachable-voters.ts'
 import { foundingCalls } from '../network.ts'
 import { lastHeld, writeRecovery, type RecoveryNote } from './write-recovery.ts'
 
-/** What the folder holds of one group that has lost its majority. */
+/** The local state of a group that has lost its majority. */
 export interface LostGroup {
   readonly group: GroupId
-  /** 'the metadata', or a partition by its name. */
+  /** 'the metadata', or `topic/partition`. */
   readonly name: string
   readonly configuration: number
   readonly voters: readonly BrokerId[]
-  /** Slots known here to be chosen, and the last one held: what the others had above it is lost. */
+  /** The last slot known to be chosen. Entries up to `lastSlot` are kept, and later ones are lost. */
   readonly chosen: number
   readonly lastSlot: number
   readonly nextOffset: number
 }
 
-/** What going on alone means, or meant. */
+/** The plan or the result of an unsafe recovery. */
 export interface UnsafeRecovery {
   readonly broker: BrokerId
   readonly store: string
   readonly clusterId: string
   readonly groups: readonly LostGroup[]
-  /** Partitions of which this folder holds nothing that could vote: they stay as they are. */
+  /** Partitions without a voting replica in this folder. They are not changed. */
   readonly elsewhere: readonly string[]
   readonly isDone: boolean
 }
 
 export interface UnsafeRecoveryOptions {
-  /** False: only looks. */
+  /** False for a dry run. */
   readonly isConfirmed: boolean
-  /** Who does it, for the record. */
+  /** The operator's name, which is recorded in the metadata. */
   readonly by: string
   readonly wallMs: number
-  /** Asks the broker at an address who it is; rejects with `PeerUnreachable` when nobody answers. */
+  /** Requests the identity of the broker at an address. Rejects with `PeerUnreachable` if there is no response. */
   readonly askHello?: (address: PeerAddress) => Promise<Hello>
 }
 
 /**
- * Makes the broker of a folder the only voter of what it holds, when the others are lost for good (`unsafe-recover`). Offline: the
- * broker must not run. All that it holds counts as chosen from then on, and what only the others held is lost; an operation in
- * the metadata and a stop-sign in each log tell of it for ever.
- *
- * Errors: DataFolderError, DamagedStoreError for the folder; 'would-lose-quorum' when other voters are alive; 'internal' when the
- * store cannot be trusted, or holds no cluster.
+ * Makes a stopped broker the only voter of its groups after their majority is permanently lost
+ * (docs/protocol.md#unsafe-recovery). All its entries count as chosen; entries that only other brokers had are lost. An
+ * operation in the metadata and a stop-sign in each log record the recovery.
+ * Errors: DataFolderError, DamagedStoreError; 'would-lose-quorum' if other voters are alive; 'internal' if the store
+ * cannot be trusted or belongs to no cluster.
  */
 export async function recoverUnsafely(
   config: BrokerConfig,
@@ -91,18 +90,18 @@ async function recover(
   if (own === undefined || clusterId === '')
     throw refusal('The folder belongs to no cluster: there is nothing to recover.')
   if (store.hasLostWrites || (await store.notes.read('fenced')) !== undefined)
-    throw refusal('The disk has lost writes that it had confirmed: this folder is not to be trusted.')
+    throw refusal('The disk has lost writes that it had confirmed: this folder cannot be trusted.')
   const rows = await store.recoverRows(CONTROLLER_GROUP)
-  // All that is held counts as chosen from now on.
+  // All stored entries count as chosen from now on.
   const metadata = heldMetadata({ rows, applied: own.applied.slot, tail: own.tail })
   const { askHello = foundingCalls(config).askHello } = options
-  const living = await reachableVoters(addressesOf(metadata, config), clusterId, askHello)
-  const lost = found.filter((each) => isVoter(each, self) && !hasMajority(each, [self, ...living]))
+  const reachable = await reachableVoters(addressesOf(metadata, config), clusterId, askHello)
+  const lost = found.filter((each) => isVoter(each, self) && !hasMajority(each, [self, ...reachable]))
   if (!lost.includes(own)) {
-    if (hasMajority(own, [self, ...living])) throw notNeeded(own, living)
+    if (hasMajority(own, [self, ...reachable])) throw notNeeded(own, reachable)
     lost.unshift(own)
   }
-  checkOthers(lost, living)
+  checkOthers(lost, reachable)
   checkDamage(lost)
   const names = namesOf(metadata.topics())
   const voting = new Set(found.filter((each) => isVoter(each, self)).map(({ group }) => group))
@@ -125,13 +124,13 @@ async function recover(
   return recovery
 }
 
-/** A folder without a store would be formatted by opening it. */
+/** Opening a folder without a store would format it. */
 async function checkFolder(folder: string): Promise<void> {
   const text = await readFile(join(folder, 'store.json'), 'utf8').catch(() => '')
   if (parseIdentity(text) === undefined) throw refusal(`There is no store in ${folder}.`)
 }
 
-/** Where the others were when this broker last heard of them, and where they are by its settings: they may have moved since. */
+/** Uses both the metadata and the seeds, because brokers may have moved. */
 function addressesOf(metadata: Metadata, { brokerId, seeds }: BrokerConfig): readonly PeerAddress[] {
   const members = metadata.brokers().filter(({ id }) => id !== brokerId)
   const known = members.map(({ internalHost, internalPort }) => ({ host: internalHost, port: internalPort }))
@@ -147,13 +146,13 @@ function among(voters: readonly ReplicaId[], one: ReplicaId): boolean {
   return voters.some(({ broker, store }) => broker === one.broker && store === one.store)
 }
 
-function hasMajority({ state }: RecoveredGroup, living: readonly ReplicaId[]): boolean {
+function hasMajority({ state }: RecoveredGroup, reachable: readonly ReplicaId[]): boolean {
   const { voters } = state.configuration
-  return living.filter((one) => among(voters, one)).length >= majority(voters.length)
+  return reachable.filter((one) => among(voters, one)).length >= majority(voters.length)
 }
 
-function notNeeded({ state }: RecoveredGroup, living: readonly ReplicaId[]): SynodError {
-  const alive = living.map(({ broker }) => broker).join(', ')
+function notNeeded({ state }: RecoveredGroup, reachable: readonly ReplicaId[]): SynodError {
+  const alive = reachable.map(({ broker }) => broker).join(', ')
   const voters = state.configuration.voters.map(({ broker }) => broker).join(', ')
   const others = alive === '' ? 'This broker alone is' : `With brokers ${alive} this broker is`
   return new SynodError('would-lose-quorum', `${others} a majority of ${voters}: nothing is lost.`, {
@@ -161,19 +160,19 @@ function notNeeded({ state }: RecoveredGroup, living: readonly ReplicaId[]): Syn
   })
 }
 
-/** Whoever is alive and votes could go on with a log of its own. */
-function checkOthers(lost: readonly RecoveredGroup[], living: readonly ReplicaId[]): void {
-  const other = living.find((one) => lost.some(({ state }) => among(state.configuration.voters, one)))
+/** A live voter could continue with a diverging log. */
+function checkOthers(lost: readonly RecoveredGroup[], reachable: readonly ReplicaId[]): void {
+  const other = reachable.find((one) => lost.some(({ state }) => among(state.configuration.voters, one)))
   if (other === undefined) return
-  throw new SynodError('would-lose-quorum', `Broker ${other.broker} is alive and votes too.`, {
-    hint: 'Choose the broker that holds most. Stop the others, and start them with empty data folders when this one serves.',
+  throw new SynodError('would-lose-quorum', `Broker ${other.broker} is alive and is also a voter.`, {
+    hint: 'Choose the broker with the most data. Stop the others, and start them with empty data folders once this one is ready.',
   })
 }
 
 function checkDamage(lost: readonly RecoveredGroup[]): void {
   const damaged = lost.find((each) => each.damaged.length > 0)
   if (damaged !== undefined)
-    throw refusal(`Group ${damaged.group} has damaged entries, which only another replica could mend.`)
+    throw refusal(`Group ${damaged.group} has damaged entries, which only another replica could repair.`)
 }
 
 function namesOf(topics: Iterable<Topic>): ReadonlyMap<GroupId, string> {
@@ -200,7 +199,7 @@ function describe(found: RecoveredGroup, names: ReadonlyMap<GroupId, string>): L
 function noteOf({ broker, groups, elsewhere }: UnsafeRecovery, by: string): string {
   const voters = [...new Set(groups.flatMap((each) => each.voters))].sort((a, b) => a - b).join(', ')
   const left = elsewhere.length === 0 ? '' : ` ${elsewhere.length} partitions were not on it.`
-  return `${by} made broker ${broker} go on alone with ${groups.length} groups of the brokers ${voters}. What only the others held is lost.${left}`
+  return `${by} made broker ${broker} go on alone with ${groups.length} groups of the brokers ${voters}. Data that only the other brokers had is lost.${left}`
 }
 
 function refusal(sentence: string): SynodError {

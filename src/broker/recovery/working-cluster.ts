@@ -13,7 +13,7 @@ export interface WorkingClusterOptions {
   warn(sentence: string): void
 }
 
-/** For a broker with a damaged store: whether some seed of its cluster reaches a controller without it. Waits a while for one. */
+/** Waits until a seed reports a controller, which shows that the cluster works without this broker's damaged store. */
 export async function findWorkingCluster(options: WorkingClusterOptions, waitMs = WAIT_MS): Promise<boolean> {
   if (await isWorking(options)) return true
   options.warn(

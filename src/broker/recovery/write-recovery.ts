@@ -10,7 +10,7 @@ import { ENTRY_KIND, type Entry, type EntryKind } from '../../paxos/state.ts'
 import { encodeStopSign } from '../../paxos/membership/stop-sign.ts'
 import type { LogStore, RecoveredGroup } from '../../storage/log-store.ts'
 
-/** What is put on record of it. */
+/** The audit record in the metadata. */
 export interface RecoveryNote {
   readonly requestId: string
   readonly atMs: number
@@ -18,39 +18,39 @@ export interface RecoveryNote {
 }
 
 /**
- * Configurations are left out by so many, so that the new one is above any that the lost voters may have begun, and a reader of
- * the log sees that no leader made it.
+ * The new configuration skips this many numbers. That puts it above any that the lost voters may have started, and
+ * shows in the log that no leader created it.
  */
-const NUMBERS_LEFT_OUT = 1_000
+const NUMBERS_SKIPPED = 1_000
 
-/** Gives each group a configuration in which this replica alone votes, behind all that it holds. Durable when it returns. */
+/** Durably appends to each group a configuration with this replica as the only voter. */
 export async function writeRecovery(
   store: LogStore,
   self: ReplicaId,
   lost: readonly RecoveredGroup[],
   note: RecoveryNote,
 ): Promise<void> {
-  // The metadata first: whoever finds a partition recovered finds the record of it.
+  // Write the metadata first, so that no partition is recovered without an audit record.
   const ordered = lost.toSorted((a, b) => a.group - b.group)
-  invariant(ordered[0]?.group === CONTROLLER_GROUP, 'What is recovered is put on record.')
+  invariant(ordered[0]?.group === CONTROLLER_GROUP, 'A recovery includes the metadata group.')
   for (const found of ordered) {
     const isMetadata = found.group === CONTROLLER_GROUP
     const bodies = isMetadata ? recordsOf(self, ordered, note).map(encodeCommand) : []
     await new Promise<void>((onDurable) =>
-      store.append({ group: found.group, writes: alone(found, self, bodies), onDurable }),
+      store.append({ group: found.group, writes: soleVoterWrites(found, self, bodies), onDurable }),
     )
   }
 }
 
-/** The last slot that the store holds of a group: its newest state record was perhaps written long before. */
+/** The last stored slot of a group. Its state record may be much older. */
 export function lastHeld({ tail, applied, state }: RecoveredGroup): Slot {
   const last = tail.at(-1)?.slot ?? applied.slot
-  invariant(last >= state.lastSlot, 'What is held reaches at least as far as the state record says.')
+  invariant(last >= state.lastSlot, 'The stored log reaches at least as far as the state record says.')
   return last
 }
 
 function numberAfter({ state }: RecoveredGroup): number {
-  return state.configuration.number + NUMBERS_LEFT_OUT
+  return state.configuration.number + NUMBERS_SKIPPED
 }
 
 function recordsOf(
@@ -77,8 +77,8 @@ function recordsOf(
   return commands
 }
 
-/** All that is held counts as chosen, for nobody is left who could say that it is not; then comes the stop-sign. */
-function alone(found: RecoveredGroup, self: ReplicaId, bodies: readonly Uint8Array[]): Write[] {
+/** Appends `bodies` and a stop-sign. All earlier entries count as chosen, since no voter is left to disagree. */
+function soleVoterWrites(found: RecoveredGroup, self: ReplicaId, bodies: readonly Uint8Array[]): Write[] {
   const { state } = found
   const number = numberAfter(found)
   const origin: Ballot = { config: number - 1, round: 1, broker: self.broker }
@@ -94,7 +94,7 @@ function alone(found: RecoveredGroup, self: ReplicaId, bodies: readonly Uint8Arr
   append(ENTRY_KIND.STOPSIGN, encodeStopSign({ number, voters: [self] }))
   const below = firstBallotBelow(number)
   const configuration = { number, voters: [self], learners: [], fromSlot: last.slot }
-  // The record comes first and cuts the log where it ends; what follows in the same persist is there with it, or neither is.
+  // The state record truncates the log at `lastSlot`, so it comes first. All these writes are atomic.
   const after = { ...state, promised: below, acceptedBallot: below, configuration, lastSlot }
   return [{ kind: 'state', state: after }, ...entries.map((entry) => ({ kind: 'entry', entry }) as const)]
 }

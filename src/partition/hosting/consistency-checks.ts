@@ -12,91 +12,87 @@ import type { Paxos } from '../../paxos/paxos.ts'
 import { majority } from '../../types/majority.ts'
 import { describeDifference, isSamePosition, type Difference } from './difference.ts'
 
-/** How often groups in which something was chosen are compared. */
+/** How often groups with new entries are compared. */
 export const EXCHANGE_MS = 10_000
-/** In each so many-th exchange also what an earlier one told and nobody confirmed. */
+/** Every nth exchange also repeats unacknowledged probes. */
 export const FULL_EXCHANGE_EVERY = 3
-/** Answers to one broker gather for so long. */
-const GATHER_MS = 50
-/** A difference is settled, or this broker stops, after so many looks. */
-export const LOOKS_MAX = 5
-export const LOOK_EVERY_MS = 250
+/** Responses to one broker are batched for this long. */
+const BATCH_MS = 50
+/** After a difference, this broker stops unless a majority confirms its data within this many rechecks. */
+export const RECHECKS_MAX = 5
+export const RECHECK_MS = 250
 
-/** What a comparison needs of a replica. */
 export interface ComparedReplica {
   readonly group: GroupId
   readonly paxos: Pick<Paxos, 'commit' | 'chainAt' | 'configuration'>
-  /** Where it has applied its log to. After a start that can be below commit for a moment. */
+  /** Can be below the commit index for a moment after startup. */
   readonly position: AppliedPosition
-  /** Another broker knows everything up to `commit` to be chosen. */
   onCommitHint(from: BrokerId, commit: Slot): void
 }
 
-export interface DigestsOptions {
+export interface ConsistencyCheckOptions {
   readonly self: BrokerId
   readonly clock: Pick<Clock, 'later'>
-  /** Milliseconds between two exchanges. */
   readonly exchangeMs?: number
   replicas(): Iterable<ComparedReplica>
   replica(group: GroupId): ComparedReplica | undefined
   isAlive(broker: BrokerId): boolean
   send(to: BrokerId, digest: Digest): void
-  /** Another broker holds what a majority does not: it has to stop, this one goes on. Once for each that differs. */
+  /** A peer differs from the majority and must stop. Called once per peer and group. */
   error(sentence: string): void
-  /** This broker holds what no majority does: it has to stop. */
+  /** No majority confirms this broker's data, so it must stop. */
   fatal(error: Error): void
 }
 
-/** What this broker knows of one other voter of one group. */
+/** The state of the comparison with one other voter of one group. */
 interface Pair {
   readonly broker: BrokerId
-  /** The highest slot at which both were found equal; 0: none. */
+  /** The highest slot at which both replicas matched, or 0. */
   agreed: number
-  /** What was told last and not confirmed yet. */
-  told: AppliedPosition | undefined
-  /** What the other one said of a slot that is not applied here yet: compared when it is. */
+  /** The last position that was sent and is not acknowledged yet. */
+  sent: AppliedPosition | undefined
+  /** The peer's position, if it is ahead. It is compared once its slot is applied here. */
   awaited: AppliedPosition | undefined
-  isAtOdds: boolean
+  isReported: boolean
 }
 
-interface Page {
-  /** The slot applied last at the last exchange. */
+interface GroupChecks {
+  /** The applied slot at the previous exchange. */
   applied: number
   readonly pairs: Map<BrokerId, Pair>
 }
 
 interface Dispute extends Difference {
-  looksLeft: number
+  rechecksLeft: number
   timer: Timer
 }
 
 /**
- * Compares what this broker's replicas hold with what the other voters of their groups hold (I4 and I7 of docs/protocol.md#invariants), and tells
- * replicas that are behind. Between calls of this class nothing is applied, and it is never called while one of its replicas is in
- * the middle of a step, `applied` excepted. Bounded by the groups that are hosted here and their voters.
+ * Compares this broker's replicas with the other voters (I4 and I7 in docs/protocol.md#invariants), and notifies
+ * replicas that are behind. Only `applied` may be called while a replica is in the middle of a step. Memory is bounded
+ * by the hosted groups and their voters.
  */
 export class ConsistencyChecks {
-  readonly #options: DigestsOptions
-  readonly #pages = new Map<GroupId, Page>()
+  readonly #options: ConsistencyCheckOptions
+  readonly #groups = new Map<GroupId, GroupChecks>()
   readonly #outbox = new Map<BrokerId, Map<DigestKind, AppliedPosition[]>>()
   readonly #disputes = new Map<GroupId, Dispute>()
   readonly #ticker: Ticker
-  #gathering: Timer | undefined
+  #batchTimer: Timer | undefined
   #exchangeCount = 0
   #sentCount = 0
   #differenceCount = 0
 
-  constructor(options: DigestsOptions) {
+  constructor(options: ConsistencyCheckOptions) {
     this.#options = options
     this.#ticker = new Ticker(options.clock, options.exchangeMs ?? EXCHANGE_MS, () => this.#exchange())
   }
 
-  /** ConsistencyChecks sent since the start. */
+  /** Digests sent since startup. */
   get sentCount(): number {
     return this.#sentCount
   }
 
-  /** Differences found since the start. */
   get differenceCount(): number {
     return this.#differenceCount
   }
@@ -107,7 +103,7 @@ export class ConsistencyChecks {
 
   stop(): void {
     this.#ticker.stop()
-    this.#gathering?.cancel()
+    this.#batchTimer?.cancel()
     for (const { timer } of this.#disputes.values()) timer.cancel()
     this.#disputes.clear()
   }
@@ -117,26 +113,26 @@ export class ConsistencyChecks {
       const replica = this.#options.replica(position.group)
       if (replica === undefined || from === this.#options.self) continue
       const pair = this.#pair(replica, from)
-      if (pair !== undefined) this.#hear(replica, pair, from, digest.kind, position)
-      // It may vote in a configuration that this replica has not heard of.
+      if (pair !== undefined) this.#compare(replica, pair, from, digest.kind, position)
+      // The sender may be a voter of a newer configuration.
       else if (position.slot > replica.paxos.commit) replica.onCommitHint(from, position.slot)
     }
   }
 
-  /** A replica has applied a slot, and is here now. Somebody may have said before what has to be there. */
+  /** Compares a newly applied slot with positions that peers reported earlier. */
   applied(position: AppliedPosition): void {
-    const page = this.#pages.get(position.group)
-    if (page === undefined) return
-    for (const pair of page.pairs.values()) {
+    const checks = this.#groups.get(position.group)
+    if (checks === undefined) return
+    for (const pair of checks.pairs.values()) {
       const { broker, awaited } = pair
       if (awaited === undefined || awaited.slot > position.slot) continue
       pair.awaited = undefined
       if (awaited.slot === position.slot && this.#agrees(pair, broker, position, awaited))
-        this.#put(broker, 'ack', position)
+        this.#enqueue(broker, 'ack', position)
     }
   }
 
-  /** Tells each voter where the replicas are that it does not know to be there: those that moved, and now and then all. */
+  /** Probes the voters that have not acknowledged the current position. */
   #exchange(): void {
     const { replicas, isAlive, self } = this.#options
     this.#exchangeCount++
@@ -144,22 +140,22 @@ export class ConsistencyChecks {
     const present = new Set<GroupId>()
     for (const replica of replicas()) {
       present.add(replica.group)
-      const page = this.#page(replica)
+      const checks = this.#checksOf(replica)
       const { slot } = replica.position
-      const hasMoved = page.applied !== slot
-      page.applied = slot
+      const hasMoved = checks.applied !== slot
+      checks.applied = slot
       if (!hasMoved && !isFull) continue
       for (const { broker } of replica.paxos.configuration.voters) {
-        const agreed = page.pairs.get(broker)?.agreed ?? 0
+        const agreed = checks.pairs.get(broker)?.agreed ?? 0
         if (broker === self || !isAlive(broker) || agreed === slot) continue
-        this.#tell(replica, broker, 'probe')
+        this.#sendPosition(replica, broker, 'probe')
       }
     }
-    for (const group of this.#pages.keys()) if (!present.has(group)) this.#pages.delete(group)
+    for (const group of this.#groups.keys()) if (!present.has(group)) this.#groups.delete(group)
     this.#sendAll()
   }
 
-  #hear(
+  #compare(
     replica: ComparedReplica,
     pair: Pair,
     from: BrokerId,
@@ -167,10 +163,10 @@ export class ConsistencyChecks {
     theirs: AppliedPosition,
   ): void {
     const own = replica.position
-    const known = own.slot === theirs.slot ? own : pair.told?.slot === theirs.slot ? pair.told : undefined
+    const known = own.slot === theirs.slot ? own : pair.sent?.slot === theirs.slot ? pair.sent : undefined
     if (known !== undefined && !this.#agrees(pair, from, known, theirs)) return
     if (theirs.slot === own.slot) {
-      if (kind !== 'ack') this.#put(from, 'ack', own)
+      if (kind !== 'ack') this.#enqueue(from, 'ack', own)
     } else if (theirs.slot > own.slot) {
       pair.awaited = theirs
       replica.onCommitHint(from, theirs.slot)
@@ -178,7 +174,7 @@ export class ConsistencyChecks {
       const chain = replica.paxos.chainAt(theirs.slot)
       if (chain !== undefined && chain !== theirs.chain)
         this.#differ(pair, from, { ...theirs, chain, nextOffset: undefined }, theirs)
-      else if (kind === 'probe') this.#tell(replica, from, 'reply')
+      else if (kind === 'probe') this.#sendPosition(replica, from, 'reply')
     }
   }
 
@@ -188,74 +184,76 @@ export class ConsistencyChecks {
       return false
     }
     pair.agreed = Math.max(pair.agreed, own.slot)
-    pair.isAtOdds = false
-    if (pair.told !== undefined && pair.told.slot <= own.slot) pair.told = undefined
+    pair.isReported = false
+    if (pair.sent !== undefined && pair.sent.slot <= own.slot) pair.sent = undefined
     return true
   }
 
   /**
-   * One of the two is wrong. The other has to notice as well, and the other voters may know better: all are told once more, and
-   * asked by that, before anybody stops.
+   * One of the two replicas is wrong. Before either stops, all voters are probed again: the peer must notice too, and
+   * the others can break the tie.
    */
   #differ(pair: Pair, broker: BrokerId, own: Difference['own'], theirs: AppliedPosition): void {
     const { group, slot } = theirs
     if (this.#ticker.isStopped || this.#disputes.has(group)) return
     this.#differenceCount++
-    pair.told = undefined
-    const timer = this.#options.clock.later(() => this.#look(dispute), 0)
-    const dispute: Dispute = { group, slot, own, theirs, broker, looksLeft: LOOKS_MAX, timer }
+    pair.sent = undefined
+    const timer = this.#options.clock.later(() => this.#recheck(dispute), 0)
+    const dispute: Dispute = { group, slot, own, theirs, broker, rechecksLeft: RECHECKS_MAX, timer }
     this.#disputes.set(group, dispute)
   }
 
-  #look(dispute: Dispute): void {
+  #recheck(dispute: Dispute): void {
     const { clock, replica: replicaOf, error, fatal } = this.#options
     const { group, slot, broker } = dispute
     const replica = replicaOf(group)
     if (replica === undefined) return void this.#disputes.delete(group)
-    const isFirst = dispute.looksLeft === LOOKS_MAX
+    const isFirst = dispute.rechecksLeft === RECHECKS_MAX
     if (!isFirst && this.#isConfirmed(replica, slot)) {
       this.#disputes.delete(group)
       const pair = this.#pair(replica, broker)
-      if (pair === undefined || pair.isAtOdds) return
-      pair.isAtOdds = true
-      return error(`${describeDifference(dispute)} A majority holds what is here: that broker has to stop.`)
+      if (pair === undefined || pair.isReported) return
+      pair.isReported = true
+      return error(
+        `${describeDifference(dispute)} A majority confirms the local data: that broker must stop.`,
+      )
     }
-    if (dispute.looksLeft === 0) {
+    if (dispute.rechecksLeft === 0) {
       this.#disputes.delete(group)
-      const verdict = 'No majority is known to hold what is here.'
+      const verdict = 'No majority confirms the local data.'
       return fatal(new InvariantError(`${describeDifference(dispute)} ${verdict}`))
     }
-    dispute.looksLeft--
+    dispute.rechecksLeft--
     for (const voter of replica.paxos.configuration.voters)
-      if (voter.broker !== this.#options.self) this.#tell(replica, voter.broker, 'probe')
+      if (voter.broker !== this.#options.self) this.#sendPosition(replica, voter.broker, 'probe')
     this.#sendAll()
-    dispute.timer = clock.later(() => this.#look(dispute), LOOK_EVERY_MS)
+    dispute.timer = clock.later(() => this.#recheck(dispute), RECHECK_MS)
   }
 
-  /** Whether a majority, this replica included, was found equal at the slot or above it. */
+  /** Whether a majority, including this replica, matched at or above the slot. */
   #isConfirmed(replica: ComparedReplica, slot: Slot): boolean {
     const { voters } = replica.paxos.configuration
     let count = 1
-    for (const pair of this.#page(replica).pairs.values()) if (pair.agreed >= slot) count++
+    for (const pair of this.#checksOf(replica).pairs.values()) if (pair.agreed >= slot) count++
     return count >= majority(voters.length)
   }
 
-  #tell(replica: ComparedReplica, to: BrokerId, kind: DigestKind): void {
+  #sendPosition(replica: ComparedReplica, to: BrokerId, kind: DigestKind): void {
     const pair = this.#pair(replica, to)
     if (pair === undefined) return
-    pair.told = replica.position
-    this.#put(to, kind, pair.told)
+    pair.sent = replica.position
+    this.#enqueue(to, kind, pair.sent)
   }
 
-  #page(replica: ComparedReplica): Page {
-    let page = this.#pages.get(replica.group)
-    if (page === undefined) this.#pages.set(replica.group, (page = { applied: 0, pairs: new Map() }))
-    return page
+  #checksOf(replica: ComparedReplica): GroupChecks {
+    let checks = this.#groups.get(replica.group)
+    if (checks === undefined) this.#groups.set(replica.group, (checks = { applied: 0, pairs: new Map() }))
+    return checks
   }
 
-  /** Undefined for a broker that has no vote in the group: nothing is compared with what it says. */
+  /** Undefined unless the broker is another voter of the group. */
   #pair(replica: ComparedReplica, broker: BrokerId): Pair | undefined {
-    const { pairs } = this.#page(replica)
+    const { pairs } = this.#checksOf(replica)
     let pair = pairs.get(broker)
     const { voters } = replica.paxos.configuration
     if (
@@ -263,12 +261,15 @@ export class ConsistencyChecks {
       broker !== this.#options.self &&
       voters.some((voter) => voter.broker === broker)
     )
-      pairs.set(broker, (pair = { broker, agreed: 0, told: undefined, awaited: undefined, isAtOdds: false }))
+      pairs.set(
+        broker,
+        (pair = { broker, agreed: 0, sent: undefined, awaited: undefined, isReported: false }),
+      )
     return pair
   }
 
-  /** What goes to one broker gathers, so that a thousand groups need few messages. */
-  #put(to: BrokerId, kind: DigestKind, position: AppliedPosition): void {
+  /** Batches positions per peer, so that a thousand groups need only a few messages. */
+  #enqueue(to: BrokerId, kind: DigestKind, position: AppliedPosition): void {
     if (this.#ticker.isStopped) return
     let kinds = this.#outbox.get(to)
     if (kinds === undefined) this.#outbox.set(to, (kinds = new Map()))
@@ -276,12 +277,12 @@ export class ConsistencyChecks {
     kinds.set(kind, positions)
     positions.push(position)
     if (positions.length === DIGEST_POSITIONS_MAX) this.#send(to, kind, kinds)
-    this.#gathering ??= this.#options.clock.later(() => this.#sendAll(), GATHER_MS)
+    this.#batchTimer ??= this.#options.clock.later(() => this.#sendAll(), BATCH_MS)
   }
 
   #sendAll(): void {
-    this.#gathering?.cancel()
-    this.#gathering = undefined
+    this.#batchTimer?.cancel()
+    this.#batchTimer = undefined
     for (const [to, kinds] of this.#outbox) for (const kind of kinds.keys()) this.#send(to, kind, kinds)
     this.#outbox.clear()
   }

@@ -21,13 +21,13 @@ export interface HeartbeatOptions {
   readonly heartbeatMs: number
   readonly store: { usage(): StoreUsage; readonly durableLsn: number }
   send(to: BrokerId, heartbeat: Heartbeat): void
-  /** A broker came, went, or changed its mind about others. */
+  /** The liveness, status or connectivity of a broker changed. */
   onChange(view: LinkView): void
-  /** Somebody saw more of the own store than this start found: it must not vote. */
+  /** This broker's store has lost writes and must not vote. */
   onForgotten(): void
 }
 
-/** Drives the failure detector: one heartbeat a peer and interval, whatever the number of groups, and word to the groups concerned. */
+/** Drives the failure detector and notifies the affected groups. Heartbeats are per peer, not per group. */
 export class Heartbeats {
   readonly #options: HeartbeatOptions
   #peers: readonly BrokerId[] = []
@@ -39,8 +39,8 @@ export class Heartbeats {
   #isStarted = false
   readonly #checkPauses: PauseDetector
   readonly #sendPauses: PauseDetector
-  /** How much of the time that the oldest write has waited this process stood still. */
-  #sleptMs = 0
+  /** How long this process was paused while the oldest pending write waited. */
+  #pausedMs = 0
   #isCatchingUp = false
   readonly #ticker: Ticker
 
@@ -59,22 +59,22 @@ export class Heartbeats {
     return this.#view?.peers.get(broker)?.alive ?? false
   }
 
-  /** Heard, neither about to stop nor short of room or of its disk's answers: a leadership may be handed to it. */
+  /** The peer is alive and not draining, and its disk is neither full nor stalled. */
   mayLead(broker: BrokerId): boolean {
     return isFitToLead(this.#view?.peers.get(broker))
   }
 
-  /** Whether the disk of a broker, also of this one, is nearly full, as far as it has said so. */
+  /** Whether this broker or a peer has reported a nearly full disk. */
   isFull(broker: BrokerId): boolean {
     return broker === this.#options.self ? this.#isFull : this.#view?.peers.get(broker)?.full === true
   }
 
-  /** When the own disk was last seen to answer slowly, to fill, or to have room again; -Infinity: never. */
+  /** When the local disk was last slow, became full, or stopped being full. -Infinity if never. */
   get diskTroubleAtMs(): number {
     return this.#diskTroubleAtMs
   }
 
-  /** Alive, and with a disk that remembers: the registered one, as far as both are known. */
+  /** The peer is alive, is not fenced, and runs on its registered store, as far as that is known. */
   isVoting(broker: BrokerId, registered: StoreId | undefined): boolean {
     if (!this.isAlive(broker)) return false
     const store = this.#view?.peers.get(broker)?.store
@@ -88,35 +88,35 @@ export class Heartbeats {
     this.#options.detector.setPeers(peers, this.#options.clock.nowMs())
   }
 
-  /** After the witness began. From here on who vouches for the own store is told to the groups. */
+  /** Call this after `StorageLossDetector.began`. From now on, groups receive the store status. */
   start(): void {
     this.#options.registry.storeStatusChanged(this.#options.lossDetector.storeStatus)
     this.#isStarted = true
     this.#ticker.runNow()
   }
 
-  /** The own store is known to have forgotten: no group votes any more, and the others are told. */
+  /** Fences this broker's store: its groups stop voting, and its peers are notified. */
   exclude(): void {
     if (!this.#options.lossDetector.exclude()) return
     this.#publishStoreStatus()
     this.#sendAll()
   }
 
-  /** Tells peers that this broker is about to stop: nobody counts on it as a leader any more. */
+  /** Announces a shutdown, so that peers no longer choose this broker as a leader. */
   drain(): void {
     this.#isDraining = true
     this.#sendAll()
-    this.#look()
+    this.#check()
   }
 
-  /** Tells peers whether this broker's disk has room: without, nobody counts on it as a leader. */
+  /** Announces whether the disk is full. Peers avoid a full broker as a leader. */
   setFull(isFull: boolean): void {
     if (isFull === this.#isFull) return
     this.#isFull = isFull
     this.#diskTroubleAtMs = this.#options.clock.nowMs()
     if (!this.#isStarted) return
     this.#sendAll()
-    this.#look()
+    this.#check()
   }
 
   stop(): void {
@@ -129,7 +129,7 @@ export class Heartbeats {
 
   refused(peer: BrokerId): void {
     this.#options.detector.onRefused(peer, this.#options.clock.nowMs())
-    this.#look()
+    this.#check()
   }
 
   received(from: BrokerId, heartbeat: Heartbeat): void {
@@ -138,10 +138,10 @@ export class Heartbeats {
     const isNewProcess = lossDetector.peer(from)?.bootId !== heartbeat.bootId
     const hasStoreStatusChanged = lossDetector.onHeartbeat(from, heartbeat)
     detector.onHeartbeat(from, heartbeat, clock.nowMs())
-    // A start is answered at once: until then it may not vote.
+    // Respond to a restarted peer immediately: it cannot vote until its store is confirmed.
     if (isNewProcess && this.#isStarted) this.#send(from)
     if (hasStoreStatusChanged) this.#publishStoreStatus()
-    this.#look()
+    this.#check()
   }
 
   #publishStoreStatus(): void {
@@ -152,12 +152,12 @@ export class Heartbeats {
 
   #beat(): void {
     this.#sendAll()
-    this.#look()
+    this.#check()
   }
 
   #sendAll(): void {
     const { detector, store, clock } = this.#options
-    const oldestPendingMs = this.#awake(store.usage().oldestPendingMs)
+    const oldestPendingMs = this.#withoutPauses(store.usage().oldestPendingMs)
     if (this.#slowDisk.look(oldestPendingMs)) this.#diskTroubleAtMs = clock.nowMs()
     detector.setSelf({
       oldestPendingMs,
@@ -167,11 +167,11 @@ export class Heartbeats {
     for (const peer of this.#peers) this.#send(peer)
   }
 
-  /** Of the time that a write has waited what this process was awake for: what the disk answered meanwhile is not seen yet. */
-  #awake(waitedMs: number): number {
-    const sleptMs = this.#sendPauses.check(this.#options.clock.nowMs())
-    this.#sleptMs = Math.min(waitedMs, this.#sleptMs + sleptMs)
-    return waitedMs - this.#sleptMs
+  /** Subtracts process pauses from the wait of a write. The disk may have completed it during the pause. */
+  #withoutPauses(waitedMs: number): number {
+    const pausedMs = this.#sendPauses.check(this.#options.clock.nowMs())
+    this.#pausedMs = Math.min(waitedMs, this.#pausedMs + pausedMs)
+    return waitedMs - this.#pausedMs
   }
 
   #send(peer: BrokerId): void {
@@ -181,25 +181,22 @@ export class Heartbeats {
       send(peer, { ...detector.heartbeat(peer, clock.nowMs()), wallMs: time.ownMs, store: report })
   }
 
-  /**
-   * Nobody is judged by a silence that was this process's own: after it stood still, what has come meanwhile is read first, which
-   * takes two turns of the event loop at most.
-   */
-  #look(): void {
+  /** After a local pause, reads buffered heartbeats before suspecting a peer. That takes two event loop turns. */
+  #check(): void {
     const { clock } = this.#options
     const wasPaused = this.#checkPauses.check(clock.nowMs()) > 0
     if (this.#isCatchingUp) return
-    if (!wasPaused) return this.#judge()
+    if (!wasPaused) return this.#updateView()
     this.#isCatchingUp = true
     clock.soon(() =>
       clock.soon(() => {
         this.#isCatchingUp = false
-        if (this.#isStarted && !this.#ticker.isStopped) this.#judge()
+        if (this.#isStarted && !this.#ticker.isStopped) this.#updateView()
       }),
     )
   }
 
-  #judge(): void {
+  #updateView(): void {
     const { detector, clock, registry, onChange } = this.#options
     if (!detector.tick(clock.nowMs()) && this.#view !== undefined) return
     const before = this.#view
@@ -209,7 +206,7 @@ export class Heartbeats {
   }
 }
 
-/** Whose view differs; 'self' when this broker's own state does, which concerns every group. */
+/** The peers whose view changed, or 'self' if this broker's state changed, which affects every group. */
 export function changedBrokers(before: LinkView | undefined, now: LinkView): ReadonlySet<BrokerId> | 'self' {
   if (before === undefined || !isSameSelf(before, now)) return 'self'
   const changed = new Set<BrokerId>()

@@ -11,8 +11,8 @@ interface Checkpoints {
 }
 
 /**
- * How old the records below each checkpoint are. They are at least as old as this process has known the checkpoint, whatever
- * any wall clock says. Their dates can make them older, but only once the cluster's time has settled.
+ * Estimates the age of the records below each checkpoint. The time since this process first saw the checkpoint is a
+ * lower bound that needs no wall clock. Timestamps can raise the age, but only once the cluster time has settled.
  */
 export class CheckpointAges {
   readonly #clock: Clock
@@ -32,7 +32,7 @@ export class CheckpointAges {
   /** The same checkpoints, with the times that retention may rely on. */
   dated({ logStart, checkpoints }: Checkpoints, nowMs: number, isSettled: boolean): Checkpoints {
     return {
-      // Its date only decides when to mark, which deletes nothing.
+      // This timestamp only decides when to create a checkpoint, which deletes nothing.
       logStart: this.#dated(logStart, nowMs, true),
       checkpoints: checkpoints.map((checkpoint) => this.#dated(checkpoint, nowMs, isSettled)),
     }
@@ -40,7 +40,7 @@ export class CheckpointAges {
 
   #dated(checkpoint: Checkpoint, nowMs: number, usesDate: boolean): Checkpoint {
     const { offset, lastAppendedAtMs } = checkpoint
-    // A duplicate can step the time without adding a record, so the checkpoint may lie on either side of a step at its offset.
+    // A duplicate can step the time without adding a record, so the checkpoint may be on either side of a step.
     const dateMs = Math.max(
       this.#steps.correctedMs(offset - 1, lastAppendedAtMs, nowMs),
       this.#steps.correctedMs(offset, 0, nowMs),

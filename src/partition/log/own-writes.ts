@@ -15,12 +15,12 @@ interface Acknowledged {
 }
 
 const NOTHING: Readonly<Acknowledged> = { start: 0, end: 0 }
-/** More than a cluster has partitions, so that only the churn of deleted topics ever pushes one out. */
+/** Exceeds the number of partitions in a cluster, so entries are evicted only after many topics were deleted. */
 const PARTITIONS_MAX = 100_000
 
 /**
- * The log with read-your-writes: a read at this broker sees every append and trim that this broker has acknowledged. A follower
- * forwards the leader's receipt before its own replica learns of the commit. In that gap it asks the leader.
+ * Adds read-your-writes: a read at this broker sees every append and trim that this broker has acknowledged. A follower
+ * forwards the leader's receipt before it learns of the commit. In that gap, reads go to the leader.
  */
 export class OwnWritesLog {
   readonly #log: () => InnerLog
@@ -45,13 +45,14 @@ export class OwnWritesLog {
   }
 
   /**
-   * A subscription (`isFollowing`) stays with the local replica, since it gets the records a moment later anyway. Errors: those of
-   * `PartitionLog.read`; 'replica-behind' if the next record was acknowledged here and no reachable replica has applied it.
+   * A subscription (`isFollowing`) stays with the local replica, since it gets the records a moment later anyway.
+   * Errors: those of `PartitionLog.read`; 'replica-behind' if the next record was acknowledged here and no reachable
+   * replica has applied it.
    */
   async read(call: ReadCall & { readonly isFollowing?: boolean }): Promise<PartitionRead> {
     if (call.isFollowing === true) return this.#log().read(call)
     const { start, end } = this.#acknowledged.get(groupOf(call.topic, call.partition)) ?? NOTHING
-    const read = await (call.fromOffset < end ? this.#readKnowing(end, call) : this.#log().read(call))
+    const read = await (call.fromOffset < end ? this.#readIncluding(end, call) : this.#log().read(call))
     if (call.fromOffset < start) throw offsetTrimmed(call.fromOffset, start)
     return {
       ...read,
@@ -62,22 +63,22 @@ export class OwnWritesLog {
 
   async resolve(topic: Topic, partition: number, position: Position, freshness?: Freshness): Promise<number> {
     const { start, end } = this.#acknowledged.get(groupOf(topic, partition)) ?? NOTHING
-    const wanted = end === 0 || position.kind === 'earliest' ? freshness : knowing(end, freshness)
+    const wanted = end === 0 || position.kind === 'earliest' ? freshness : including(end, freshness)
     const offset = await this.#log().resolve(topic, partition, position, wanted)
     return position.kind === 'offset' ? offset : Math.max(start, offset)
   }
 
-  async #readKnowing(end: number, call: ReadCall): Promise<PartitionRead> {
-    const near = await this.#log().read({ ...call, waitMs: 0 })
-    const last = near.batches.at(-1)
+  async #readIncluding(end: number, call: ReadCall): Promise<PartitionRead> {
+    const nearest = await this.#log().read({ ...call, waitMs: 0 })
+    const last = nearest.batches.at(-1)
     // A page that is full before the replica's end would be no different at the leader.
-    const isFull = last !== undefined && last.baseOffset + last.recordCount < near.highWatermark
-    if (near.highWatermark >= end || isFull) return near
+    const isFull = last !== undefined && last.baseOffset + last.recordCount < nearest.highWatermark
+    if (nearest.highWatermark >= end || isFull) return nearest
     try {
-      return await this.#log().read({ ...call, freshness: knowing(end, call.freshness) })
+      return await this.#log().read({ ...call, freshness: including(end, call.freshness) })
     } catch (error) {
       // Committed records stay readable without a leader. The high watermark shows that more exist.
-      if (last !== undefined && error instanceof SynodError && error.code === 'replica-behind') return near
+      if (last !== undefined && error instanceof SynodError && error.code === 'replica-behind') return nearest
       throw error
     }
   }
@@ -98,8 +99,8 @@ function groupOf(topic: Topic, partition: number): GroupId {
   return topic.partitions[partition]!.group
 }
 
-/** The freshness that was asked for, and at least the records below `end`. */
-function knowing(end: number, asked: Freshness | undefined): Freshness {
+/** Tightens the requested freshness to include all records below `end`. */
+function including(end: number, asked: Freshness | undefined): Freshness {
   return {
     consistency: asked?.consistency ?? 'local',
     afterOffset: Math.max(end - 1, asked?.afterOffset ?? 0),

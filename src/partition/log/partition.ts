@@ -17,7 +17,7 @@ import { offsetTrimmed, outOfRange } from './offset-errors.ts'
 import { OwnLag } from './own-lag.ts'
 import { committedBatch, peekBatch, setAppendedAt } from '../records/record-batch.ts'
 import { RecordMachine, type AppliedBatch } from '../records/record-machine.ts'
-import type { Piece, ReadAhead } from './read-ahead.ts'
+import type { ReadLimits, ReadAhead } from './read-ahead.ts'
 import { Replica } from '../replica/replica.ts'
 import type { ReplicaHost } from '../replica/replica-host.ts'
 import type { TailCache, TailCacheView } from './tail-cache.ts'
@@ -28,7 +28,7 @@ export interface PartitionRead {
   readonly batches: readonly CommittedBatch[]
   readonly logStart: number
   readonly highWatermark: number
-  /** The replica hears of no leader. */
+  /** The replica knows of no leader. */
   readonly isLeaderless?: boolean
 }
 
@@ -58,12 +58,12 @@ export interface PartitionOptions {
   readonly onLeaderChange: () => void
 }
 
-/** Marks read at once from the index when the cache cannot serve. */
+/** The limit of offset marks that one cache miss reads from the index. */
 const MARKS_COUNT_MAX = 512
 /** The limit of readers that wait for new records of one partition. */
 const READERS_MAX = 100_000
 
-/** One partition of a topic on this broker: records in, offsets out, committed batches to read. */
+/** This broker's replica of one partition: appends records and reads committed batches. */
 export class Partition {
   readonly group: GroupId
   readonly replica: Replica<AppliedBatch>
@@ -124,12 +124,11 @@ export class Partition {
     return this.#machine.lastAppendedAtMs
   }
 
-  /** The first offset that is still shown; the log may be held from further below. */
+  /** The first readable offset. Older records may still be on disk. */
   get logStart(): number {
     return Math.max(this.replica.paxos.logStart.offset, this.#machine.shownFrom)
   }
 
-  /** Whether this replica knows that it is later than MaxLag allows. */
   get isBeyondMaxLag(): boolean {
     return this.#ownLag.isBeyondMaxLag
   }
@@ -142,8 +141,8 @@ export class Partition {
   }
 
   /**
-   * Stores an encoded batch in one slot, perhaps with others that came at the same time. `acks: 'all'` also waits until every replica that is in sync has it on disk.
-   * Errors: as `Replica.propose`, 'topic-full', and what the machine decided.
+   * Stores an encoded batch in one slot, possibly coalesced with concurrent batches. With `acks: 'all'`, also waits
+   * until it is durable on all in-sync replicas. Errors: 'topic-full', those of `Replica.propose` and `outcomeOf`.
    */
   async append(
     body: Uint8Array,
@@ -160,7 +159,7 @@ export class Partition {
       const { result, slot: at } = await this.#propose(value, options.timeoutMs)
       const outcome = outcomeOf(result)
       const isOnAll = this.#allInSyncAcks.wait(at, deadlineMs - clock.nowMs())
-      this.#checkFullAcks()
+      this.#checkAllAcks()
       await isOnAll
       return outcome
     } finally {
@@ -168,14 +167,15 @@ export class Partition {
     }
   }
 
-  /** Committed batches from the one that holds `fromOffset`; waits for the first as long as `waitMs` says. */
+  /** Reads committed batches from the one that contains `fromOffset`. Waits up to `waitMs` for the first. */
   async read(bounds: ReadBounds): Promise<PartitionRead> {
     const from = bounds.fromOffset
-    this.#checkHeld(from)
+    this.#checkNotTrimmed(from)
     if (from >= this.highWatermark && bounds.waitMs > 0)
       await this.#waiters.next(from, bounds.waitMs, this.#options.host.loop.clock, bounds.signal)
     if (this.#stopError !== undefined) throw this.#stopError
-    const batches = from < this.highWatermark ? await this.#unlessStopped(() => this.#held(from, bounds)) : []
+    const batches =
+      from < this.highWatermark ? await this.#unlessStopped(() => this.#readBatches(from, bounds)) : []
     return { batches, logStart: this.logStart, highWatermark: this.highWatermark }
   }
 
@@ -185,21 +185,20 @@ export class Partition {
     const nowMs = time.nowMs()
     const timeOf = ({ baseOffset, appendedAtMs }: OffsetMark) =>
       this.#machine.timeSteps.correctedMs(baseOffset, appendedAtMs, nowMs)
-    const mark = await this.#unlessTrimmed(() => host.store.findTime(this.group, timeMs, timeOf))
+    const mark = await this.#retryIfTrimmed(() => host.store.findTime(this.group, timeMs, timeOf))
     if (mark === undefined) return this.highWatermark
     return Math.max(this.logStart, Math.min(mark.baseOffset, this.highWatermark))
   }
 
   /**
-   * Where this replica leads: shows no records below `beforeOffset`, rounded down to where a batch begins, and returns the
-   * first offset that is shown. The space comes back as far as a mark allows. Errors: as `Replica.propose`,
-   * 'offset-out-of-range' beyond the high watermark.
+   * Leader only. Hides records below `beforeOffset`, rounded down to a batch boundary, and returns the new log start.
+   * Space is freed up to the last checkpoint below it. Errors: 'offset-out-of-range', those of `Replica.propose`.
    */
   async trim(beforeOffset: number, timeoutMs: number): Promise<number> {
     if (beforeOffset > this.highWatermark) throw outOfRange(beforeOffset, this.highWatermark)
     if (beforeOffset <= this.logStart) return this.logStart
     const bounds = { recordsMax: 1, bytesMax: 1 }
-    const [holding] = beforeOffset < this.highWatermark ? await this.#held(beforeOffset, bounds) : []
+    const [holding] = beforeOffset < this.highWatermark ? await this.#readBatches(beforeOffset, bounds) : []
     await this.#trimming.hide(holding?.baseOffset ?? beforeOffset, timeoutMs)
     return this.logStart
   }
@@ -213,8 +212,8 @@ export class Partition {
   }
 
   /**
-   * The leader's time, not before the last one in its log unless that is far ahead. What it took over is applied by then:
-   * without a majority in sync, and so without having that chosen again, the core takes no proposal.
+   * Writes the leader's time into the batch. Time never goes back, unless the last timestamp is far in the future. That
+   * timestamp is current: a new leader accepts proposals only after its inherited entries are chosen.
    */
   #stamp(body: Uint8Array): void {
     const nowMs = this.#options.time.nowMs()
@@ -230,7 +229,7 @@ export class Partition {
     return this.replica.propose({ kind, recordCount, body, timeoutMs })
   }
 
-  /** A read that raced with the end of this partition finds its data gone: it ends with the reason for that. */
+  /** If the partition stopped during the read, reports that instead of the missing data. */
   async #unlessStopped<T>(read: () => Promise<T>): Promise<T> {
     try {
       return await read()
@@ -239,8 +238,8 @@ export class Partition {
     }
   }
 
-  /** A log that was trimmed while it was read is read once more, from where it begins now, or not at all. */
-  async #unlessTrimmed<T>(read: () => Promise<T>): Promise<T> {
+  /** Retries once if the log was trimmed during the read. */
+  async #retryIfTrimmed<T>(read: () => Promise<T>): Promise<T> {
     try {
       return await read()
     } catch (error) {
@@ -249,14 +248,14 @@ export class Partition {
     }
   }
 
-  #held(from: number, piece: Piece): Promise<readonly CommittedBatch[]> {
-    return this.#unlessTrimmed(() => {
-      this.#checkHeld(from)
-      return this.#batchesFrom(from, piece)
+  #readBatches(from: number, limits: ReadLimits): Promise<readonly CommittedBatch[]> {
+    return this.#retryIfTrimmed(() => {
+      this.#checkNotTrimmed(from)
+      return this.#batchesFrom(from, limits)
     })
   }
 
-  #checkHeld(from: number): void {
+  #checkNotTrimmed(from: number): void {
     if (from < this.logStart) throw offsetTrimmed(from, this.logStart)
   }
 
@@ -267,7 +266,7 @@ export class Partition {
   }
 
   #turnEnded(): void {
-    if (this.#allInSyncAcks.count > 0) this.#checkFullAcks()
+    if (this.#allInSyncAcks.count > 0) this.#checkAllAcks()
     this.#ownLag.observe()
     this.#trimming.turnEnded()
     const highWatermark = this.highWatermark
@@ -276,15 +275,18 @@ export class Partition {
     this.#waiters.wakeThrough(highWatermark - 1)
   }
 
-  async #batchesFrom(from: number, piece: Piece): Promise<readonly CommittedBatch[]> {
-    const cached = this.#cache.from(from, piece.recordsMax, piece.bytesMax)
+  async #batchesFrom(from: number, limits: ReadLimits): Promise<readonly CommittedBatch[]> {
+    const cached = this.#cache.from(from, limits.recordsMax, limits.bytesMax)
     if (cached !== undefined) return cached
-    const place = { group: this.group, offset: from }
-    return this.#options.ahead.read(place, piece, (more) => this.#stored(from, more))
+    const position = { group: this.group, offset: from }
+    return this.#options.ahead.read(position, limits, (more) => this.#readFromDisk(from, more))
   }
 
-  /** As the disk holds them, up to the bounds or a little beyond. */
-  async #stored(from: number, { recordsMax, bytesMax }: Piece): Promise<readonly CommittedBatch[]> {
+  /** Reads from disk. May exceed the limits a little. */
+  async #readFromDisk(
+    from: number,
+    { recordsMax, bytesMax }: ReadLimits,
+  ): Promise<readonly CommittedBatch[]> {
     const { store } = this.#options.host
     const countMax = Math.min(MARKS_COUNT_MAX, recordsMax)
     const marks = (await store.readMarks(this.group, from, countMax)).filter(
@@ -294,11 +296,11 @@ export class Partition {
     const last = marks.at(-1)
     if (first === undefined || last === undefined) return []
     const entries = await store.readEntries(this.group, slot(first.slot), slot(last.slot), bytesMax)
-    return this.#joined(marks, entries)
+    return this.#withOffsets(marks, entries)
   }
 
-  /** Entries with the offsets that applying gave them; slots without a mark added no records. */
-  #joined(marks: readonly OffsetMark[], entries: readonly Entry[]): readonly CommittedBatch[] {
+  /** Combines entries with their offsets. A slot without a mark added no records. */
+  #withOffsets(marks: readonly OffsetMark[], entries: readonly Entry[]): readonly CommittedBatch[] {
     const bySlot = new Map(marks.map((mark) => [mark.slot, mark.baseOffset]))
     const batches: CommittedBatch[] = []
     for (const entry of entries) {
@@ -309,8 +311,8 @@ export class Partition {
     return batches
   }
 
-  /** A voter that leaves the in-sync set releases the wait; a leader that steps down or stops can no longer tell. */
-  #checkFullAcks(): void {
+  /** Appends do not wait for a voter that has left the in-sync set. */
+  #checkAllAcks(): void {
     if (!this.replica.isLeader || this.#stopError !== undefined) return this.#allInSyncAcks.giveUp()
     const moment = this.#options.host.loop.clock.moment()
     const inSync = this.replica.paxos.progress(moment).filter((voter) => voter.inSync)

@@ -2,34 +2,34 @@ import type { GroupId } from '../../types/ids.ts'
 import type { CommittedBatch } from '../../types/record.ts'
 import { takeUpTo } from './tail-cache.ts'
 
-/** How much is asked for: the batch that reaches either bound is the last one, and there is one at least. */
-export interface Piece {
+/** The limits of a read. It returns whole batches, and at least one. */
+export interface ReadLimits {
   readonly recordsMax: number
   readonly bytesMax: number
 }
 
-/** What is read at once for a reader that goes on: finding a place costs about as much as reading so many bytes. */
-export const AHEAD: Piece = { recordsMax: 10_000, bytesMax: 1024 * 1024 }
-/** Places where readers may go on. */
-export const PLACES_MAX = 1_000
-/** A reader that has not come back for so long is gone, or slow: what was read ahead for it makes room. */
-const PATIENCE_MS = 2_000
+/** The size of one read-ahead. A seek costs about as much as reading this many bytes. */
+export const AHEAD: ReadLimits = { recordsMax: 10_000, bytesMax: 1024 * 1024 }
+/** The limit of tracked read positions. */
+export const POSITIONS_MAX = 1_000
+/** Prefetched batches may be evicted if their reader has not returned for this long. */
+const IDLE_MS_MAX = 2_000
 
-interface Place {
+interface Prefetched {
   readonly batches: readonly CommittedBatch[]
   readonly byteLength: number
-  readonly leftAtMs: number
+  readonly keptAtMs: number
 }
 
 /**
- * For readers that are far behind, who take small pieces one after the other: whoever goes on where a read has ended has more
- * read than it asked for, and the rest waits for it here. Within one budget for the broker; without room nothing is read ahead.
+ * Prefetches from disk for sequential readers. A read that starts where another one ended loads more than it needs, and
+ * the rest is kept for the next read. All partitions of a broker share one byte budget.
  */
 export class ReadAhead {
   readonly #bytesMax: number
   readonly #nowMs: () => number
-  /** By group and next offset, the one that was left first first. */
-  readonly #places = new Map<string, Place>()
+  /** By group and next offset, oldest first. */
+  readonly #prefetched = new Map<string, Prefetched>()
   #bytes = 0
 
   constructor(bytesMax: number, nowMs: () => number) {
@@ -41,55 +41,55 @@ export class ReadAhead {
     return this.#bytes
   }
 
-  /** The piece that begins with the batch that holds `offset`. `load` brings batches from there on, about as many as it is told. */
+  /** Reads from the batch that contains `offset`. `load` reads from disk there, and may exceed its limits a little. */
   async read(
     { group, offset }: { readonly group: GroupId; readonly offset: number },
-    piece: Piece,
-    load: (piece: Piece) => Promise<readonly CommittedBatch[]>,
+    limits: ReadLimits,
+    load: (limits: ReadLimits) => Promise<readonly CommittedBatch[]>,
   ): Promise<readonly CommittedBatch[]> {
-    const place = this.#remove(placeOf(group, offset))
-    const isWaiting = place !== undefined && place.batches.length > 0
-    const goesOn = place !== undefined && this.#hasRoom()
-    const batches = isWaiting ? place.batches : await load(goesOn ? AHEAD : piece)
-    const taken = takeUpTo(batches, 0, offset, piece.recordsMax, piece.bytesMax)
+    const entry = this.#remove(keyOf(group, offset))
+    const isHit = entry !== undefined && entry.batches.length > 0
+    const prefetches = entry !== undefined && this.#hasRoom()
+    const batches = isHit ? entry.batches : await load(prefetches ? AHEAD : limits)
+    const taken = takeUpTo(batches, 0, offset, limits.recordsMax, limits.bytesMax)
     const last = taken.at(-1)
     if (last !== undefined)
-      this.#leave(placeOf(group, last.baseOffset + last.recordCount), batches.slice(taken.length))
+      this.#keep(keyOf(group, last.baseOffset + last.recordCount), batches.slice(taken.length))
     return taken
   }
 
-  #leave(place: string, rest: readonly CommittedBatch[]): void {
-    this.#remove(place)
+  #keep(key: string, rest: readonly CommittedBatch[]): void {
+    this.#remove(key)
     const byteLength = rest.reduce((sum, batch) => sum + batch.byteLength, 0)
     const fits = this.#bytes + byteLength <= this.#bytesMax
     const kept = fits ? { batches: rest, byteLength } : { batches: [], byteLength: 0 }
-    this.#places.set(place, { ...kept, leftAtMs: this.#nowMs() })
+    this.#prefetched.set(key, { ...kept, keptAtMs: this.#nowMs() })
     this.#bytes += kept.byteLength
-    if (this.#places.size > PLACES_MAX) this.#removeOldest()
+    if (this.#prefetched.size > POSITIONS_MAX) this.#removeOldest()
   }
 
-  /** For as much as is read ahead, perhaps because those who left something are gone. */
+  /** Evicts expired entries, then checks whether one read-ahead fits. */
   #hasRoom(): boolean {
-    const goneMs = this.#nowMs() - PATIENCE_MS
-    for (const { leftAtMs } of this.#places.values()) {
-      if (leftAtMs > goneMs) break
+    const goneMs = this.#nowMs() - IDLE_MS_MAX
+    for (const { keptAtMs } of this.#prefetched.values()) {
+      if (keptAtMs > goneMs) break
       this.#removeOldest()
     }
     return this.#bytes + AHEAD.bytesMax <= this.#bytesMax
   }
 
   #removeOldest(): void {
-    for (const place of this.#places.keys()) return void this.#remove(place)
+    for (const key of this.#prefetched.keys()) return void this.#remove(key)
   }
 
-  #remove(key: string): Place | undefined {
-    const place = this.#places.get(key)
-    this.#places.delete(key)
-    this.#bytes -= place?.byteLength ?? 0
-    return place
+  #remove(key: string): Prefetched | undefined {
+    const entry = this.#prefetched.get(key)
+    this.#prefetched.delete(key)
+    this.#bytes -= entry?.byteLength ?? 0
+    return entry
   }
 }
 
-function placeOf(group: GroupId, offset: number): string {
+function keyOf(group: GroupId, offset: number): string {
   return `${group} ${offset}`
 }

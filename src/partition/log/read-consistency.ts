@@ -2,35 +2,35 @@ import { SynodError } from '../../errors.ts'
 import { outOfRange } from './offset-errors.ts'
 import type { Partition } from './partition.ts'
 
-/** How new an answer has to be (api, 'Read, stateless'). */
+/** How up to date the result of a read must be. */
 export interface Freshness {
   readonly consistency: 'local' | 'leader' | 'linearizable'
-  /** Whoever answers has the record at this offset. */
+  /** The responding replica must have the record at this offset. */
   readonly afterOffset?: number | undefined
 }
 
-/** The same as it is asked of a leader. */
+/** `Freshness` in a request to the leader. */
 export interface LeaderFreshness {
-  /** Only once a quorum has confirmed that nobody else leads. */
+  /** A quorum must confirm the leader first. */
   readonly linearizable?: boolean | undefined
   readonly afterOffset?: number | undefined
 }
 
-/** The high watermark that an answer must have at least: it begins at `fromOffset`, and knows what was asked of it. */
+/** The lowest high watermark at which a replica can serve this read. */
 export function neededEnd(fromOffset: number, freshness: LeaderFreshness | undefined): number {
   return Math.max(fromOffset, (freshness?.afterOffset ?? -1) + 1)
 }
 
-/** Whether this broker's own replica may answer: what it has must do, and it is not known to be beyond MaxLag. */
+/** Whether the local replica may serve the read. */
 export function maySuffice(partition: Partition, needed: number, freshness: Freshness | undefined): boolean {
   const isLocal = freshness === undefined || freshness.consistency === 'local'
   return isLocal && needed <= partition.highWatermark && !partition.isBeyondMaxLag
 }
 
 /**
- * At the leader: returns when it may answer. A quorum confirms that nobody else leads and has more, and that nothing that was
- * taken over is still undecided, before an offset is called out of range. Errors: 'offset-out-of-range', 'no-leader',
- * 'no-quorum'.
+ * Resolves when the leader may serve the read. An offset is reported as out of range only after a read barrier: a newer
+ * leader may have more records, or inherited entries may still be undecided.
+ * Errors: 'offset-out-of-range', 'no-leader', 'no-quorum'.
  */
 export async function makeSure(partition: Partition, needed: number, isLinearizable: boolean): Promise<void> {
   if (!isLinearizable && needed <= partition.highWatermark) return

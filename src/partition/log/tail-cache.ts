@@ -2,34 +2,31 @@ import { Buffer } from 'node:buffer'
 import { invariant } from '../../types/invariant.ts'
 import type { CommittedBatch } from '../../types/record.ts'
 
-/** The newest committed batches of one partition, gapless in offsets; those before `head` are dropped: undefined. */
+/** The newest committed batches of one partition, without gaps. Elements before `head` are evicted. */
 interface Tail {
   batches: (CommittedBatch | undefined)[]
   head: number
 }
 
-/**
- * What a batch takes beside its body: itself, its buffer, its places here. Small records that are stored one by one would take many times
- * the budget without it.
- */
+/** The memory of a batch in addition to its body. Without it, tiny batches would exceed the budget many times over. */
 export const BATCH_OVERHEAD_BYTES = 256
 
-/** Bodies below this size are copied together into slabs, which are dropped in the order in which they were filled. */
+/** Bodies below this size are copied into shared slabs, which are freed in the order in which they were filled. */
 const SMALL_BYTES_MAX = 4 * 1024
 const SLAB_BYTES = 64 * 1024
 
-/** Places in the order of a cache that may be empty before the order is packed anew. */
+/** The eviction queue is compacted only if it has more dead entries than this. */
 const EMPTY_COUNT_MIN = 1_024
 
 /**
- * The newest committed batches of all partitions, so that subscribers at the tail never touch the disk and share one object
- * a batch. One byte budget for the broker: the batch that was added first goes first.
+ * Caches the newest committed batches of all partitions. Subscribers at the tail never touch the disk, and share one
+ * object per batch. There is one byte budget per broker, with FIFO eviction.
  */
 export class TailCache {
   readonly #bytesMax: number
   #order: { readonly tail: Tail; readonly heldBytes: number }[] = []
   #orderHead = 0
-  /** Places behind `#orderHead` whose tail was cleared. */
+  /** Entries after `#orderHead` whose tail was cleared. */
   #clearedCount = 0
   #bytes = 0
   #slab = Buffer.alloc(0)
@@ -43,15 +40,12 @@ export class TailCache {
     return this.#bytes
   }
 
-  /** Places that the order of batches takes, the empty ones too: a little more than there are batches. */
+  /** The length of the eviction queue, including dead entries. */
   get orderLength(): number {
     return this.#order.length
   }
 
-  /**
-   * The body for a batch that is to be added. A small one is a view into a pool of Node's, or into all that came from the network
-   * with it: kept, it would keep that too.
-   */
+  /** Returns a body that is safe to cache. A small body is a view into a larger buffer, which it would keep alive. */
   bodyOf(body: Uint8Array): Uint8Array {
     if (body.length >= SMALL_BYTES_MAX) return body
     if (this.#slabEnd + body.length > this.#slab.length) {
@@ -72,7 +66,7 @@ export class TailCache {
       find: (offset) => tail.batches[indexOf(tail, offset)],
       clear: () => {
         this.#clear(tail)
-        // The places of what was dropped must not drop what comes after it.
+        // Use a new tail, so that old entries of the eviction queue cannot evict new batches.
         tail = { batches: [], head: 0 }
       },
     }
@@ -85,11 +79,11 @@ export class TailCache {
     this.#bytes += heldBytes
     while (this.#bytes > this.#bytesMax && this.#orderHead < this.#order.length) {
       const oldest = this.#order[this.#orderHead++]!
-      // A cleared tail has nothing left to drop: its bytes were given back when it was cleared.
+      // The bytes of a cleared tail were already subtracted.
       if (dropFirst(oldest.tail)) this.#bytes -= oldest.heldBytes
       else this.#clearedCount--
     }
-    this.#packOrder()
+    this.#compactOrder()
   }
 
   #clear(tail: Tail): void {
@@ -98,11 +92,11 @@ export class TailCache {
     this.#clearedCount += tail.batches.length - tail.head
     tail.batches = []
     tail.head = 0
-    this.#packOrder()
+    this.#compactOrder()
   }
 
-  /** Topics that come and go must not leave their places behind while the budget is not used up. */
-  #packOrder(): void {
+  /** Without this, entries of deleted topics would accumulate as long as the cache is below its budget. */
+  #compactOrder(): void {
     const emptyCount = this.#orderHead + this.#clearedCount
     if (emptyCount <= EMPTY_COUNT_MIN || emptyCount * 2 <= this.#order.length) return
     this.#order = this.#order.slice(this.#orderHead).filter(({ tail }) => tail.batches.length > 0)
@@ -113,12 +107,12 @@ export class TailCache {
 
 /** One partition's part of the cache. */
 export interface TailCacheView {
-  /** Batches come in offset order without a gap. */
+  /** Batches must be added in offset order, without gaps. */
   add(batch: CommittedBatch): void
-  /** Batches from the one that holds `offset` on; undefined when the cache begins after it or does not reach it. */
+  /** Batches from the one that contains `offset`. Undefined on a cache miss. */
   from(offset: number, recordsMax: number, bytesMax: number): readonly CommittedBatch[] | undefined
   find(offset: number): CommittedBatch | undefined
-  /** Drops everything: the partition stops, or goes on from a checkpoint. */
+  /** Call this when the partition stops or is reset to a checkpoint. */
   clear(): void
 }
 
@@ -128,7 +122,7 @@ function heldBytesOf({ byteLength }: CommittedBatch): number {
 
 function dropFirst(tail: Tail): boolean {
   if (tail.head >= tail.batches.length) return false
-  // The array is packed only now and then; what was dropped must not stay in memory until that.
+  // Release the batch now, because the array is compacted only occasionally.
   tail.batches[tail.head++] = undefined
   if (tail.head > 256 && tail.head * 2 > tail.batches.length) {
     tail.batches = tail.batches.slice(tail.head)
@@ -144,7 +138,7 @@ function indexOf({ batches, head }: Tail, offset: number): number {
   while (low <= high) {
     const middle = (low + high) >> 1
     const batch = batches[middle]
-    invariant(batch !== undefined, 'What is kept has no gap.')
+    invariant(batch !== undefined, 'The cached batches have no gaps.')
     if (offset < batch.baseOffset) high = middle - 1
     else if (offset >= batch.baseOffset + batch.recordCount) low = middle + 1
     else return middle
@@ -163,7 +157,7 @@ function sliceFrom(
   return takeUpTo(tail.batches, first, offset, recordsMax, bytesMax)
 }
 
-/** From index `first`, until the records after `offset` or the bytes reach their bound; at least one batch. */
+/** Takes at least one batch from index `first`, up to the limits. Records are counted from `offset`. */
 export function takeUpTo(
   batches: readonly (CommittedBatch | undefined)[],
   first: number,
@@ -175,7 +169,7 @@ export function takeUpTo(
   let bytes = 0
   for (let index = first; index < batches.length; index++) {
     const batch = batches[index]
-    invariant(batch !== undefined, 'What is kept has no gap.')
+    invariant(batch !== undefined, 'The cached batches have no gaps.')
     if (taken.length > 0 && (batch.baseOffset - offset >= recordsMax || bytes + batch.byteLength > bytesMax))
       break
     bytes += batch.byteLength

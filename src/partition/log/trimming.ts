@@ -1,23 +1,22 @@
 import { SynodError } from '../../errors.ts'
 import { ENTRY_KIND } from '../../paxos/state.ts'
 import { encodeTrim, type Trim } from '../../paxos/trim/trim-body.ts'
-import type { Clock } from '../../time/clock.ts'
+import { sleep, type Clock } from '../../time/clock.ts'
 import type { TopicConfig } from '../../types/topic-settings.ts'
 import { CheckpointAges, type RecordTime } from './checkpoint-ages.ts'
 import type { AppliedBatch, RecordMachine } from '../records/record-machine.ts'
 import type { Replica } from '../replica/replica.ts'
-import { isFull, nextStep, type Holdings } from './retention.ts'
+import { isFull, nextStep, type LogExtent } from './retention.ts'
 
 const PROPOSE_TIMEOUT_MS = 5_000
-/** After a mark that was refused. */
 const RETRY_MS = 1_000
-/** About what the rows of the machine weigh, for the spacing of marks only. */
+/** Estimated row sizes. They affect only the distance between checkpoints. */
 const PRODUCER_BYTES = 200
 const KEY_BYTES = 120
 
 /**
- * Trims one partition, where it is led: looks at the end of each turn whether a mark is due, and proposes one at a time. A
- * group without retention has no deadline of it, and an idle one only while something in it grows old.
+ * Enforces retention at the leader of one partition. After each turn it proposes a TRIM entry if one is due, one at a
+ * time. An idle group has a deadline only while it holds records that will expire.
  */
 export class Trimming {
   readonly #replica: Replica<AppliedBatch>
@@ -26,8 +25,8 @@ export class Trimming {
   readonly #time: RecordTime
   readonly #ages: CheckpointAges
   #config: TopicConfig
-  #isUnderWay = false
-  /** Monotonic; the next look that time alone asks for. */
+  #isProposing = false
+  /** The monotonic time of the next time-based check. */
   #dueMs = Infinity
 
   constructor(options: {
@@ -53,15 +52,15 @@ export class Trimming {
     return this.#dueMs === Infinity ? undefined : this.#dueMs
   }
 
-  /** Error: 'topic-full', of a partition that takes no more. */
+  /** Error: 'topic-full'. */
   checkRoom(): void {
-    if (this.#config.onFull === 'trim' || !isFull(this.#config, this.#holdings())) return
+    if (this.#config.onFull === 'trim' || !isFull(this.#config, this.#extent())) return
     throw new SynodError('topic-full', `The partition holds ${this.#config.retentionBytes} bytes or more.`, {
-      hint: 'Raise retentionBytes, set onFull to "trim", or trim what is not needed.',
+      hint: 'Raise retentionBytes, set onFull to "trim", or trim records that you no longer need.',
     })
   }
 
-  /** Marks at the end of the log, and from now on shows no records below `beforeOffset`. Errors: as `Replica.propose`. */
+  /** Marks a checkpoint at the end of the log and hides records below `beforeOffset`. Errors: as `Replica.propose`. */
   async hide(beforeOffset: number, timeoutMs: number): Promise<void> {
     await this.#propose({ upTo: 0, beforeOffset }, timeoutMs)
   }
@@ -73,21 +72,21 @@ export class Trimming {
     const { logStart } = this.#replica.paxos
     const hasBound = retentionMs !== null || retentionBytes !== null || shownFrom > logStart.offset
     this.#ages.observe(this.#replica.paxos)
-    if (!hasBound || !this.#replica.isLeader || this.#isUnderWay || this.#replica.isMarking) return
+    if (!hasBound || !this.#replica.isLeader || this.#isProposing || this.#replica.isMarking) return
     const wallMs = this.#time.nowMs()
     const { settlesInMs } = this.#time
-    const holdings = {
-      ...this.#holdings(),
+    const extent = {
+      ...this.#extent(),
       ...this.#ages.dated(this.#replica.paxos, wallMs, settlesInMs === 0),
     }
-    const step = nextStep(this.#config, holdings, wallMs, () => this.#reached())
+    const step = nextStep(this.#config, extent, wallMs, () => this.#reached())
     if (step.kind === 'trim') return void this.#mark(step.trim)
     if (step.againAtMs === Infinity) return
     const restMs = Math.min(step.againAtMs - wallMs, settlesInMs > 0 ? settlesInMs : Infinity)
     this.#dueMs = this.#clock.nowMs() + Math.max(1, restMs)
   }
 
-  #holdings(): Holdings {
+  #extent(): LogExtent {
     const { paxos, logBytes } = this.#replica
     const { nextOffset, shownFrom, producerCount, keyCount } = this.#machine
     return {
@@ -99,22 +98,22 @@ export class Trimming {
     }
   }
 
-  /** The highest slot that every voter in sync has on disk: they shall never need what is trimmed (docs/protocol.md#trimming). */
+  /** The highest slot that is durable on all in-sync voters. They must never need a trimmed entry. */
   #reached(): number {
     const voters = this.#replica.paxos.progress(this.#clock.moment())
     return Math.min(...voters.filter(({ inSync }) => inSync).map(({ acceptedSlot }) => acceptedSlot))
   }
 
-  /** What it came to shows in the log. One that failed is tried again: a turn ends when the time has come. */
+  /** Wakes the replica afterwards, so that `turnEnded` retries a failure or takes the next step. */
   async #mark(trim: Trim): Promise<void> {
-    this.#isUnderWay = true
+    this.#isProposing = true
     try {
       await this.#propose(trim, PROPOSE_TIMEOUT_MS)
     } catch (error) {
       if (!(error instanceof SynodError)) throw error
-      await new Promise<void>((resolve) => void this.#clock.later(resolve, RETRY_MS))
+      await sleep(this.#clock, RETRY_MS)
     } finally {
-      this.#isUnderWay = false
+      this.#isProposing = false
     }
     this.#replica.wake()
   }

@@ -5,29 +5,29 @@ import { CONTROLLER_GROUP, NO_SLOT, type GroupId } from '../../types/ids.ts'
 import type { Loop, TurnTaker } from './loop.ts'
 import { SYNC_CHUNK_BYTES_MAX } from './serve.ts'
 
-/** What may wait for the disk, with what is asked for and on its way. */
+/** The limit of bytes that wait for the disk, including requested chunks that have not arrived yet. */
 export const CATCH_UP_BYTES_MAX = 32 * 1024 * 1024
 /**
- * A write that has waited so long shows a slow disk, for which even that is too much. More comes before it shows, and after 2 s the
- * detector calls the disk stalled.
+ * Catch-up also pauses once a write has waited this long. This is well below the 2 s after which the detector reports a
+ * stalled disk, because chunks that were already requested still arrive.
  */
 const WRITE_WAIT_MS_MAX = 250
-/** Who waits looks again after this; no disk writes all that may wait in so short a time. */
-const LOOK_AGAIN_MS = 10
-/** An answer that takes longer is not counted on: the core has asked somebody else by then, or has given up. */
-const ANSWER_MS_MAX = 500
+/** Short enough that no disk drains the queue in between. */
+const POLL_MS = 10
+/** After this long, a response is no longer expected: the core has asked another replica or given up. */
+const RESPONSE_MS_MAX = 500
 
 /**
- * Holds back requests for chosen entries while the disk has enough to do. The core asks for the next ones as soon as the last ones
- * have come, so a network that is faster than the disk would fill the journal's queue until the broker has to stop. All groups of a
- * broker share one pace: a thousand that catch up at once have one disk.
+ * Delays catch-up requests while the disk is busy. The core requests the next chunk as soon as one arrives, so a
+ * network that is faster than the disk would overflow the journal's queue. All groups of a broker share one instance,
+ * because they share one disk.
  */
 export class CatchUpPace implements TurnTaker {
   readonly #store: Pick<LogStore, 'usage'>
   readonly #loop: Pick<Loop, 'clock' | 'wake'>
-  /** Requests that are held back: of each group the last one, at the place of its first. */
+  /** The newest delayed request of each group. */
   readonly #waiting = new Map<GroupId, () => void>()
-  /** When the request of a group left that is not answered yet, the oldest first. */
+  /** When each outstanding request was sent, oldest first. */
   readonly #askedAtMs = new Map<GroupId, number>()
 
   constructor(store: Pick<LogStore, 'usage'>, loop: Pick<Loop, 'clock' | 'wake'>) {
@@ -36,8 +36,8 @@ export class CatchUpPace implements TurnTaker {
   }
 
   /**
-   * Sends a request now or later. A later one of the same group takes its place in the queue: it says better where the group stands.
-   * One that has become needless meanwhile brings entries that are there already, which changes nothing.
+   * Sends a request now or later. A newer request of the same group replaces it and keeps its position in the queue. An
+   * obsolete request is harmless: it only fetches entries that are already here.
    */
   ask(group: GroupId, request: Extract<Message, { kind: 'syncRequest' }>, send: () => void): void {
     // The metadata is small and says which groups there are. Parts of a checkpoint are not written before all of them are there,
@@ -52,7 +52,7 @@ export class CatchUpPace implements TurnTaker {
     if (this.#waiting.size > 0) this.#loop.wake(this)
   }
 
-  /** To be called with each message before it is worked off: an answer makes room for the next request. */
+  /** Call this before each message is processed: a response makes room for the next request. */
   heard(group: GroupId, { kind }: Message): void {
     if (kind !== 'syncChunk' && kind !== 'syncReset') return
     if (this.#askedAtMs.delete(group)) this.#sendWaiting()
@@ -60,10 +60,9 @@ export class CatchUpPace implements TurnTaker {
 
   takeTurn({ nowMs }: Moment): number | undefined {
     this.#sendWaiting()
-    return this.#waiting.size > 0 ? nowMs + LOOK_AGAIN_MS : undefined
+    return this.#waiting.size > 0 ? nowMs + POLL_MS : undefined
   }
 
-  /** It has none. */
   offerProposals(): undefined {}
 
   #sendWaiting(): void {
@@ -78,7 +77,7 @@ export class CatchUpPace implements TurnTaker {
 
   #hasRoom(nowMs: number): boolean {
     for (const [group, atMs] of this.#askedAtMs) {
-      if (nowMs - atMs < ANSWER_MS_MAX) break
+      if (nowMs - atMs < RESPONSE_MS_MAX) break
       this.#askedAtMs.delete(group)
     }
     const { pendingBytes, oldestPendingMs } = this.#store.usage()

@@ -1,4 +1,4 @@
-/** Deadlines of few active things among many: a binary heap with lazy deletion. All operations O(log n) or better. */
+/** A binary heap of deadlines with lazy deletion. Operations take amortized O(log n). */
 export class DeadlineHeap<T> {
   readonly #current = new Map<T, number>()
   readonly #heap: { readonly item: T; readonly atMs: number }[] = []

@@ -2,24 +2,23 @@ import type { Moment } from '../../paxos/effects.ts'
 import type { Clock } from '../../time/clock.ts'
 import { DeadlineHeap } from './deadline-heap.ts'
 
-/** Who takes turns in the loop. */
+/** Both methods return the monotonic time at which the next turn is due, or undefined to sleep until woken. */
 export interface TurnTaker {
-  /** Works off what has arrived. Returns when it wants its next turn by itself, in monotonic ms; undefined: when woken. */
+  /** Processes pending input. */
   takeTurn(moment: Moment): number | undefined
-  /** Proposes what waits; called when the disk's writer is idle, after every taker's turn. Returns as `takeTurn` does. */
+  /** Proposes queued values. Called after all turns, if the journal writer is idle. */
   offerProposals(moment: Moment): number | undefined
 }
 
 /**
- * How long replicas take turns before heartbeats and messages have theirs. When thousands are woken at once, as by a start or by the
- * loss of a broker, a turn of all would take seconds: brokers took each other for dead, and each time all groups looked for leaders
- * anew.
+ * The loop yields to I/O after this long. A startup or a broker failure wakes thousands of replicas. Running them all
+ * at once would delay heartbeats by seconds and trigger more elections.
  */
 export const TURN_MS_MAX = 50
 
 /**
- * The broker's one loop. Nothing acts on arrival: a message or a produce wakes its replica, and one turn later all woken
- * replicas work off everything that has come in. Groups that nobody woke cost nothing.
+ * Schedules all replicas of a broker. A message or an append only wakes its replica; in the next turn, each woken
+ * replica processes all its input as a batch. Idle groups cost nothing.
  */
 export class Loop {
   readonly clock: Clock
@@ -41,10 +40,7 @@ export class Loop {
     this.#scheduleTurn()
   }
 
-  /**
-   * The taker has something to propose; it is asked for it when the writer is idle (group commit), and gets a turn by
-   * `deadlineMs` in any case.
-   */
+  /** Calls `offerProposals` once the writer is idle (group commit), and guarantees a turn by `deadlineMs`. */
   wakeForProposals(taker: TurnTaker, deadlineMs: number): void {
     this.#proposing.add(taker)
     if (this.#isWriterIdle()) return this.#scheduleTurn()
@@ -54,8 +50,8 @@ export class Loop {
   }
 
   /**
-   * The writer finished a batch: what waited meanwhile becomes the next one. Where other groups have queued writes already,
-   * those leave before any turn could run, and would again the next time: then this is the only moment to join them.
+   * The writer finished a batch. If other groups have already queued writes, the next batch starts before a scheduled
+   * turn could run. Proposals must then join it right now, or they could starve.
    */
   writerIdle(): void {
     if (this.#proposing.size > 0 && !this.#isWriterIdle()) this.#turn(true)
@@ -78,7 +74,7 @@ export class Loop {
     this.#isTurnScheduled = true
     this.clock.soon(() => {
       this.#isTurnScheduled = false
-      // Asked before anybody writes: proposals share the batch with what the turn itself makes durable.
+      // Check before the turn writes anything, so that proposals share a batch with those writes.
       this.#turn(this.#isWriterIdle())
     })
   }
@@ -90,7 +86,7 @@ export class Loop {
     const takers = [...this.#awake]
     this.#awake.clear()
     for (const [index, taker] of takers.entries()) {
-      this.#rest(taker, taker.takeTurn(moment))
+      this.#setDeadline(taker, taker.takeTurn(moment))
       if (this.clock.nowMs() - moment.nowMs < TURN_MS_MAX) continue
       this.#postpone(takers.slice(index + 1))
       break
@@ -98,19 +94,19 @@ export class Loop {
     if (this.#proposing.size > 0 && mayPropose) {
       const proposing = [...this.#proposing]
       this.#proposing.clear()
-      for (const taker of proposing) this.#rest(taker, taker.offerProposals(moment))
+      for (const taker of proposing) this.#setDeadline(taker, taker.offerProposals(moment))
     }
     this.#setTimer()
   }
 
-  /** To the next turn, before those who were woken in this one. */
+  /** Moves the takers to the front of the next turn. */
   #postpone(takers: readonly TurnTaker[]): void {
     const woken = [...this.#awake]
     this.#awake.clear()
     for (const taker of [...takers, ...woken]) this.wake(taker)
   }
 
-  #rest(taker: TurnTaker, deadlineMs: number | undefined): void {
+  #setDeadline(taker: TurnTaker, deadlineMs: number | undefined): void {
     if (deadlineMs === undefined) this.#deadlines.delete(taker)
     else this.#deadlines.set(taker, deadlineMs)
   }

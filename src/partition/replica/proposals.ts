@@ -4,21 +4,21 @@ import { sameBallot, type Ballot } from '../../paxos/ballot.ts'
 import type { RefusalReason } from '../../paxos/effects.ts'
 import type { EntryKind } from '../../paxos/state.ts'
 
-/** Proposals of one group that wait for the writer; more are refused as 'overloaded'. */
+/** The limit of queued proposals per group. Further ones fail with 'overloaded'. */
 export const QUEUE_COUNT_MAX = 10_000
 
-/** Bytes that wait to be proposed on a broker, of all its groups. */
+/** The size of the queued proposals of all groups on a broker. */
 export interface QueuedBytes {
   bytes: number
   readonly bytesMax: number
 }
 
-/** A value on its way: queued, offered to the core, appended at a slot, applied. */
+/** A pending proposal. It is queued, offered to the core, appended at a slot, and finally applied. */
 export interface Waiting<Result> {
   readonly kind: EntryKind
   readonly recordCount: number
   readonly body: Uint8Array
-  /** Monotonic milliseconds, as the deadline is. */
+  /** Monotonic, like the deadline. */
   readonly queuedAtMs: number
   readonly deadlineMs: number
   resolve(outcome: { result: Result; slot: Slot }): void
@@ -49,14 +49,14 @@ export const REFUSALS: Record<RefusalReason, () => SynodError> = {
 }
 
 /**
- * Values that somebody waits for, from the queue to apply. A 'no' is only told when it is certain: the value was never appended,
- * or another one was applied at its slot. What is not decided in time is 'outcome-unknown'.
+ * Tracks proposals until they are applied. A proposal fails definitely only if it can no longer be chosen: it was never
+ * appended, or another value was applied at its slot. Otherwise the error is 'outcome-unknown'.
  */
 export class Proposals<Result> {
   readonly #queued: QueuedBytes
   #queue: Waiting<Result>[] = []
   readonly #offered = new Map<number, Waiting<Result>>()
-  /** Bounded by the core: it appends no more than it may leave undecided, and each slot stands here once. */
+  /** Bounded by the core's limit of undecided slots. */
   readonly #appended = new Map<Slot, Appended<Result>>()
 
   constructor(queued: QueuedBytes) {
@@ -67,7 +67,7 @@ export class Proposals<Result> {
     return this.#queue.length
   }
 
-  /** When `expire` has something to do, about; undefined when nobody waits. */
+  /** Roughly when `expire` is due. Undefined if no proposal is pending. */
   get deadlineMs(): number | undefined {
     let first = this.#queue[0]?.deadlineMs
     for (const { waiting } of this.#appended.values()) {
@@ -77,7 +77,6 @@ export class Proposals<Result> {
     return first
   }
 
-  /** Queues a value, or refuses it when too much waits. */
   add(waiting: Waiting<Result>): void {
     const queued = this.#queued
     const { length } = waiting.body
@@ -87,7 +86,6 @@ export class Proposals<Result> {
     queued.bytes += length
   }
 
-  /** Empties the queue. */
   takeQueue(): readonly Waiting<Result>[] {
     const taken = this.#queue
     this.#queue = []
@@ -99,7 +97,7 @@ export class Proposals<Result> {
     for (const waiting of this.takeQueue()) waiting.reject(error())
   }
 
-  /** The core is about to be asked; it answers each token with `appended` or `refused` before anything else happens. */
+  /** The core responds to each token with `appended` or `refused` in the same step. */
   offer(token: number, waiting: Waiting<Result>): void {
     this.#offered.set(token, waiting)
   }
@@ -109,10 +107,7 @@ export class Proposals<Result> {
     this.#offered.delete(token)
   }
 
-  /**
-   * The value stands at this slot of the ballot's log. An earlier one that stood there was displaced without anything having
-   * been applied: another replica may still hold it, so nobody knows whether it will be chosen.
-   */
+  /** If this displaces an earlier proposal, the outcome of that one is unknown: another replica may still hold it. */
   appended(token: number, slot: Slot, ballot: Ballot): void {
     const waiting = this.#offered.get(token)
     this.#offered.delete(token)
@@ -130,11 +125,11 @@ export class Proposals<Result> {
     if (appended === undefined) return
     this.#appended.delete(slot)
     if (sameBallot(appended.ballot, origin)) appended.waiting.resolve({ result, slot })
-    // Another value was chosen at the slot, so ours never can be: a certain no.
+    // Another value was chosen at this slot, so ours can never be.
     else appended.waiting.reject(REFUSALS['not-leader']())
   }
 
-  /** What stood at these slots was decided elsewhere, and nobody here will learn how: a checkpoint took their place. */
+  /** A checkpoint replaced these slots, so this replica will never learn which values were chosen there. */
   passedOver(upTo: Slot): void {
     for (const [slot, { waiting }] of this.#appended) {
       if (slot > upTo) continue
@@ -143,7 +138,7 @@ export class Proposals<Result> {
     }
   }
 
-  /** Values wait about equally long, so the first is the next to expire. */
+  /** Timeouts are about equal, so only the oldest proposals need to be checked. */
   expire(nowMs: number): void {
     while (this.#queue.length > 0 && this.#queue[0]!.deadlineMs <= nowMs) {
       const waiting = this.#queue.shift()!

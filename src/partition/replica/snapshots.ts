@@ -7,22 +7,20 @@ import type { Row } from './state-machine.ts'
 
 type Checkpointed = Extract<PaxosEvent, { kind: 'checkpointed' }>
 
-/** No table is begun while so much waits for the disk: its parts are written together. */
+/** No snapshot starts while this many bytes wait for the disk, because its parts are all written at once. */
 const PENDING_BYTES_MAX = 32 * 1024 * 1024
-const LOOK_AGAIN_MS = 10
+const POLL_MS = 10
 
 interface Snapshot {
-  /** Whose machine it was. */
   readonly owner: object
-  readonly told: Checkpointed & { readonly parts: Uint8Array[] }
+  readonly event: Checkpointed & { readonly parts: Uint8Array[] }
   readonly rest: Iterator<Uint8Array>
-  readonly tell: (whole: Checkpointed) => void
+  readonly deliver: (event: Checkpointed) => void
 }
 
 /**
- * What state machines were at their marks, of all groups of a broker. A table of a hundred thousand keys takes most of a second to
- * encode and 10 MB of the journal, all replicas of a partition reach a mark at once, and often all partitions of a topic. So one
- * table is encoded after the other, one part in a turn, at the pace of the disk.
+ * Encodes the state machine snapshots of all groups on a broker: one at a time, and one part per turn. A table of
+ * 100,000 keys takes almost a second and 10 MB of journal, and many partitions often reach a checkpoint together.
  */
 export class Snapshots implements TurnTaker {
   readonly #store: Pick<LogStore, 'usage'>
@@ -34,19 +32,19 @@ export class Snapshots implements TurnTaker {
     this.#loop = loop
   }
 
-  /** `rows` as of now, though they are read later. `tell` is called in a later turn, in the order of the marks. */
+  /** `rows` is read later and must not change. `deliver` is called in a later turn, in the order of the calls. */
   take(
     owner: object,
     mark: { readonly slot: Slot; readonly machine: Checkpointed['machine']; readonly rows: Iterable<Row> },
-    tell: (whole: Checkpointed) => void,
+    deliver: (event: Checkpointed) => void,
   ): void {
     const { slot, machine, rows } = mark
     const rest = encodeRows(rows)[Symbol.iterator]()
-    this.#waiting.push({ owner, told: { kind: 'checkpointed', slot, machine, parts: [] }, rest, tell })
+    this.#waiting.push({ owner, event: { kind: 'checkpointed', slot, machine, parts: [] }, rest, deliver })
     this.#loop.wake(this)
   }
 
-  /** The owner has stopped, or goes on from a checkpoint beyond all of its marks. */
+  /** Call this when the owner has stopped or was reset to a later checkpoint. */
   drop(owner: object): void {
     this.#waiting = this.#waiting.filter((snapshot) => snapshot.owner !== owner)
   }
@@ -54,19 +52,18 @@ export class Snapshots implements TurnTaker {
   takeTurn({ nowMs }: Moment): number | undefined {
     const [oldest] = this.#waiting
     if (oldest === undefined) return undefined
-    const { told, rest, tell } = oldest
-    if (told.parts.length === 0 && this.#store.usage().pendingBytes > PENDING_BYTES_MAX)
-      return nowMs + LOOK_AGAIN_MS
+    const { event, rest, deliver } = oldest
+    if (event.parts.length === 0 && this.#store.usage().pendingBytes > PENDING_BYTES_MAX)
+      return nowMs + POLL_MS
     const part = rest.next()
-    if (part.done !== true) told.parts.push(part.value)
+    if (part.done !== true) event.parts.push(part.value)
     else {
       this.#waiting.shift()
-      tell(told)
+      deliver(event)
     }
     if (this.#waiting.length > 0) this.#loop.wake(this)
     return undefined
   }
 
-  /** It has none. */
   offerProposals(): undefined {}
 }

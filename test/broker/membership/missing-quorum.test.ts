@@ -44,11 +44,14 @@ function reasonOf(
   })
 }
 
-const KNOWN = 'The broker has not reached a controller yet. Of the brokers that choose one (1, 2, 3)'
+const KNOWN = 'The broker has not reached a controller yet. Metadata voters (1, 2, 3)'
 
 test('who waits for a controller says whom it does not hear, and how many are needed', () => {
-  assert.equal(reasonOf([]), `${KNOWN}: 2 is not heard, 3 is not heard; a majority is 2. None is chosen.`)
-  assert.equal(reasonOf([[TWO, peer(TWO)]]), `${KNOWN}: 3 is not heard. None is chosen.`)
+  assert.equal(
+    reasonOf([]),
+    `${KNOWN}: 2 is unreachable, 3 is unreachable; a majority is 2. No controller is elected.`,
+  )
+  assert.equal(reasonOf([[TWO, peer(TWO)]]), `${KNOWN}: 3 is unreachable. No controller is elected.`)
 })
 
 test('brokers that are heard and cannot help are told apart', () => {
@@ -59,19 +62,19 @@ test('brokers that are heard and cannot help are told apart', () => {
       [TWO, forgot],
       [THREE, deaf],
     ]),
-    `${KNOWN}: 2 has a disk that forgot, 3 does not hear this one in time; a majority is 2. None is chosen.`,
+    `${KNOWN}: 2 is fenced, 3 misses the heartbeats of this broker; a majority is 2. No controller is elected.`,
   )
   const other = peer(TWO, { store: { storeId: storeOf(9), isFenced: false } })
-  assert.match(reasonOf([[TWO, other]]), /: 2 has another store, 3 is not heard/)
+  assert.match(reasonOf([[TWO, other]]), /: 2 has another store, 3 is unreachable/)
 })
 
-test('where all are heard it says what the choice waits for', () => {
+test('where all are reachable it says what the choice waits for', () => {
   const all = [
     [TWO, peer(TWO)],
     [THREE, peer(THREE)],
   ] as const
-  assert.equal(reasonOf(all), `${KNOWN}: all are heard. None is chosen.`)
-  assert.match(reasonOf(all, { isVoter: false }), /too few have vouched for the disk of this one\.$/)
-  assert.match(reasonOf(all, { leader: TWO }), /Broker 2 was chosen last and has not answered\.$/)
-  assert.match(reasonOf(all, { leader: ONE }), /This broker was chosen last, and is not confirmed\.$/)
+  assert.equal(reasonOf(all), `${KNOWN}: all are reachable. No controller is elected.`)
+  assert.match(reasonOf(all, { isVoter: false }), /too few peers have confirmed the store of this broker\.$/)
+  assert.match(reasonOf(all, { leader: TWO }), /Broker 2 was elected last and has not responded\.$/)
+  assert.match(reasonOf(all, { leader: ONE }), /This broker was elected last, and is not confirmed\.$/)
 })

@@ -40,7 +40,7 @@ test('whoever answers anything else is not taken for dead', async () => {
   const ask = () => Promise.reject(new Error('The broker has another cluster secret.'))
   await assert.rejects(reachableVoters([at(2)], 'c', ask, 0), {
     code: 'would-lose-quorum',
-    message: /^Somebody is alive at 127\.0\.0\.1:2\. .*another cluster secret/,
+    message: /^A process is listening at 127\.0\.0\.1:2\. .*another cluster secret/,
   })
 })
 

@@ -16,7 +16,7 @@ test('a wrong clock is told once, until it is right again', () => {
   const watch = new ClockWatch({
     time,
     clock,
-    partitions: () => [],
+    registry: { partitions: () => [] },
     warn: (sentence) => void warnings.push(sentence),
   })
   watch.start()

@@ -16,7 +16,7 @@ function open() {
       },
     },
     clock,
-    onLook: (isFull) => void looks.push(isFull),
+    fullDisk: { update: (isFull) => void looks.push(isFull) },
     warn: (sentence) => void warnings.push(sentence),
   })
   const pass = async (ms: number) => {

@@ -3,8 +3,8 @@ import { test } from 'node:test'
 import {
   EXCHANGE_MS,
   FULL_EXCHANGE_EVERY,
-  LOOKS_MAX,
-  LOOK_EVERY_MS,
+  RECHECKS_MAX,
+  RECHECK_MS,
 } from '../../../src/partition/hosting/consistency-checks.ts'
 import { DIGEST_POSITIONS_MAX } from '../../../src/types/digest.ts'
 import { brokerId } from '../../../src/types/ids.ts'
@@ -140,7 +140,7 @@ test('a replica whose offsets differ from those of a majority stops its broker, 
     const world = new Compared()
     const held = [1, 2, 3].map((id) => (id === wrong ? at(5, 55, 9) : at(5, 55, 10)))
     world.hold(1, ...held)
-    world.clock.advance(EXCHANGE_MS + LOOK_EVERY_MS * (LOOKS_MAX + 2))
+    world.clock.advance(EXCHANGE_MS + RECHECK_MS * (RECHECKS_MAX + 2))
     for (const { id, failures, errors, digests } of world.brokers) {
       assert.equal(failures.length, id === wrong ? 1 : 0, `Broker ${id}, wrong is ${wrong}.`)
       assert.ok(digests.differenceCount > 0)
@@ -157,7 +157,7 @@ test('where no majority can be asked both that differ stop, within a bounded tim
   const world = new Compared()
   world.down.add(3)
   world.hold(1, at(5, 55, 10), at(5, 55, 9), at(5, 55, 10))
-  world.clock.advance(EXCHANGE_MS + LOOK_EVERY_MS * (LOOKS_MAX + 2))
+  world.clock.advance(EXCHANGE_MS + RECHECK_MS * (RECHECKS_MAX + 2))
   assert.deepEqual(
     world.brokers.map(({ failures }) => failures.length),
     [1, 1, 0],
@@ -168,7 +168,7 @@ test('another value at a slot that is still in memory is noticed by the one that
   const world = new Compared()
   world.chainsInMemory.set(4, 44)
   world.hold(1, at(5), at(4, 99), at(5))
-  world.clock.advance(EXCHANGE_MS + LOOK_EVERY_MS * (LOOKS_MAX + 2))
+  world.clock.advance(EXCHANGE_MS + RECHECK_MS * (RECHECKS_MAX + 2))
   assert.match(world.at(1).errors.join(), /^I4: group 1 at slot 4 is chain 0000002c here and chain 00000063/)
   assert.deepEqual([world.at(1).failures, world.at(3).failures], [[], []])
 })
@@ -181,7 +181,7 @@ test('what is behind is compared at the slot that was told, when it is applied',
   assert.equal(world.at(2).digests.differenceCount, 0)
   world.at(2).reach(1, at(5, 55, 9))
   assert.equal(world.at(2).digests.differenceCount, 1)
-  world.clock.advance(LOOK_EVERY_MS * (LOOKS_MAX + 1))
+  world.clock.advance(RECHECK_MS * (RECHECKS_MAX + 1))
   assert.deepEqual(
     world.brokers.map(({ failures }) => failures.length),
     [0, 1, 0],
@@ -210,7 +210,7 @@ test('a group that is removed is forgotten, also in the middle of a difference',
   world.hold(1, at(5, 55, 10), at(5, 55, 9))
   world.clock.advance(EXCHANGE_MS + 1)
   for (const { groups } of world.brokers) groups.clear()
-  world.clock.advance(LOOK_EVERY_MS * (LOOKS_MAX + 1) + EXCHANGE_MS)
+  world.clock.advance(RECHECK_MS * (RECHECKS_MAX + 1) + EXCHANGE_MS)
   assert.ok(world.brokers.every(({ failures }) => failures.length === 0))
 })
 

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { AHEAD, PLACES_MAX, ReadAhead, type Piece } from '../../../src/partition/log/read-ahead.ts'
+import { AHEAD, POSITIONS_MAX, ReadAhead, type ReadLimits } from '../../../src/partition/log/read-ahead.ts'
 import { groupId } from '../../../src/types/ids.ts'
 import type { CommittedBatch } from '../../../src/types/record.ts'
 
 const [A, B] = [groupId(1), groupId(2)]
 const BATCH_BYTES = 100
-const PIECE: Piece = { recordsMax: 10, bytesMax: 2 * BATCH_BYTES }
+const PIECE: ReadLimits = { recordsMax: 10, bytesMax: 2 * BATCH_BYTES }
 
 function batchesFrom(offset: number, count: number): CommittedBatch[] {
   return Array.from({ length: count }, (_, index) => ({
@@ -23,7 +23,7 @@ function batchesFrom(offset: number, count: number): CommittedBatch[] {
 function open(bytesMax: number) {
   const clock = { nowMs: 1_000 }
   const ahead = new ReadAhead(bytesMax, () => clock.nowMs)
-  const loads: Piece[] = []
+  const loads: ReadLimits[] = []
   const read = async (group: typeof A, offset: number) => {
     const batches = await ahead.read({ group, offset }, PIECE, (piece) => {
       loads.push(piece)
@@ -64,7 +64,7 @@ test('without room nothing is read ahead, until those who left something are gon
 
 test('so many places are remembered', async () => {
   const { loads, read } = open(2 * AHEAD.bytesMax)
-  for (let reader = 0; reader <= PLACES_MAX; reader++) await read(A, reader * 10)
+  for (let reader = 0; reader <= POSITIONS_MAX; reader++) await read(A, reader * 10)
   loads.length = 0
   await read(A, 12)
   await read(A, 2)

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { initialState, type Checkpoint } from '../../../src/paxos/state.ts'
-import { isFull, nextStep, type Holdings, type RetentionStep } from '../../../src/partition/log/retention.ts'
+import { isFull, nextStep, type LogExtent, type RetentionStep } from '../../../src/partition/log/retention.ts'
 import { slot } from '../../../src/types/ids.ts'
 
 const MEBIBYTE = 1024 * 1024
@@ -17,8 +17,8 @@ function at(mebibytes: number, offset = mebibytes): Checkpoint {
 function holding(
   mebibytes: number,
   checkpoints: readonly Checkpoint[],
-  more: Partial<Holdings> = {},
-): Holdings {
+  more: Partial<LogExtent> = {},
+): LogExtent {
   const end = { offset: mebibytes, logBytes: mebibytes * MEBIBYTE }
   return { logStart: EMPTY, checkpoints, end, shownFrom: 0, tableBytes: 0, ...more }
 }
@@ -52,15 +52,15 @@ test('a large table makes marks rarer', () => {
 
 test('the newest checkpoint goes behind which as much stands as is to be kept', () => {
   const rules = { ...KEEP, retentionBytes: 9 * MEBIBYTE }
-  const holdings = holding(12, [at(3), at(6), at(9)])
-  assert.deepEqual(nextStep(rules, holdings, 0, everybody), trimmedTo(3))
+  const extent = holding(12, [at(3), at(6), at(9)])
+  assert.deepEqual(nextStep(rules, extent, 0, everybody), trimmedTo(3))
 })
 
 test('what is too old goes, and a log that grows old is looked at again in time', () => {
   const rules = { ...KEEP, retentionMs: 9_000 }
-  const holdings = holding(6, [at(3), at(6)])
-  assert.deepEqual(nextStep(rules, holdings, 11_999, everybody), { kind: 'rest', againAtMs: 12_000 })
-  assert.deepEqual(nextStep(rules, holdings, 12_000, everybody), trimmedTo(3))
+  const extent = holding(6, [at(3), at(6)])
+  assert.deepEqual(nextStep(rules, extent, 11_999, everybody), { kind: 'rest', againAtMs: 12_000 })
+  assert.deepEqual(nextStep(rules, extent, 12_000, everybody), trimmedTo(3))
   assert.deepEqual(nextStep(rules, holding(7, [at(6)]), 8_999, everybody), {
     kind: 'rest',
     againAtMs: 9_000,
@@ -69,34 +69,34 @@ test('what is too old goes, and a log that grows old is looked at again in time'
 })
 
 test('a log that holds no record has nothing to wait for', () => {
-  const holdings = holding(6, [], { logStart: at(6) })
-  const step = nextStep({ ...KEEP, retentionMs: 9_000 }, holdings, 1e9, everybody)
+  const extent = holding(6, [], { logStart: at(6) })
+  const step = nextStep({ ...KEEP, retentionMs: 9_000 }, extent, 1e9, everybody)
   assert.deepEqual(step, { kind: 'rest', againAtMs: Infinity })
 })
 
 test('what a voter in sync lacks stays until it has it', () => {
   const rules = { ...KEEP, retentionBytes: 9 * MEBIBYTE }
-  const holdings = holding(12, [at(3), at(11)])
+  const extent = holding(12, [at(3), at(11)])
   assert.deepEqual(
-    nextStep(rules, holdings, 5, () => 29),
+    nextStep(rules, extent, 5, () => 29),
     { kind: 'rest', againAtMs: 1_005 },
   )
   assert.deepEqual(
-    nextStep(rules, holdings, 5, () => 30),
+    nextStep(rules, extent, 5, () => 30),
     trimmedTo(3),
   )
 })
 
 test('what an operator trimmed goes up to the newest mark below it', () => {
-  const holdings = holding(12, [at(3), at(6), at(9)], { shownFrom: 8 })
-  assert.deepEqual(nextStep(KEEP, holdings, 0, everybody), trimmedTo(6))
+  const extent = holding(12, [at(3), at(6), at(9)], { shownFrom: 8 })
+  assert.deepEqual(nextStep(KEEP, extent, 0, everybody), trimmedTo(6))
 })
 
 test('a topic that is never cleaned up, or that refuses instead, is not trimmed by size', () => {
-  const holdings = holding(12, [at(3), at(6), at(9)])
+  const extent = holding(12, [at(3), at(6), at(9)])
   for (const change of [{ cleanup: 'none' }, { onFull: 'reject' }] as const) {
     const rules = { ...KEEP, retentionBytes: 9 * MEBIBYTE, ...change }
-    assert.equal(nextStep(rules, holdings, 0, everybody).kind, 'rest')
+    assert.equal(nextStep(rules, extent, 0, everybody).kind, 'rest')
   }
 })
 
