@@ -9,8 +9,9 @@ import { cpuSeconds, pidsOf, residentMiB } from './processes.ts'
 import { benchOptions } from './options.ts'
 
 /**
- * A first baseline of three brokers on this machine, clients included: `npm run bench:baseline [-- --rounds 3]`.
- * Absolute figures of a shared machine mean little; the fsync time beside them says how fast its disk was at that moment.
+ * Measures three brokers and their clients on this machine. Absolute figures from a shared machine mean little, so the
+ * fsync time is printed as a reference.
+ * `npm run bench:baseline [-- --rounds 3]`
  */
 const ROUND_MS = 4_000
 const WARM_UP_MS = 2_000

@@ -11,9 +11,9 @@ import { produceLoad } from './produce-loads.ts'
 import { quantities } from './quantities.ts'
 
 /**
- * How fast does one broker serve what has long left its memory, and what do those who follow the end notice of it? Fills a partition
- * with `--bytes` of records of 1 KiB, then measures for `--seconds` how long a record takes from produce to a subscriber: alone, while
- * `--readers` sessions in their binary form read from the beginning, and alone again.
+ * How fast does a broker serve old records from disk, and how does that affect subscribers at the tail? Fills a
+ * partition with 1 KiB records. Then measures the delivery latency before, while and after `--readers` binary sessions
+ * read from the beginning.
  * `npm run bench:catch-up [-- --bytes 2GiB --readers 2 --seconds 4]`
  */
 const TOPIC = 'catch-up'

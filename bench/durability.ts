@@ -9,9 +9,9 @@ import { launchDev, type DevCluster } from '../test/support/dev-cluster.ts'
 import { benchOptions } from './options.ts'
 
 /**
- * Does an acknowledgement ever precede the fdatasync of a majority? Records are produced one after the other while `strace`
- * watches every broker; between the sending of each record and the system call that writes its 201, at least two of the three
- * brokers must have begun and ended an fdatasync. `npm run bench:durability [-- --records 200]`. Needs strace.
+ * Does an acknowledgement ever precede the fdatasync of a majority? Produces one record at a time under strace. Between
+ * each request and the system call that writes its 201, two of three brokers must run a whole fdatasync.
+ * `npm run bench:durability [-- --records 200]`
  */
 const TOPIC = 'durability'
 const MAJORITY = 2
@@ -64,7 +64,7 @@ async function trace(pid: number, file: string): Promise<ChildProcess> {
     ['-f', '-ttt', '-T', '-s', '24', '-e', calls, '-o', file, '-p', String(pid)],
     { stdio: ['ignore', 'ignore', 'pipe'] },
   )
-  // It says 'attached' on standard error when it watches.
+  // strace prints 'attached' when it is ready.
   await once(tracer.stderr!, 'data')
   return tracer
 }

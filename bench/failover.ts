@@ -11,14 +11,14 @@ import { ledBy } from './metrics.ts'
 import { benchOptions } from './options.ts'
 
 /**
- * The leader of a topic is taken away under load, again and again: how long is nothing acknowledged, and is anything lost,
- * repeated or out of order at the end?
- * `npm run bench:failover [-- --times 20] [--silent] [--led 1000]`: `--silent` stops the process (SIGSTOP) instead of killing it,
- * so that only its silence tells; `--led`: so many partitions at least are led by it.
+ * Kills a topic's leader repeatedly under load. How long do acknowledgements pause, and are records lost, duplicated or
+ * reordered? `--silent` uses SIGSTOP, so that only a timeout detects the failure. `--led` adds that many idle
+ * partitions per broker.
+ * `npm run bench:failover [-- --times 20] [--silent] [--led 1000]`
  */
 const TOPIC = 'failover'
 const BROKERS = 3
-/** By then no partition waits for the broker that fell silent. */
+/** Long enough for all partitions to fail over. */
 const SILENCE_MS = 5_000
 
 interface Scene {
@@ -26,7 +26,7 @@ interface Scene {
   readonly producers: readonly LoadProducer[]
   readonly isSilent: boolean
   readonly partitionCount: number
-  /** The broker that is silent: clients that hold a connection to it see what their own timeout allows, so nobody asks it. */
+  /** The paused broker. Producers avoid it, because they would only measure their own timeout. */
   absent: string | undefined
 }
 
@@ -73,12 +73,12 @@ function startScene(cluster: DevCluster, isSilent: boolean, partitionCount: numb
 
 interface Round {
   readonly gapMs: number
-  /** Partitions that it led, and how long until others led all of them. */
+  /** The number of partitions that the failed broker led. */
   readonly led: number
   readonly allLedMs: number
 }
 
-/** Takes the leader away and waits until it is back and in sync. */
+/** Fails the leader and waits until it is back in sync. */
 async function takeAway(scene: Scene): Promise<Round> {
   const { cluster, producers, isSilent, partitionCount } = scene
   const leader = await busiestLeader(cluster.brokers()[0]!.url, TOPIC)
@@ -86,7 +86,7 @@ async function takeAway(scene: Scene): Promise<Round> {
   const led = await ledBy([cluster.broker(leader)])
   if (isSilent) {
     scene.absent = leader
-    // What was sent to it before is answered first.
+    // Let its pending requests finish.
     await new Promise((resolve) => setTimeout(resolve, 200))
   }
   for (const producer of producers) producer.longestGapMs = 0

@@ -9,7 +9,7 @@ export interface FanOut {
   readonly body: string
 }
 
-/** Produces while many WebSocket subscribers read along; counts frames that arrived, and those that should have. */
+/** Produces while many WebSocket subscribers read. Counts delivered and missing frames. */
 export async function fanOut(work: FanOut): Promise<{ deliveriesPerSecond: number; missing: number }> {
   let delivered = 0
   const sockets = await Promise.all(

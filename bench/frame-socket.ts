@@ -9,10 +9,9 @@ const LAST_FRAME = 0x80
 const MASKED = 0x80
 const LENGTH_IN_16_BITS = 126
 const LENGTH_IN_64_BITS = 127
-/** Not zero, for whoever takes that for no mask has less to do. */
+/** Not zero, because a server can skip unmasking for a zero mask. */
 const MASK = Buffer.from([0x5a, 0xc3, 0x3c, 0xa5])
 
-/** A frame as a client sends it: masked, as a server has to undo it. */
 function clientFrame(opcode: number, payload: Buffer): Buffer {
   const { length } = payload
   const head = Buffer.alloc(length < LENGTH_IN_16_BITS ? 2 : length <= 0xffff ? 4 : 10)
@@ -23,15 +22,12 @@ function clientFrame(opcode: number, payload: Buffer): Buffer {
   return Buffer.concat([head, MASK, payload.map((byte, at) => byte ^ MASK[at % MASK.length]!)])
 }
 
-/** A binary message of a client, to be sent again and again. */
+/** Encodes a binary message, which can be sent repeatedly. */
 export function clientMessage(payload: Buffer): Buffer {
   return clientFrame(BINARY, payload)
 }
 
-/**
- * One WebSocket of a load: it only finds the ends of frames, so that the load costs far less than what it measures. The
- * server's frames are not masked.
- */
+/** A minimal WebSocket client. It only finds frame boundaries, so it costs far less than the server under test. */
 export class FrameSocket {
   readonly #socket: Socket
   readonly #onPayload: (payload: Buffer) => void
@@ -94,7 +90,7 @@ export class FrameSocket {
       resolve()
     }
     let at = 0
-    // What is said to frames that came together leaves together.
+    // Batch the responses to these frames into one write.
     this.#socket.cork()
     for (;;) {
       const frame = frameAt(this.#pending, at)

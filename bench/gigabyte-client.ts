@@ -4,14 +4,14 @@ import { request, type IncomingMessage } from 'node:http'
 import { createInterface } from 'node:readline'
 import { WebSocket } from 'ws'
 
-/** What one way of the bytes came to: a hash over all values in order, and how many there were. */
+/** The result of one transfer. The hash covers all values in order. */
 export interface Passage {
   readonly hash: string
   readonly count: number
   readonly bytes: number
 }
 
-/** A process of its own, so that its memory is that of one way alone: `gigabyte-client.js WAY TOPIC-URL COUNT VALUE-BYTES`. */
+// One process per transfer, to measure its memory. Arguments: METHOD TOPIC-URL COUNT VALUE-BYTES.
 const [way, url = '', countText, bytesText] = process.argv.slice(2)
 const count = Number(countText)
 const valueBytes = Number(bytesText)
@@ -33,7 +33,7 @@ class Tally {
   }
 }
 
-/** Lines go out as fast as the broker takes them, while receipts are read. */
+/** Sends lines as fast as the broker accepts them, and reads receipts concurrently. */
 async function ingest(): Promise<Passage> {
   const sending = request(`${url}/ingest`, {
     method: 'POST',
@@ -53,7 +53,7 @@ async function ingest(): Promise<Passage> {
   return tally.passage()
 }
 
-/** Rejects unless each line has the next offset, and the last line says that this was all. */
+/** Rejects unless the offsets are consecutive and the last line confirms the count. */
 async function readReceipts(sending: ReturnType<typeof request>): Promise<void> {
   const [answer] = (await once(sending, 'response')) as [IncomingMessage]
   let next = 0
@@ -66,7 +66,6 @@ async function readReceipts(sending: ReturnType<typeof request>): Promise<void> 
   throw new Error(`The receipts ended after ${next}.`)
 }
 
-/** Lines of records from any source, until there were all of them. */
 async function readLines(input: NodeJS.ReadableStream): Promise<Passage> {
   const tally = new Tally()
   for await (const line of createInterface({ input })) {
@@ -113,7 +112,7 @@ async function webSocket(): Promise<Passage> {
   return tally.passage()
 }
 
-/** Returns how many bytes of values there were. */
+/** Returns the total size of the frame's values. */
 function addFrame(data: Buffer, tally: Tally): number {
   const begin = 4 + data.readUInt32BE(0)
   const frame = JSON.parse(data.toString('utf8', 4, begin)) as {
@@ -130,7 +129,7 @@ const WAYS: Readonly<Record<string, () => Promise<Passage>>> = {
   ingest,
   stream,
   'ws binary': webSocket,
-  /** What `synod topic export` wrote, on standard input. */
+  /** Reads the output of `synod topic export`. */
   lines: () => readLines(process.stdin),
 }
 

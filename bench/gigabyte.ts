@@ -12,10 +12,9 @@ import { MemoryWatch } from './processes.ts'
 import { quantities } from './quantities.ts'
 
 /**
- * Many bytes in through `ingest` and out through `stream`, a binary session and `synod topic export`, each by a process of its
- * own at one broker of three: `npm run bench:gigabyte [-- --bytes 1GiB --value 16KiB]`. What comes out must be what went in;
- * what a process holds itself must not grow with the number of bytes. LevelDB maps its files, which the system counts as
- * resident while nobody else wants the room; they are shown apart.
+ * Writes much data through `ingest`, and reads it back through `stream`, a binary session and `synod topic export`. The
+ * data must match, and memory must not grow with its size. Files that LevelDB maps are reported separately.
+ * `npm run bench:gigabyte [-- --bytes 1GiB --value 16KiB]`
  */
 const TOPIC = 'bytes'
 const CLIENT = fileURLToPath(new URL('gigabyte-client.js', import.meta.url))
@@ -51,16 +50,16 @@ function start(args: readonly string[]): ChildProcess {
   return spawn(process.execPath, args, { stdio: ['pipe', 'pipe', 'inherit'] })
 }
 
-/** `synod topic export` into the standard input of whoever counts its lines. */
+/** Pipes `synod topic export` into the process that counts its lines. */
 function exporting(url: string, lines: ChildProcess): ChildProcess {
   const source = start([MAIN, 'topic', 'export', TOPIC, '--url', url])
   source.stdout!.pipe(lines.stdin!)
-  // It has all that it was to count, and ends before the last newline has come.
+  // That process may exit before the last newline arrives.
   lines.stdin!.on('error', () => source.stdout!.resume())
   return source
 }
 
-/** Waits for the one line of the client, and tells how fast it was and what memory it took. `source`: whose memory counts. */
+/** Waits for the client, and prints its throughput and memory (that of `source`, if given). */
 async function pass(
   cluster: DevCluster,
   way: string,
@@ -71,7 +70,7 @@ async function pass(
   const brokers = cluster
     .brokers()
     .map(({ id, pid }) => ({ name: `broker ${id}`, watch: new MemoryWatch(pid) }))
-  // A program that has just been started grows by what it loads: its first figure is taken once it is at work.
+  // Take the first sample after the program has loaded its code.
   const watched = setTimeout(() => {
     brokers.push({
       name: source === undefined ? 'client' : 'synod topic export',

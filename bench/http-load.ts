@@ -4,7 +4,7 @@ export interface HttpLoad {
   readonly url: string
   readonly body: Uint8Array
   readonly contentType: string
-  /** Requests under way at any time, one a connection. */
+  /** Concurrent requests, one per connection. */
   readonly inFlight: number
   readonly durationMs: number
 }
@@ -15,13 +15,13 @@ export interface HttpLoadResult {
   readonly perSecond: number
   readonly p50Ms: number
   readonly p99Ms: number
-  /** The longest time in which no answer came. */
+  /** The longest gap between responses. */
   readonly longestSilenceMs: number
 }
 
 /**
- * As many POSTs as a server takes, closed loop. It writes prepared bytes to plain sockets and only finds the end of each
- * answer, so that the load costs far less than what it measures.
+ * POSTs in a closed loop. It writes prepared bytes to plain sockets and barely parses the responses, so it costs far
+ * less than the server under test.
  */
 export async function httpLoad(load: HttpLoad): Promise<HttpLoadResult> {
   const { hostname, port } = new URL(load.url)
@@ -53,7 +53,6 @@ export async function httpLoad(load: HttpLoad): Promise<HttpLoadResult> {
   }
 }
 
-/** A whole POST. */
 export function requestBytes({
   url,
   body,
@@ -64,7 +63,6 @@ export function requestBytes({
   return Buffer.concat([Buffer.from(head), body])
 }
 
-/** Value below which the share `q` of the sorted values lies. */
 export function quantile(sorted: readonly number[], q: number): number {
   return sorted[Math.min(sorted.length - 1, Math.floor(q * sorted.length))] ?? NaN
 }
@@ -107,7 +105,7 @@ function endWithTimer(socket: Socket, atMs: number): void {
   socket.on('close', () => clearTimeout(timer))
 }
 
-/** The first answer, if all of it is there. */
+/** Parses the first response, if it is complete. */
 export function completeAnswer(bytes: Buffer): { status: number; byteLength: number } | undefined {
   const headEnd = bytes.indexOf('\r\n\r\n')
   if (headEnd < 0) return undefined

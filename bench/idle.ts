@@ -8,8 +8,8 @@ import { benchOptions } from './options.ts'
 import { ledBy, metric } from './metrics.ts'
 
 /**
- * What many idle topics cost: time to create them, then memory, CPU and messages between brokers while nothing happens; with
- * more brokers, what many of them on one machine cost. `npm run bench:idle [-- --topics 1000 --brokers 3]`.
+ * Measures the cost of many idle topics or brokers: creation time, memory, CPU, and messages between brokers.
+ * `npm run bench:idle [-- --topics 1000 --brokers 3]`
  */
 const CREATING_AT_ONCE = 16
 const QUIET_MS = 15_000

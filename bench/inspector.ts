@@ -23,7 +23,7 @@ export class Inspector {
       `${process.env['NODE_OPTIONS'] ?? ''} --import=data:text/javascript,${encodeURIComponent(hook)}`
   }
 
-  /** Opens the inspector of a process that this bench has started: on its default port, which must be free. */
+  /** Opens the inspector of a child process on the default port, which must be free. */
   static async open(pid: number): Promise<Inspector> {
     process.kill(pid, 'SIGUSR1')
     for (let tries = 1; ; tries++) {

@@ -8,8 +8,8 @@ import { launchDev } from '../test/support/dev-cluster.ts'
 import { benchOptions } from './options.ts'
 
 /**
- * All brokers are killed at once (kill -9) under load and started again, several times; at the end each broker must serve
- * everything that was acknowledged. `npm run bench:kill-all [-- --times 10]`.
+ * Repeatedly kills all brokers at once under load. At the end, each must serve every acknowledged record.
+ * `npm run bench:kill-all [-- --times 10]`
  */
 const TOPIC = 'kill-all'
 const PARTITIONS = 3

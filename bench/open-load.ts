@@ -6,17 +6,17 @@ export interface OpenLoad {
   readonly url: string
   readonly body: Uint8Array
   readonly contentType: string
-  /** Requests that begin each second, whatever becomes of those before. */
+  /** The request rate, regardless of responses. */
   readonly perSecond: number
-  /** Opened before; a request that finds all of them waiting is not sent. */
+  /** Opened in advance. A request is skipped if all of them are busy. */
   readonly connections: number
   readonly seconds: number
 }
 
-/** What became of requests that were answered alike. Times run from the moment at which the request was due. */
+/** The responses with one status. Latency is measured from the time at which a request was due. */
 export interface Answered {
   readonly count: number
-  /** Of these, those that came while requests were still offered. */
+  /** Responses that arrived while the load was still running. */
   readonly inTimeCount: number
   readonly p50Ms: number
   readonly p99Ms: number
@@ -29,7 +29,7 @@ export interface OpenLoadResult {
   readonly brokenCount: number
   readonly notSentCount: number
   readonly connectionCount: number
-  /** 503 answers that said nothing of when to come again. */
+  /** Counts only responses with status 503. */
   readonly withoutRetryAfter: number
 }
 
@@ -37,7 +37,7 @@ const TICK_MS = 2
 const OPENING_AT_ONCE = 50
 const OVERLOADED = 503
 
-/** POSTs at a fixed rate: what a service meets whose users do not wait for each other. */
+/** POSTs at a fixed rate (open loop), like many independent users. */
 export class OpenLoadRun {
   readonly #load: OpenLoad
   readonly #request: Buffer
@@ -56,7 +56,7 @@ export class OpenLoadRun {
     this.#request = requestBytes(load)
   }
 
-  /** Ends when the last request that began has its answer, or 30 s later. */
+  /** Waits up to 30 s for the last responses. */
   async run(): Promise<OpenLoadResult> {
     const { perSecond, seconds } = this.#load
     await this.#openAll()
@@ -85,20 +85,20 @@ export class OpenLoadRun {
   }
 
   #begin(dueMs: number): void {
-    // The one that rested longest: a server ends connections on which nothing ever comes.
+    // Rotate the connections, so that the server does not close any as idle.
     const client = this.#idle.shift()
     if (client === undefined) this.#notSent++
     else client.send(this.#request, dueMs)
   }
 
-  /** Few at a time: what is asked is what becomes of requests. */
+  /** Connects in small groups, because the accept queue is not under test. */
   async #openAll(): Promise<void> {
     while (this.#clients.size < this.#load.connections) {
       await Promise.all(Array.from({ length: OPENING_AT_ONCE }, () => once(this.#open().socket, 'connect')))
     }
   }
 
-  /** Idle from now on, also while it is being opened. */
+  /** The client counts as idle even before it is connected. */
   #open(): Client {
     this.#opened++
     const { hostname, port } = new URL(this.#load.url)
@@ -151,7 +151,7 @@ export class Client {
       events.answered(answer.status, tookMs, /^retry-after: \d/im.test(head), isLast)
       if (isLast) socket.destroy()
     })
-    // Told by 'close' as well.
+    // Handled by 'close'.
     socket.on('error', () => undefined)
     socket.on('close', () => events.gone(this.#dueMs !== undefined))
   }

@@ -1,12 +1,12 @@
 import { parseArgs } from 'node:util'
 
-/** What the command line says: whole numbers from 1 on as `--times 20`, and switches as `--silent`. */
+/** Command line options: positive integers (`--times 20`) and switches (`--silent`). */
 export interface BenchOptions<Counts extends string, Switches extends string> {
   readonly counts: Readonly<Record<Counts, number>>
   readonly switches: Readonly<Record<Switches, boolean>>
 }
 
-/** Reads the options; others, and values that are no number, end the program with one sentence. */
+/** Exits with a message if an option is unknown or invalid. */
 export function benchOptions<Counts extends string, Switches extends string = never>(
   usual: Readonly<Record<Counts, number>>,
   switchNames: readonly Switches[] = [],

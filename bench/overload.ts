@@ -11,9 +11,8 @@ import { MemoryWatch } from './processes.ts'
 import { produceLoad } from './produce-loads.ts'
 
 /**
- * What becomes of more than a broker can store? Finds how much it takes (`--in-flight` requests of `--records` of 1 KiB, closed
- * loop), then offers `--times` as much at a fixed rate for `--seconds`, from clients that wait for nothing; and again the first
- * load, to see that nothing is left of it. The load takes processor time from the brokers of this machine.
+ * How does a broker behave under overload? Measures its peak in a closed loop, offers `--times` that rate in an open
+ * loop, then measures the peak again to see that it recovers. The load generator shares the CPU with the brokers.
  * `npm run bench:overload [-- --times 3 --records 100 --in-flight 16 --seconds 10 --connections 2000]`
  */
 const WARM_UP_MS = 6_000
@@ -56,7 +55,7 @@ async function main(): Promise<void> {
   }
 }
 
-/** The leader of a new topic, once it is the preferred one, which it then stays. */
+/** Creates the topic and waits for its preferred leader, so that leadership does not move during the run. */
 async function leaderOf(cluster: DevCluster): Promise<{ readonly url: string; readonly pid: number }> {
   const any = cluster.brokers()[0]!.url
   await call(any, `/v1/topics/${TOPIC}`, json('PUT', { partitions: 1 }))

@@ -4,7 +4,7 @@ import { eventually } from '../test/support/eventually.ts'
 
 const VALUE_BYTES = 1_000
 
-/** Different values, so that each is known again. */
+/** Fills each partition with unique values. */
 export async function fill(
   url: string,
   of: { readonly topic: string; readonly partitionCount: number; readonly kilobytes: number },
@@ -29,7 +29,7 @@ export async function fill(
   }
 }
 
-/** Runs one phase, and says how long it took and what the producers noticed. */
+/** Runs one phase, and prints its duration and its effect on the producers. */
 export async function phase(
   producers: readonly LoadProducer[],
   name: string,

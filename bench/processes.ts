@@ -13,12 +13,11 @@ export function cpuSeconds(pids: readonly number[]): number {
   }, 0)
 }
 
-/** Resident memory of processes. */
 export function residentMiB(pids: readonly number[]): number {
   return pids.reduce((sum, pid) => sum + (Number(processStat(pid)[21]) * 4096) / 2 ** 20, 0)
 }
 
-/** Memory of processes that is no file's. */
+/** Resident memory, excluding mapped files. */
 export function ownMiB(pids: readonly number[]): number {
   return pids.reduce((sum, pid) => sum + memoryOf(pid).own / 2 ** 20, 0)
 }
@@ -28,7 +27,7 @@ function processStat(pid: number): readonly string[] {
   return text.slice(text.lastIndexOf(')') + 2).split(' ')
 }
 
-/** What a process holds itself, and what the system keeps in memory of files that it has mapped, and drops when it likes. */
+/** Resident bytes: anonymous memory, and mapped files, which the kernel can drop at any time. */
 export function memoryOf(pid: number): { readonly own: number; readonly mapped: number } {
   const text = readFileSync(`/proc/${pid}/status`, 'utf8')
   const bytes = (name: string): number =>
@@ -36,7 +35,7 @@ export function memoryOf(pid: number): { readonly own: number; readonly mapped: 
   return { own: bytes('RssAnon'), mapped: bytes('RssFile') }
 }
 
-/** The memory of a process over time, looked at four times a second until it ends or the watch is stopped. */
+/** Samples the memory of a process four times per second. */
 export class MemoryWatch {
   readonly #samples: ReturnType<typeof memoryOf>[] = []
   readonly #timer: NodeJS.Timeout
@@ -46,7 +45,7 @@ export class MemoryWatch {
     this.#timer = setInterval(() => {
       try {
         const sample = memoryOf(pid)
-        // A process that has ended and was not waited for yet has no memory.
+        // A zombie process reports no memory.
         if (!Number.isNaN(sample.own)) this.#samples.push(sample)
       } catch {
         clearInterval(this.#timer)
@@ -54,7 +53,7 @@ export class MemoryWatch {
     }, 250)
   }
 
-  /** Of bytes that the process holds itself: how it began, how it ended, and the most there was; and of files at most. */
+  /** Returns the first, last and peak anonymous bytes, and the peak of mapped bytes. */
   stop(): { readonly first: number; readonly last: number; readonly most: number; readonly mapped: number } {
     clearInterval(this.#timer)
     const own = this.#samples.map((sample) => sample.own)

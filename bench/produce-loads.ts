@@ -1,6 +1,6 @@
 const TEXT = 'x'.repeat(1024)
 
-/** What a produce of so many records of 1 KiB is made of: alone the body is the value, together they are a batch of JSON. */
+/** A produce request with 1 KiB records: a raw body for one record, a JSON batch for more. */
 export function produceLoad(
   topicUrl: string,
   records: number,

@@ -9,9 +9,8 @@ import { benchOptions } from './options.ts'
 import { cpuSeconds } from './processes.ts'
 
 /**
- * Where does the processor time of the leader go? Three brokers under W1 (`--in-flight`, `--records` of 1 KiB a request, a topic of
- * `--partitions`), the main thread of the one that is asked sampled for `--seconds`. Prints what each part of the source took, and writes `bench/results/leader.cpuprofile`:
- * as a flame graph in the browser's developer tools (Performance, load profile) or https://www.speedscope.app.
+ * Profiles the leader's main thread under W1. Prints CPU time by folder and function, and writes
+ * `bench/results/leader.cpuprofile` for the browser's developer tools or https://www.speedscope.app.
  * `npm run bench:profile [-- --seconds 5 --records 1 --in-flight 64 --partitions 1]`
  */
 const WARM_UP_SECONDS = 3
@@ -64,7 +63,7 @@ async function main(): Promise<void> {
   }
 }
 
-/** Microseconds a record by the part of the source that ran, or that called what ran; by what ran itself outside of it. */
+/** Prints microseconds per record. Each sample is attributed to its innermost frame in `src`, if it has one. */
 function report({ nodes, samples, timeDeltas }: Profile, records: number): void {
   const frames = new Map(nodes.map(({ id, callFrame }) => [id, callFrame]))
   const callers = new Map(nodes.flatMap(({ id, children }) => (children ?? []).map((child) => [child, id])))

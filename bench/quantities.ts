@@ -2,7 +2,7 @@ import { parseArgs } from 'node:util'
 
 const UNITS: Readonly<Record<string, number>> = { '': 1, KiB: 2 ** 10, MiB: 2 ** 20, GiB: 2 ** 30 }
 
-/** Options that are quantities above 0, as `--sockets 10000`, `--share 0.1` and `--bytes 1GiB`; others end the program. */
+/** Parses positive quantities such as `--share 0.1` and `--bytes 1GiB`. Exits with a message on any other option. */
 export function quantities<Names extends string>(
   usual: Readonly<Record<Names, string>>,
 ): Readonly<Record<Names, number>> {

@@ -9,9 +9,9 @@ import { benchOptions } from './options.ts'
 import { acknowledged, fill, phase } from './partition-load.ts'
 
 /**
- * A broker of three loses its disk under load and comes back with an empty one: how long until it votes in all partitions again,
- * how much load is kept meanwhile, and is anything lost? The time has in it the five seconds after which `synod dev` starts a
- * broker again. `npm run bench:replace-store [-- --partitions 100] [--kilobytes 100]`: so much is in each partition before.
+ * One of three brokers loses its disk under load. How long until it votes in all partitions again, what is the
+ * throughput meanwhile, and is anything lost? The time includes the 5 s restart delay of `synod dev`.
+ * `npm run bench:replace-store [-- --partitions 100] [--kilobytes 100]` (initial data per partition)
  */
 const TOPIC = 'replace'
 const LOST = '3'
@@ -39,7 +39,7 @@ async function main(): Promise<void> {
   }
 }
 
-/** Until the operation that gives the new store its votes has come to its end. */
+/** Wipes the broker and waits until its store is replaced. */
 async function replace(cluster: DevCluster): Promise<void> {
   cluster.kill(LOST)
   await rm(join(cluster.folder, `broker-${LOST}`), { recursive: true, force: true, maxRetries: 10 })

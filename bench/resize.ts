@@ -10,12 +10,12 @@ import { benchOptions } from './options.ts'
 import { acknowledged, fill, phase } from './partition-load.ts'
 
 /**
- * A cluster of three grows to five, all partitions move so that the new brokers carry their share, and it shrinks to three
- * again, under load: how long does it take, how much load is kept meanwhile, and is anything lost, repeated or out of order?
- * `npm run bench:resize [-- --partitions 200] [--kilobytes 100]`: so much is in each partition before.
+ * Grows a cluster from three to five brokers, rebalances all partitions and shrinks it again, under load. How long does
+ * that take, what is the throughput meanwhile, and are records lost, duplicated or reordered?
+ * `npm run bench:resize [-- --partitions 200] [--kilobytes 100]` (initial data per partition)
  */
 const TOPIC = 'resize'
-/** Moves asked for at a time. */
+/** Concurrent moves. */
 const MOVES_MAX = 32
 const QUIET_MS = 5_000
 
@@ -50,7 +50,7 @@ async function main(): Promise<void> {
   }
 }
 
-/** Each partition keeps one of its replicas and gets two others in turn, so that all five carry the same. */
+/** Spreads the replicas evenly over all five brokers. */
 async function moveAll(scene: Scene): Promise<void> {
   const { cluster, partitionCount } = scene
   const { url } = cluster.broker('1')

@@ -12,20 +12,18 @@ import { produceLoad } from './produce-loads.ts'
 import { quantities } from './quantities.ts'
 
 /**
- * Does what is retained slow down what comes? Fills a topic of `--partitions` up to `--bytes`, in `--steps`, and measures W1
- * (records of 1 KiB, 64 in flight) on the empty topic and after each step; the longest time without an answer; what the brokers
- * had written to their disks for each byte of a value that they hold; the same while all of it is trimmed and leaves the disks; and
- * how long all take to start again.
+ * Does retained data slow down new writes? Fills a topic in steps. After each, reports W1, the longest gap between
+ * responses, and write amplification. Then measures W1 while everything is trimmed, and the time to restart.
  * `npm run bench:retained [-- --bytes 10GiB --partitions 6 --steps 10]`
  */
 const TOPIC = 'retained'
 const FILL = { records: 100, inFlight: 16, durationMs: 2_000 }
 const W1 = { records: 1, inFlight: 64, durationMs: 5_000 }
-/** Node's engine compiles for so long what is hot. */
+/** V8 needs this long to optimize hot code. */
 const WARM_UP_MS = 25_000
 const VALUE_BYTES = 1024
 const GIB = 2 ** 30
-/** Of the bytes on disk: what W1 adds in the meantime, and garbage that is not worth its collection. */
+/** The share of disk space that may remain after the trim: new W1 records, and garbage not worth collecting. */
 const FREED_LEAVES = 0.15
 const FREEING_MS_MAX = 300_000
 
@@ -75,7 +73,7 @@ async function main(): Promise<void> {
   }
 }
 
-/** Lets all records go, and measures W1 until nearly all of their space is back. */
+/** Trims all records, and measures W1 until nearly all their space is freed. */
 async function trimAll(
   cluster: DevCluster,
   folder: string,
@@ -104,7 +102,7 @@ async function trimAll(
   )
 }
 
-/** Records a second. */
+/** Returns records per second. */
 async function produce(
   cluster: DevCluster,
   load: { readonly records: number; readonly inFlight: number; readonly durationMs: number },

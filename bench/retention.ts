@@ -9,8 +9,8 @@ import { produceLoad } from './produce-loads.ts'
 import { quantities } from './quantities.ts'
 
 /**
- * Does retention keep the disks small while a topic is written as fast as it can be? Batches of 100 records of 1 KiB, 16 in
- * flight; every 10 s the bytes of all three brokers, and the longest time without an answer.
+ * Does retention bound disk usage under full load? Produces batches of 100 records of 1 KiB, 16 in flight. Every 10 s,
+ * prints the disk usage of all three brokers and the longest gap between responses.
  * `npm run bench:retention [-- --partitions 6 --retained 64MiB --seconds 120]`
  */
 const TOPIC = 'retention'

@@ -8,8 +8,9 @@ import { quantile } from './http-load.ts'
 import { benchOptions } from './options.ts'
 
 /**
- * Each broker is stopped gently and started again under load, again and again: does a request to a live broker fail, and how
- * long does the slowest one take? Producers do not retry. `npm run bench:rolling-restart [-- --rounds 3]`.
+ * Restarts each broker gracefully under load. Does a request to a live broker fail, and how long does the slowest one
+ * take? Producers do not retry.
+ * `npm run bench:rolling-restart [-- --rounds 3]`
  */
 const TOPIC = 'rolling'
 const PARTITIONS = 6
@@ -48,7 +49,7 @@ async function restartOne(cluster: DevCluster, load: Load, id: string): Promise<
   const before = load.latenciesMs.length
   const failed = load.failures.length
   load.stopping = id
-  // What was sent to it before is answered first.
+  // Let its pending requests finish.
   await new Promise((resolve) => setTimeout(resolve, 500))
   await restartGently(cluster, id, TOPIC)
   load.stopping = undefined

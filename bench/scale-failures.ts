@@ -15,18 +15,18 @@ import { VirtualCluster } from '../test/paxos/virtual-cluster.ts'
 
 const REPLICATION_FACTOR = 3
 const RECORD_BYTES = 1_024
-/** Until two live replicas that hear each other have agreed on a leader and have nothing left to say. */
+/** Long enough for two replicas to elect a leader and become idle. */
 const TAKEOVER_MS = 2_000
 
 export interface TakeoverFigures {
-  /** Between the two replicas that are left, both ways. */
+  /** Between the two surviving replicas, in both directions. */
   readonly messageCount: number
-  /** As frames of the lanes. */
+  /** Including frame headers. */
   readonly bytes: number
   readonly persistCount: number
 }
 
-/** What one group of three exchanges when its leader dies; one that is left lacks the last `lackedCount` entries of 1 KiB. */
+/** The cost of a failover in a group of three, if one survivor lacks the last `lackedCount` entries of 1 KiB. */
 export function takeoverFigures(lackedCount: number): TakeoverFigures {
   const cluster = new VirtualCluster({ size: REPLICATION_FACTOR })
   cluster.link()
@@ -58,7 +58,7 @@ export function takeoverFigures(lackedCount: number): TakeoverFigures {
 
 export interface DepartureFigures {
   readonly moveCount: number
-  /** Brokers that get something to copy, and the most that one of them gets. */
+  /** How many brokers receive replicas, and the most that one of them receives. */
   readonly takerCount: number
   readonly takenMax: number
   readonly replicasMin: number
@@ -67,7 +67,7 @@ export interface DepartureFigures {
   readonly commandCount: number
 }
 
-/** What the real plan makes of the departure of one broker from a fresh cluster, `CHANGES_MAX` partitions at a time. */
+/** Runs the real planner to drain one broker of a new cluster, `CHANGES_MAX` partitions at a time. */
 export function departureFigures(
   brokerCount: number,
   domainCount: number,

@@ -16,13 +16,13 @@ export interface PlacementFigures {
   readonly replicasMax: number
   readonly leadersMin: number
   readonly leadersMax: number
-  /** Brokers that are second in the partitions of one dead leader, the fewest over all leaders. */
+  /** The fewest brokers that share the leaderships of any one failed broker. */
   readonly heirsMin: number
-  /** Partitions that one of those takes over, the most over all leaders. */
+  /** The most leaderships that one broker takes over from any one failed broker. */
   readonly inheritedMax: number
 }
 
-/** What the real placement makes of a fresh cluster with `brokerCount` brokers in `domainCount` failure domains. */
+/** Runs the real placement for a new cluster. */
 export function placementFigures(
   brokerCount: number,
   domainCount: number,
@@ -56,13 +56,13 @@ export function placementFigures(
 }
 
 export interface HeartbeatFigures {
-  /** One heartbeat's payload by the real codec, without the frame around it and what HTTP and TCP add. */
+  /** The encoded size of a heartbeat, without frame, HTTP and TCP overhead. */
   readonly payloadBytes: number
   readonly clusterMessagesPerSecond: number
   readonly brokerBytesPerSecond: number
 }
 
-/** Every broker tells every other one each 100 ms, and names in it all that it hears. */
+/** Every 100 ms, each broker sends each peer a heartbeat that lists all its live peers. */
 export function heartbeatFigures(brokerCount: number): HeartbeatFigures {
   const payloadBytes = encodedHeartbeat(brokerCount).length
   const peers = brokerCount - 1
@@ -73,7 +73,7 @@ export function heartbeatFigures(brokerCount: number): HeartbeatFigures {
   }
 }
 
-/** A full heartbeat as in a cluster of `brokerCount` that has run long. */
+/** A heartbeat of maximum size, as in a long-running cluster. */
 export function encodedHeartbeat(brokerCount: number): Buffer {
   const bootId = 'b'.repeat(UUID_LENGTH)
   const storeId = 'a'.repeat(32) as StoreId

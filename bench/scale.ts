@@ -3,7 +3,7 @@ import { decodeHeartbeat } from '../src/transport/codec/heartbeat-codec.ts'
 import { departureFigures, takeoverFigures } from './scale-failures.ts'
 import { encodedHeartbeat, heartbeatFigures, placementFigures } from './scale-figures.ts'
 
-/** Prints the tables of docs/scale.md. The counts are the same in every run; the CPU figures are of this machine. */
+/** Prints the tables of docs/scale.md. The counts are deterministic; the CPU figures depend on the machine. */
 
 const ROUNDS = 2_000
 
@@ -14,7 +14,7 @@ function cpuMs(work: () => void): number {
   return (user + system) / 1_000
 }
 
-/** The first call warms up the machine's compiler, and is not counted. */
+/** The first call warms up the JIT compiler and is not measured. */
 function codecRounds(brokers: number): void {
   for (let round = 0; round < ROUNDS; round++) decodeHeartbeat(new ByteReader(encodedHeartbeat(brokers)))
 }

@@ -1,6 +1,6 @@
 import { DELAY_BUCKETS, SubscriberSocket } from './subscriber-sockets.ts'
 
-/** What the bench asks of a process that holds subscribers. Each is answered with the report of that moment. */
+/** A command for a subscriber process. The response is always a `Report`. */
 export type Order =
   | {
       readonly do: 'open'
@@ -9,16 +9,16 @@ export type Order =
       readonly isReading: boolean
       readonly localAddress: string
     }
-  /** Those that did not read do so from now on. */
+  /** Resumes the idlers, which are the subscribers that do not read. */
   | { readonly do: 'read-all' }
-  /** Ends those that did not read in the beginning. */
+  /** Closes the idlers. */
   | { readonly do: 'end-idle' }
   | { readonly do: 'look' }
-  /** As a look, and begins to count delays anew. */
+  /** Like `look`, but also resets the delay histogram. */
   | { readonly do: 'report' }
 
 export interface Report {
-  /** Of readers alone: how many values came so many tenths of a millisecond after they were sent; pairs. */
+  /** The readers' delay histogram, as pairs of tenths of a millisecond and count. */
   readonly delays: readonly (readonly [number, number])[]
   readonly readers: Group
   readonly idlers: Group
@@ -27,10 +27,9 @@ export interface Report {
 interface Group {
   readonly count: number
   readonly closedCount: number
-  /** Close codes that were said, of those that were closed. */
   readonly closeCodes: readonly number[]
   readonly faultCount: number
-  /** The lowest and highest number that comes next, among those that are open. */
+  /** The range of the next expected value number over all open sockets. */
   readonly nextLeast: number
   readonly nextMost: number
 }

@@ -1,19 +1,19 @@
 import { FrameSocket } from './frame-socket.ts'
 
-/** Delays in tenths of a millisecond; what takes longer than ten seconds counts as ten. */
+/** One bucket per tenth of a millisecond, capped at ten seconds. */
 export const DELAY_BUCKETS = 100_000
 
-/** What a value begins with: its number, and when it was sent by the clock of this machine in milliseconds. */
+/** A value that starts with its number and its send time in epoch milliseconds. */
 export function numberedValue(number: number, bytes: number): string {
   return `${number} ${(performance.timeOrigin + performance.now()).toFixed(1)} `.padEnd(bytes, 'x')
 }
 
-/** One subscriber that reads how each value begins. */
+/** A subscriber that checks the order and delay of numbered values. */
 export class SubscriberSocket extends FrameSocket {
   readonly #delays: () => Uint32Array
   /** The number of the next value, undefined before the first. */
   next: number | undefined
-  /** Values that were left out or came twice. */
+  /** Gaps and duplicates. */
   faultCount = 0
 
   constructor(url: string, localAddress: string, delays: () => Uint32Array) {

@@ -13,13 +13,10 @@ import type { Order, Report } from './subscriber-process.ts'
 import { numberedValue } from './subscriber-sockets.ts'
 
 /**
- * Many WebSocket subscribers on one broker of three, some of which do not read:
- * `npm run bench:subscribers [-- --sockets 10000 --not-reading 0.1 --per-second 5 --seconds 50]`.
- *
- * Four times so many seconds: without those that do not read, with them, without, with. They begin at the earliest record of
- * a backlog, so that each has more to get than it takes; at the end of their turn they read again. A turn of more than
- * 40 s lets the broker cut off those of which nothing is heard. Delays run from the sending of a produce to the arrival of its
- * frame, on one clock. Memory is what the broker holds itself, without the files that it has mapped.
+ * Runs many WebSocket subscribers on one of three brokers. Four phases alternate without and with idlers: subscribers
+ * that start at a backlog and do not read until the phase ends. In phases longer than 40 s, the broker may disconnect
+ * them. Delays run from produce to arrival. Memory excludes mapped files.
+ * `npm run bench:subscribers [-- --sockets 10000 --not-reading 0.1 --per-second 5 --seconds 50]`
  */
 const PROCESSES = 4
 const VALUE_BYTES = 256
@@ -133,7 +130,7 @@ async function takeTurn(scene: Scene, isWithIdlers: boolean): Promise<void> {
   if (isWithIdlers) await tellOfIdlers(scene)
 }
 
-/** What became of those that did not read: whoever is still there reads all it has missed, the others were cut off. */
+/** Resumes the idlers. Each must either catch up or have been disconnected. */
 async function tellOfIdlers(scene: Scene): Promise<void> {
   const cutOffBefore = sum(await all(scene, { do: 'report' }), ({ idlers }) => idlers.closedCount)
   await all(scene, { do: 'read-all' })
@@ -151,7 +148,7 @@ async function tellOfIdlers(scene: Scene): Promise<void> {
     `   they read again: ${scene.idleCount - closed} went on and ${isAll ? 'got everything' : 'did NOT get everything'}, ` +
       `${closed} had been cut off${codes.length > 0 ? ` (close codes ${codes.join()})` : ''}, ${faults} gaps or repetitions`,
   )
-  // Whoever was cut off is noticed when the bytes that waited before the end are read.
+  // An idler notices its disconnection only after it has read its buffered bytes.
   if (!isAll || faults > 0 || closed < cutOffBefore) process.exitCode = 1
   await all(scene, { do: 'end-idle' })
 }

@@ -1,7 +1,7 @@
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 
-/** Files with the bodies of requests, made once each; wrk reads them. */
+/** Files with request bodies for wrk. Each is written once. */
 export class Bodies {
   readonly #folder: string
   readonly #made = new Map<string, Promise<string>>()
@@ -10,7 +10,7 @@ export class Bodies {
     this.#folder = folder
   }
 
-  /** The path of a file with what `make` returns. */
+  /** Returns the path of a file with the result of `make`. */
   file(name: string, make: () => string): Promise<string> {
     const path = join(this.#folder, name)
     const made = this.#made.get(name) ?? writeFile(path, make()).then(() => path)

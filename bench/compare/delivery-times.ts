@@ -5,8 +5,8 @@ import { Client } from '../open-load.ts'
 import type { LoadResult, Work } from './system.ts'
 
 /**
- * One produce after the other; latencies run from its sending to its arrival in a WebSocket. Prepared bytes go over a plain socket:
- * an HTTP client in Node would take longer than what is measured.
+ * Produces one record at a time and measures until it arrives on a WebSocket. Uses a plain socket, because Node's HTTP
+ * client would dominate the result.
  */
 export async function deliveryTimes(
   topicUrl: string,

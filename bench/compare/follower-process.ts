@@ -1,7 +1,6 @@
 /**
- * Reads along with many WebSockets: URL COUNT [TOPIC BYTES [FROM]]. With a topic they are sessions in their binary form, which take
- * frames of many records of so many bytes each, from the latest on unless told otherwise. Says a line of JSON when all are open, and for each line of its input what all of them have
- * got so far.
+ * Runs many subscribers. Arguments: URL COUNT [TOPIC BYTES [FROM]]. With a topic, they are binary sessions, and BYTES
+ * is the record size. Prints the number of deliveries as JSON once all are open, and again for each line of input.
  */
 import { createInterface } from 'node:readline'
 import { FrameSocket } from '../frame-socket.ts'

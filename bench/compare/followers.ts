@@ -2,11 +2,11 @@ import { createInterface } from 'node:readline'
 import { converse } from './programs.ts'
 import type { Followers, LoadResult, Reading, System, Work } from './system.ts'
 
-/** All is delivered when nothing came for so long. */
+/** Delivery counts as complete after this long without a record. */
 const SILENCE_MS = 500
 const LOOK_EACH_MS = 50
 
-/** A program that says a line of JSON when its subscribers read along, and one for each line that it is sent. */
+/** Starts a program that follows the protocol of `follower-process.ts`. */
 export async function startFollowers(program: string, args: readonly string[]): Promise<Followers> {
   const { child, stop } = converse(program, args)
   const lines = createInterface(child.stdout)[Symbol.asyncIterator]()
@@ -30,7 +30,7 @@ export interface Delivered {
   readonly seconds: number
 }
 
-/** Produces while many read along, until all have what was acknowledged and nothing more comes. */
+/** Produces while many subscribers read, then waits until the deliveries end. */
 export async function deliverTo(
   reading: Omit<Reading, 'bytes'>,
   system: Required<Pick<System, 'follow' | 'load'>>,

@@ -22,8 +22,8 @@ const PEERS: Readonly<Record<string, (folder: string, bodies: Bodies) => Promise
 const USAGE = `npm run bench -- [${WORKLOADS.map(({ name }) => name).join(' ')}] [--peers nats,etcd] [--rounds 3] [--seconds 4] [--syncs]
 Synod, its ceiling and its peers on this machine, in turn, under the same work. bench/README.md says what to distrust.`
 /**
- * A system warms up in runs of so many seconds until two in a row are no faster than the fastest before: Node's engine compiles for
- * about twenty seconds what is hot, and what has been running longer would else be held against what has not.
+ * Warm-up runs repeat until two in a row set no new record. V8 needs about 20 s to optimize hot code, and comparing a
+ * warm system with a cold one would be unfair.
  */
 const WARM_UP_SECONDS = 4
 const WARM_UP_RUNS_MAX = 10
@@ -33,7 +33,7 @@ interface Wish {
   readonly peers: readonly string[]
   readonly rounds: number
   readonly seconds: number
-  /** Count what is synced, too. */
+  /** Also count file syncs. */
   readonly syncs: boolean
 }
 
@@ -98,7 +98,7 @@ function readWish(): Wish | undefined {
   return isKnown && isCounted ? { workloads, peers, rounds, seconds, syncs: values.syncs } : undefined
 }
 
-/** Every system has its turn in every round, so that none has the machine's good minutes for itself. */
+/** Systems alternate within each round, so that changes in the machine's load affect all of them. */
 async function compare(systems: readonly System[], workload: Workload, wish: Wish): Promise<Rounds> {
   for (const system of systems) await warmUp(loadOf(system, workload), workload.work)
   const rounds = new Map<string, Round[]>(systems.map(({ name }) => [name, []]))
@@ -139,7 +139,7 @@ async function measure(system: System, workload: Workload, forSeconds: number): 
   }
 }
 
-/** `records` are those that were acknowledged, or delivered, where that is the question. */
+/** `records` counts deliveries in fan-out workloads, and acknowledged records otherwise. */
 async function take(
   system: System,
   workload: Workload,
@@ -176,6 +176,6 @@ async function keep(results: unknown): Promise<void> {
   await writeFile(new URL('compare.json', folder), `${JSON.stringify(results, null, 2)}\n`)
 }
 
-// Servers would outlive a process that a signal stops; at an orderly exit none is left.
+// Run the exit handlers on a signal too, so that no server outlives this process.
 for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => process.exit(130))
 process.exitCode = await main()

@@ -11,7 +11,7 @@ const PEERS = fileURLToPath(new URL('../../../bench/peers', import.meta.url))
 const CACHE = join(PEERS, '../.cache')
 const STARTED_WITHIN_MS = 30_000
 
-/** Where a program is that bench/peers/install.sh installs, or undefined. */
+/** Finds a program that bench/peers/install.sh installs. */
 export function programOf(name: string): string | undefined {
   const folders = [CACHE, ...(process.env['PATH'] ?? '').split(delimiter)]
   return folders.map((folder) => join(folder, name)).find((path) => existsSync(path))
@@ -46,7 +46,7 @@ export function serve(
   return { pid: child.pid!, stop }
 }
 
-/** Starts a program that is talked to; `stop` ends its input, and it itself. */
+/** Starts an interactive program. `stop` closes its input and waits for it to exit. */
 export function converse(
   program: string,
   args: readonly string[],
@@ -62,7 +62,7 @@ export function converse(
   return { child, stop }
 }
 
-/** Runs a program to its end; returns what it wrote. */
+/** Runs a program and returns its standard output. */
 export async function run(
   program: string,
   args: readonly string[],
@@ -81,7 +81,7 @@ export async function run(
   return text
 }
 
-/** Until somebody listens there. */
+/** Waits until the port accepts connections. */
 export async function listens(port: number): Promise<void> {
   await eventually(
     () =>

@@ -1,11 +1,11 @@
 import { clientMessage } from '../frame-socket.ts'
 
-/** The binary form of sessions (docs/sessions.md 'Two forms'), as far as a load needs it. */
+/** The part of the binary session protocol (docs/sessions.md) that the load generators need. */
 export const BINARY_SUBPROTOCOL = 'synod.v1.bin'
 
 const LENGTH_BYTES = 4
 
-/** A frame of a client with values behind its header, ready to be sent any number of times. */
+/** Encodes a client frame, which can be sent repeatedly. */
 export function sessionFrame(header: unknown, values: readonly Buffer[] = []): Buffer {
   const text = Buffer.from(JSON.stringify(header))
   const length = Buffer.alloc(LENGTH_BYTES)
@@ -18,7 +18,6 @@ export function headerOf(payload: Buffer): { readonly type: string; readonly id?
   return JSON.parse(payload.toString('utf8', LENGTH_BYTES, end)) as { readonly type: string }
 }
 
-/** Bytes of the values behind the header. */
 export function valueBytesOf(payload: Buffer): number {
   return payload.length - LENGTH_BYTES - payload.readUInt32BE(0)
 }

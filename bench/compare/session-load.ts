@@ -3,7 +3,7 @@ import { quantile } from '../http-load.ts'
 import { BINARY_SUBPROTOCOL, headerOf, sessionFrame } from './session-frames.ts'
 import type { LoadResult, Work } from './system.ts'
 
-/** Produces on one socket, so many of them under way; who is answered sends the same again. */
+/** Produces over one session in a closed loop: each response triggers the next request. */
 export async function sessionLoad(topicUrl: string, work: Work): Promise<LoadResult> {
   const { origin, pathname } = new URL(topicUrl)
   const topic = pathname.split('/').at(-1)!

@@ -7,8 +7,8 @@ import { programOf } from './programs.ts'
 import type { System, Work } from './system.ts'
 
 /**
- * Syncs of files by all processes of a system for 1,000 records that it acknowledged, counted by strace in a turn of its own, for
- * strace slows what it watches. Fewer syncs than records is group commit; none would be no durability. Undefined without strace.
+ * Counts the file syncs of a system per 1,000 acknowledged records. This takes a separate run, because strace slows the
+ * system down. Undefined if strace is missing.
  */
 export async function syncsPer1000(system: System, work: Work, folder: string): Promise<number | undefined> {
   const strace = programOf('strace')
@@ -26,7 +26,7 @@ export async function syncsPer1000(system: System, work: Work, folder: string): 
   return (callsIn(await readFile(file, 'utf8')) * 1000) / (ok * work.records)
 }
 
-/** strace says one line for each thread; the threads of a process come after it. */
+/** strace prints a line whenever it has attached. */
 async function allAttached(stderr: Readable, count: number): Promise<void> {
   let text = ''
   for await (const piece of stderr.iterator({ destroyOnReturn: false })) {
@@ -36,7 +36,7 @@ async function allAttached(stderr: Readable, count: number): Promise<void> {
   throw new Error(`strace ended: ${text}`)
 }
 
-/** Of strace's table: % time, seconds, usecs/call, calls, errors (may be left out), syscall. */
+/** Parses strace's summary: % time, seconds, usecs/call, calls, errors (optional), syscall. */
 export function callsIn(table: string): number {
   let calls = 0
   for (const [, count] of table.matchAll(/^\s*[\d.]+\s+[\d.]+\s+\d+\s+(\d+)\s+(?:\d+\s+)?f(?:data)?sync$/gm))

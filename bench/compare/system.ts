@@ -1,4 +1,4 @@
-/** What is measured: requests of so many records of so many bytes each, so many of them under way, for so long. */
+/** A load: concurrent requests, records per request, bytes per record, and duration. */
 export interface Work {
   readonly inFlight: number
   readonly records: number
@@ -6,7 +6,7 @@ export interface Work {
   readonly seconds: number
 }
 
-/** What a load generator saw. Latencies are of whole requests. */
+/** Counts and latencies are per request. */
 export interface LoadResult {
   readonly ok: number
   readonly failed: number
@@ -15,31 +15,31 @@ export interface LoadResult {
   readonly p99Ms: number
 }
 
-/** Three nodes on this machine that store what they are sent on the disks of a majority before they answer. */
+/** Three local nodes that acknowledge a write only when it is durable on a majority. */
 export interface System {
   readonly name: string
   readonly pids: readonly number[]
   load(work: Work): Promise<LoadResult>
-  /** The same on one socket of many requests. Undefined where there is none, or `load` goes over one. */
+  /** Like `load`, but multiplexed over one socket. Undefined if unsupported, or if `load` already does that. */
   readonly session?: (work: Work) => Promise<LoadResult>
-  /** One record after the other; latencies run to its arrival at a subscriber. Undefined where that is not measured. */
+  /** Sends one record at a time and measures until it arrives at a subscriber. */
   readonly deliver?: (work: Work) => Promise<LoadResult>
-  /** So many subscribers, who read from now on. Undefined where that is not measured. */
+  /** Starts subscribers at the tail. */
   readonly follow?: (reading: Reading) => Promise<Followers>
   stop(): Promise<void>
 }
 
 export interface Reading {
   readonly subscribers: number
-  /** Frames of many records and no text, where there are two forms. */
+  /** Use binary frames of many records, if the system has them. */
   readonly isBinary: boolean
-  /** Of each record. */
+  /** Per record. */
   readonly bytes: number
 }
 
 /** Subscribers in a process of their own. */
 export interface Followers {
-  /** What all of them have got so far. */
+  /** Total deliveries so far. */
   delivered(): Promise<number>
   stop(): Promise<void>
 }

@@ -5,14 +5,14 @@ export interface Round {
   readonly recordsPerSecond: number
   readonly p50Ms: number
   readonly p99Ms: number
-  /** Of all its processes. */
+  /** The sum over all processes of the system. */
   readonly cpuSecondsPer1000: number
-  /** Memory of all its processes but for files that are mapped, which the system drops when it likes. */
+  /** The memory of all processes, excluding mapped files. */
   readonly ownMiB: number
   readonly failed: number
 }
 
-/** The rounds of each system, in the order in which they were run: round 3 of one and of another belong together. */
+/** The rounds of each system in order. Rounds with the same index ran back to back. */
 export type Rounds = ReadonlyMap<string, readonly Round[]>
 
 export interface Spread {
@@ -27,8 +27,8 @@ export function spreadOf(values: readonly number[]): Spread {
 }
 
 /**
- * How many times as much `name` did as `other`, round by round: what the machine did to one round it did to both, so ratios
- * within rounds say more than the ratio of two medians.
+ * The throughput ratio of `name` to `other`, per round. Noise affects both systems of a round alike, so this is more
+ * reliable than a ratio of medians.
  */
 export function ratioOf(rounds: Rounds, name: string, other: string): Spread | undefined {
   const [own, others] = [rounds.get(name), rounds.get(other)]

@@ -4,11 +4,11 @@ export interface Workload {
   readonly name: string
   readonly question: string
   readonly work: Omit<Work, 'seconds'>
-  /** Held against each other: Synod on topics of so many partitions. Undefined: Synod, its ceiling and its peers on one. */
+  /** Compare Synod with itself at these partition counts, instead of with other systems. */
   readonly partitions?: readonly number[]
-  /** What subscribers get is measured, instead of answers: how long it takes, or how much so many of them are delivered. */
+  /** Measure deliveries instead of responses: their latency ('times'), or the throughput to many subscribers. */
   readonly reading?: 'times' | { readonly subscribers: number; readonly isBinary: boolean }
-  /** Synod is asked by frames of one session instead of by requests. */
+  /** Produce to Synod over one session instead of HTTP. */
   readonly isBySession?: boolean
 }
 

@@ -1,7 +1,7 @@
 import { POST_LUA, programOf, run } from './programs.ts'
 import type { LoadResult, Work } from './system.ts'
 
-/** POSTs of one body, again and again, by wrk: it takes a tenth of the processor that a load written in Node takes. */
+/** POSTs one body repeatedly with wrk, which needs a tenth of the CPU of a load generator in Node. */
 export async function wrk(
   request: { readonly url: string; readonly bodyFile: string; readonly contentType: string },
   { inFlight, seconds }: Pick<Work, 'inFlight' | 'seconds'>,

@@ -1,6 +1,6 @@
 #!/bin/sh
-# Installs what Synod is measured against into bench/.cache, all versions pinned, and says of each whether it is there:
-# nats-server and its load generator by Go, etcd and wrk by Debian's apt-get (as root).
+# Installs pinned versions of the systems to compare with into bench/.cache, and reports which are available:
+# nats-server and its load generator with Go, etcd and wrk with Debian's apt-get (as root).
 set -eu
 here=$(cd "$(dirname "$0")" && pwd)
 cache=$here/../.cache

@@ -1,4 +1,4 @@
--- What wrk sends, and what it says at the end: one line of JSON. The body is a file, BODY; its type TYPE.
+-- Makes wrk POST the file BODY with the content type TYPE, and print its result as one line of JSON.
 local file = assert(io.open(os.getenv("BODY"), "rb"))
 wrk.method = "POST"
 wrk.body = file:read("*a")

@@ -1,7 +1,7 @@
 /**
- * One of three processes that do what a produce needs and nothing else: FOLDER PORT [FOLLOWER FOLLOWER]. The one with followers
- * takes POSTs, writes all that wait as one synced LevelDB value, sends it to both over one streamed request each, and answers
- * when it is on two disks. No ballots, no recovery, no topics: what it reaches, a broker can at most reach.
+ * One of three processes that do only the I/O of a produce. Arguments: FOLDER PORT [FOLLOWER FOLLOWER]. The leader
+ * writes all pending POSTs as one synced LevelDB value, streams it to both followers, and responds once two disks have
+ * it. There are no ballots, recovery or topics, so this is an upper bound for a broker.
  */
 import { ClassicLevel } from 'classic-level'
 import { createServer, request, type ClientRequest, type IncomingMessage } from 'node:http'
@@ -19,7 +19,7 @@ const database = new ClassicLevel<Buffer, Buffer>(folder, {
 })
 await database.open()
 
-/** Calls `take` for each piece that follows its length. */
+/** Calls `take` for each length-prefixed frame. */
 function takeFrames(stream: IncomingMessage, take: (frame: Buffer) => void): void {
   let rest: Buffer = Buffer.alloc(0)
   stream.on('data', (data: Buffer) => {
@@ -99,7 +99,7 @@ async function lead(): Promise<void> {
   }
   const write = async (): Promise<void> => {
     isWriting = true
-    // What this turn of the event loop brings goes together.
+    // Batch all requests of this event loop turn.
     await new Promise(setImmediate)
     while (waiting.length > 0) {
       const batch = waiting
@@ -132,7 +132,7 @@ async function lead(): Promise<void> {
   server.listen(Number(port), '127.0.0.1')
 }
 
-/** Length, number, and each value behind its length. */
+/** Layout: length, number, length-prefixed values. */
 function frameOf(number: number, batch: readonly Waiting[]): Buffer {
   const bytes = batch.reduce((sum, { value }) => sum + LENGTH_BYTES + value.length, NUMBER_BYTES)
   const frame = Buffer.allocUnsafe(LENGTH_BYTES + bytes)

@@ -9,7 +9,7 @@ import { wrk } from '../wrk.ts'
 
 const NODE = fileURLToPath(new URL('./ceiling-node.js', import.meta.url))
 
-/** What Node and LevelDB can do at most: the same work with no consensus around it. See `ceiling-node.ts`. */
+/** The upper bound for Node and LevelDB: the same I/O without consensus. See `ceiling-node.ts`. */
 export async function startCeiling(folder: string, bodies: Bodies): Promise<System> {
   const ports = await freePorts(3, '127.0.0.1', new Set())
   const [leader, ...followers] = ports as [number, number, number]
@@ -28,7 +28,7 @@ export async function startCeiling(folder: string, bodies: Bodies): Promise<Syst
     name: 'ceiling',
     pids: nodes.map(({ pid }) => pid),
     load: async (work) => {
-      // As many bytes in one piece: nothing takes the records apart here.
+      // One body of the same total size, since the ceiling does not parse records.
       const bytes = work.records * work.bytes
       const bodyFile = await bodies.file(`value-${bytes}`, () => 'x'.repeat(bytes))
       return wrk(

@@ -9,10 +9,10 @@ import type { System } from '../system.ts'
 import { wrk } from '../wrk.ts'
 
 const READY_MS = 60_000
-/** Far more than a comparison writes, so that it never refuses for lack of room. */
+/** Far more than a comparison writes. */
 const QUOTA_BYTES = 8 * 2 ** 30
 
-/** etcd over its JSON gateway: a put of a value, or a transaction of as many; asked at the leader. */
+/** etcd through the leader's JSON gateway: one put, or a transaction with one put per record. */
 export async function startEtcd(folder: string, bodies: Bodies): Promise<System | undefined> {
   const program = programOf('etcd')
   if (program === undefined) return undefined

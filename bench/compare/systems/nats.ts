@@ -8,7 +8,7 @@ import type { LoadResult, System } from '../system.ts'
 
 const READY_MS = 60_000
 
-/** NATS JetStream that syncs before it answers, over its own protocol; asked at the server that leads the stream. */
+/** NATS JetStream with a sync before each acknowledgement, through its own protocol at the stream's leader. */
 export async function startNats(folder: string): Promise<System | undefined> {
   const [server, load] = [programOf('nats-server'), programOf('nats-load')]
   if (server === undefined || load === undefined) return undefined

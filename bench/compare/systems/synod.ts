@@ -12,12 +12,12 @@ import { wrk } from '../wrk.ts'
 
 const FOLLOWER = fileURLToPath(new URL('../follower-process.js', import.meta.url))
 
-/** One cluster; `on` takes a topic of so many partitions for a system of its own, which need not be stopped. */
+/** One cluster. `on` creates a topic and presents it as a system of its own, which need not be stopped. */
 export interface Synod extends System {
   on(partitions: number): Promise<System>
 }
 
-/** Three brokers as `synod dev` starts them, and a topic of one partition, asked at the broker that leads it. */
+/** Starts three brokers with `synod dev` and creates a topic with one partition. Requests go to its leader. */
 export async function startSynod(folder: string, bodies: Bodies, main = MAIN): Promise<Synod> {
   const cluster = await launchDev({ folder: join(folder, 'synod'), main })
   const pids = pidsOf(cluster)
@@ -38,7 +38,7 @@ export async function startSynod(folder: string, bodies: Bodies, main = MAIN): P
   }
   const one = await on(1)
   const end = (): void => endAtOnce(cluster)
-  // Before the folder goes.
+  // Must run before the folder is deleted.
   process.prependOnceListener('exit', end)
   const stop = async (): Promise<void> => {
     await cluster.stop()
@@ -47,13 +47,13 @@ export async function startSynod(folder: string, bodies: Bodies, main = MAIN): P
   return { ...one, name: 'Synod', on, stop }
 }
 
-/** The command first, or it would start the brokers again. */
+/** Kills the supervisor first, or it would restart the brokers. */
 function endAtOnce(cluster: DevCluster): void {
   cluster.killCommand()
   for (const { id } of cluster.brokers()) cluster.kill(id)
 }
 
-/** The address of a topic at the broker that leads most of it now: leaderships go back to the preferred leaders in time. */
+/** The topic's URL at the broker that currently leads most of its partitions. Leader balancing can change that. */
 async function urlOf(cluster: DevCluster, topic: string): Promise<string> {
   const leader = await busiestLeader(cluster.brokers()[0]!.url, topic)
   return `${cluster.broker(leader).url}/v1/topics/${topic}`

@@ -1,4 +1,4 @@
-// Load on NATS JetStream over its own protocol: what bench/compare does with wrk and sockets on the others. Prints lines of JSON.
+// A load generator for NATS JetStream, the counterpart of wrk in bench/compare. Prints lines of JSON.
 package main
 
 import (
@@ -61,7 +61,7 @@ func main() {
 	}
 }
 
-// create makes a stream that is replicated to three and kept in files, and says which server leads it.
+// create creates a file-backed stream with three replicas and reports its leader.
 func create(js jetstream.JetStream) (string, error) {
 	ctx, stop := context.WithTimeout(context.Background(), 20*time.Second)
 	defer stop()
@@ -98,7 +98,7 @@ func publish(contexts []jetstream.JetStream) {
 	report(latencies, failed, time.Since(start))
 }
 
-// work sends messages and waits for all of their answers, again and again; latencies are milliseconds.
+// work repeatedly sends messages and waits for their acknowledgements. Latencies are in milliseconds.
 func work(js jetstream.JetStream, end time.Time) (latencies []float64, failed int) {
 	payload := make([]byte, *size)
 	for time.Now().Before(end) {
@@ -140,7 +140,7 @@ func send(js jetstream.JetStream, payload []byte) bool {
 	return true
 }
 
-// subscribe has every message from now on delivered; an ordered consumer keeps its place at the client, like a reader of a log.
+// subscribe delivers all new messages. An ordered consumer keeps its position in the client, like a log reader.
 func subscribe(js jetstream.JetStream, take func()) {
 	ctx, stop := context.WithTimeout(context.Background(), answerTime)
 	defer stop()
@@ -152,8 +152,8 @@ func subscribe(js jetstream.JetStream, take func()) {
 	must(err)
 }
 
-// follow reads along with many subscribers, in the cheapest way that there is: from the subject, not from the stream. Each line
-// of the standard input is answered with what all have got so far.
+// follow runs many subscribers on the subject, which is cheaper than reading the stream. It prints the total deliveries
+// for each line of input.
 func follow(connections []*nats.Conn) {
 	var delivered atomic.Int64
 	for i := range *subscribers {
@@ -168,7 +168,7 @@ func follow(connections []*nats.Conn) {
 	}
 }
 
-// deliver sends one message after the other; latencies run from its sending to its arrival at a subscriber.
+// deliver sends one message at a time and measures until it arrives at a subscriber.
 func deliver(producer, consumer jetstream.JetStream) {
 	arrived := make(chan time.Time, 1)
 	subscribe(consumer, func() { arrived <- time.Now() })
