@@ -71,7 +71,7 @@ describe('precedence', () => {
     )
   })
 
-  test('binds to this machine only unless told otherwise', () => {
+  test('binds to loopback by default', () => {
     const { config } = load({})
     assert.equal(config.public.host, '127.0.0.1')
     assert.equal(config.internal.host, '127.0.0.1')
@@ -79,13 +79,13 @@ describe('precedence', () => {
     assert.equal(config.failureDomain, 'broker-1')
   })
 
-  test('takes an empty variable as one that is not set', () => {
+  test('treats an empty variable as unset', () => {
     assert.equal(load({ env: { SYNOD_PUBLIC_URL: '' } }).config.publicUrl, undefined)
   })
 })
 
 describe('unknown names', () => {
-  test('refuses an unknown setting of the file and suggests the near one', (t) => {
+  test('rejects an unknown setting in the file and suggests a similar one', (t) => {
     const file = join(tempDir(t), 'broker.yaml')
     writeFileSync(file, 'brokerId: 1\nheartbeatMS: 50\npublic:\n  prot: 1\n')
     assert.deepEqual(problems({ file }), [
@@ -94,13 +94,13 @@ describe('unknown names', () => {
     ])
   })
 
-  test('refuses an unknown SYNOD_ variable and suggests the near one', () => {
+  test('rejects an unknown SYNOD_ variable and suggests a similar one', () => {
     assert.deepEqual(problems({ env: { SYNOD_BROKERID: '1' } }), [
       'The environment variable SYNOD_BROKERID is not known (did you mean SYNOD_BROKER_ID?).',
     ])
   })
 
-  test('lets pass the variables of commands, and those that Kubernetes makes for a service of the name', () => {
+  test('ignores command variables and Kubernetes service variables', () => {
     const env = {
       SYNOD_URL: 'http://x',
       SYNOD_PORT: 'tcp://10.0.0.1:80',
@@ -125,7 +125,7 @@ describe('memory', () => {
     assert.equal(load({}).config.memory.tailCacheBytes, 32 * 2 ** 20)
   })
 
-  test('refuses what is no size, and what is too little to work with', () => {
+  test('rejects an invalid or too small size', () => {
     for (const memory of ['', '1', '512MB', '-1MiB', '0.5GiB', 'MiB'])
       assert.match(
         problems({ flags: { brokerId: '1', memory } })[0] ?? '',
@@ -158,7 +158,7 @@ describe('values', () => {
     assert.equal(problems({ flags: { brokerId: '0', heartbeatMs: '1' } }).length, 2)
   })
 
-  test('says of a text in place of a list only that, and nothing of its length', (t) => {
+  test('reports only the type error for a string in place of a list', (t) => {
     const file = join(tempDir(t), 'broker.yaml')
     writeFileSync(file, 'brokerId: 1\nseeds: 1=127.0.0.1:9080\n')
     assert.deepEqual(problems({ file }), [
@@ -172,7 +172,7 @@ describe('values', () => {
     assert.match(problems({ env: { SYNOD_SEEDS: seeds.join(',') } })[0] ?? '', /must be a list of at most 7/)
   })
 
-  test('refuses a file that is missing or no object', (t) => {
+  test('rejects a file that is missing or not an object', (t) => {
     const file = join(tempDir(t), 'broker.yaml')
     assert.match(problems({ file })[0] ?? '', /^The configuration file .* cannot be read: ENOENT/)
     writeFileSync(file, '- 1\n')
@@ -223,7 +223,7 @@ describe('settings that must fit together', () => {
     ])
   })
 
-  test('refuses one port for both listeners and a suspicion that comes too soon', () => {
+  test('rejects equal ports and a suspectMs that is too short', () => {
     const flags = { brokerId: '1', 'public.port': '9000', 'internal.port': '9000', suspectMs: '200' }
     assert.deepEqual(problems({ flags }), [
       'public.port and internal.port are both 9000.',
@@ -242,7 +242,7 @@ describe('the cluster secret', () => {
     assert.deepEqual(problems({ env }), [`${file} can be read by others: run chmod 600 ${file}.`])
   })
 
-  test('does not come from a folder, and nobody is told to close it', (t) => {
+  test('rejects a folder without suggesting chmod', (t) => {
     const folder = tempDir(t)
     chmodSync(folder, 0o755)
     const [problem = '', ...more] = problems({ env: { SYNOD_CLUSTER_SECRET_FILE: folder } })

@@ -19,10 +19,10 @@ export interface FakeCluster {
   breakConnections(): void
 }
 
-/** Answers one request; what it leaves open stays so until the connection breaks. */
+/** Handles one request. An unfinished response stays open until the connection breaks. */
 export type Answer = (request: SeenRequest, response: ServerResponse) => void
 
-/** A server that speaks as much HTTP as a test of a command needs. */
+/** A minimal HTTP server for command tests. */
 export async function startFakeCluster(t: TestContext, answer: Answer): Promise<FakeCluster> {
   const requests: SeenRequest[] = []
   const handle = async (request: IncomingMessage, response: ServerResponse): Promise<void> => {

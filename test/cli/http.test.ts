@@ -31,14 +31,14 @@ describe('call', () => {
     assert.equal(error.status, 404)
   })
 
-  test('ends with another code when trying again may help', async (t) => {
+  test('uses another exit code for a retryable problem', async (t) => {
     const { url } = await startFakeCluster(t, (_, response) =>
       sendJson(response, 503, { detail: 'x', retryable: true }),
     )
     assert.equal((await failure(call(url, 'v1/cluster'))).exitCode, EXIT.tryAgain)
   })
 
-  test('says so when somebody else than Synod answers', async (t) => {
+  test('reports a response that is not from Synod', async (t) => {
     const { url } = await startFakeCluster(t, (_, response) => void response.writeHead(502).end('<html>'))
     assert.equal(
       (await failure(call(url, 'v1/cluster'))).message,
@@ -46,7 +46,7 @@ describe('call', () => {
     )
   })
 
-  test('says where nobody answers, and why', async (t) => {
+  test('reports the unreachable URL and the reason', async (t) => {
     const { url } = await startFakeCluster(t, () => undefined)
     const silent = await failure(call(url, 'v1/cluster', { timeoutMs: 20 }))
     assert.equal(silent.message, `No broker responds at ${url}: timed out.`)
@@ -56,7 +56,7 @@ describe('call', () => {
     assert.match(refused.hint ?? '', /synod dev/)
   })
 
-  test('takes an answer that breaks off as none', async (t) => {
+  test('treats a truncated response as no response', async (t) => {
     const { url } = await startFakeCluster(t, (_, response) => {
       response.writeHead(200, { 'content-length': '100' })
       response.write('{"a":', () => response.destroy())

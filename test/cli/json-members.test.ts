@@ -4,7 +4,7 @@ import fc from 'fast-check'
 import { memberSources } from '../../src/cli/json-members.ts'
 
 describe('memberSources', () => {
-  test('gives each value as it stands', () => {
+  test('returns the source text of each value', () => {
     const text =
       '{ "a" : 12345678901234567890 , "b": "x,}\\"\\\\" ,"c":{"value":[1, 2]},"d":null,"e\\u0041":[ ]}'
     assert.deepEqual(

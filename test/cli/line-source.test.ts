@@ -25,7 +25,7 @@ describe('LineSource', () => {
     assert.deepEqual(await all(new LineSource(stream('\ufeff{}\r\nb'))), ['{}', 'b'])
   })
 
-  test('gives the lines that are there without waiting for more', async () => {
+  test('returns the available lines without waiting for more', async () => {
     const source = new LineSource(stream('a\nb\nc', 'd\n', 'e'))
     assert.deepEqual(await source.take(MANY), ['a', 'b'])
     assert.deepEqual(await source.take(MANY), ['cd'])
@@ -34,7 +34,7 @@ describe('LineSource', () => {
     assert.equal(source.bytesRead, 8)
   })
 
-  test('keeps the bounds on count and bytes, but always gives one line', async () => {
+  test('respects the count and byte limits, but returns at least one line', async () => {
     const source = new LineSource(stream('aaaa\nbb\ncc\ndddd\n'))
     assert.deepEqual(await source.take({ countMax: 1, bytesMax: 100 }), ['aaaa'])
     assert.deepEqual(await source.take({ countMax: 9, bytesMax: 4 }), ['bb', 'cc'])
@@ -50,7 +50,7 @@ describe('LineSource', () => {
     await assert.rejects(all(new LineSource(stream(...endless))), CommandError)
   })
 
-  test('refuses a line that is no text, instead of changing it, after it gave those before', async () => {
+  test('rejects invalid UTF-8 after returning the lines before it', async () => {
     const source = new LineSource(stream('ä\nb\n', new Uint8Array([0x63, 0xe4]), '\nd\n'))
     assert.deepEqual(await source.take(MANY), ['ä', 'b'])
     await assert.rejects(source.take(MANY), /^CommandError: Line 3 is not valid UTF-8\.$/)
@@ -59,7 +59,7 @@ describe('LineSource', () => {
     await assert.rejects(mixed.take(MANY), /Line 2/)
   })
 
-  test('gives the same lines however the bytes are cut', async () => {
+  test('returns the same lines however the bytes are split', async () => {
     const text = fc.string({ unit: fc.constantFrom('a', 'é', '😀', '\n', '"') })
     await fc.assert(
       fc.asyncProperty(text, fc.array(fc.nat({ max: 40 })), async (content, cuts) => {

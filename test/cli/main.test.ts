@@ -45,7 +45,7 @@ describe('synod', () => {
     assert.equal(synod('--version').out.trim(), version)
   })
 
-  test('ends with 64 and without a stack at wrong usage', () => {
+  test('exits with 64 and no stack trace on invalid usage', () => {
     for (const args of [
       [],
       ['nope'],
@@ -61,7 +61,7 @@ describe('synod', () => {
     }
   })
 
-  test('ends with 64 and one sentence a problem when the configuration is wrong', () => {
+  test('exits with 64 and one line per configuration problem', () => {
     const { code, out, err } = synod('serve', '--broker-id', '0', '--ready-json')
     assert.equal(code, EXIT.usage)
     assert.match(err, /^synod: The setting brokerId is 0 but must be at least 1\.\n/)
@@ -71,13 +71,13 @@ describe('synod', () => {
     assert.equal(line['error'], 'The setting brokerId is 0 but must be at least 1.')
   })
 
-  test('says that it sends no password, instead of that no broker answers', () => {
+  test('rejects credentials in the URL', () => {
     const { code, err } = synod('cluster', '--url', 'https://ada:lovelace@127.0.0.1:2')
     assert.equal(code, EXIT.usage)
     assert.match(err, /user and password in the URL are not supported/)
   })
 
-  test('ends with 69 when no broker answers', () => {
+  test('exits with 69 if no broker responds', () => {
     const { code, err } = synod('cluster', '--url', 'http://127.0.0.1:2')
     assert.equal(code, EXIT.unavailable)
     assert.match(

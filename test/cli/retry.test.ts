@@ -4,7 +4,7 @@ import { NoResponseError, ProblemError } from '../../src/cli/http.ts'
 import { retryFor } from '../../src/cli/retry.ts'
 
 describe('retryFor', () => {
-  test('goes on while nobody answers or the answer says that it may help', async () => {
+  test('retries after no response or a transient problem', async () => {
     const notes: string[] = []
     const failures = [
       new NoResponseError('http://x', new Error('gone')),
@@ -22,7 +22,7 @@ describe('retryFor', () => {
     assert.deepEqual(notes, ['No broker responds at http://x: gone. Retrying for up to 30 s.'])
   })
 
-  test('gives up at what does not pass, and when the time is over', async () => {
+  test('stops at a permanent error or at the deadline', async () => {
     const silent = { note: (text: string) => assert.fail(text) }
     let count = 0
     const refuse = (retryable: boolean) => () => {

@@ -23,7 +23,7 @@ export function collectOutput(): Collected {
   return { output, lines, notes }
 }
 
-/** Runs one command in this process; commander's own complaints are thrown instead of ending the process. */
+/** Runs one command in this process. Commander throws its errors instead of exiting. */
 export async function runCommand(module: CommandModule, ...args: string[]): Promise<Collected> {
   const collected = collectOutput()
   const program = new Command('synod')

@@ -7,7 +7,7 @@ export interface Run {
   readonly err: string
 }
 
-/** The command as it is built, in a process of its own, with nothing of a broker in its environment. */
+/** Runs the built command as a child process, without inherited broker settings. */
 export function runSynod(args: readonly string[], env: Readonly<Record<string, string>> = {}): Promise<Run> {
   return new Promise((resolve) => {
     execFile(

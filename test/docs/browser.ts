@@ -2,7 +2,7 @@ import { format } from 'node:util'
 import { runInThisContext } from 'node:vm'
 import { WebSocket } from 'ws'
 
-/** Runs a snippet as the console of a browser does: with sockets, event sources, and a console that keeps what it is told. */
+/** Runs a snippet like a browser console, with WebSocket, EventSource and a recording `console`. */
 export class Browser {
   readonly #sockets: WebSocket[] = []
   readonly #abort = new AbortController()
@@ -42,7 +42,7 @@ export class Browser {
   }
 }
 
-/** The data of each event, until the signal. An event of this server's has one line of data at most. */
+/** Reads the data of each event until the signal aborts. Synod sends at most one data line per event. */
 async function readEvents(url: string, signal: AbortSignal, deliver: (data: string) => void): Promise<void> {
   try {
     const response = await fetch(url, { signal, headers: { accept: 'text/event-stream' } })

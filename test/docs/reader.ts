@@ -13,7 +13,7 @@ import { isAsShown, type Snippet } from './snippets.ts'
 
 const WSCAT = fileURLToPath(new URL('wscat.js', import.meta.url))
 const ANSWER_TIMEOUT_MS = 30_000
-/** What changes something; a snippet without any of these may be asked again until the replicas have caught up. */
+/** Matches writes. A read-only snippet can be repeated until the replicas have caught up. */
 const CHANGES = / -d | -X | -T | --data|kill |produce|create|delete|move/
 const BROKER = /broker (\d)\s+http:\/\/127\.0\.0\.1:(\d+)\s+pid (\d+)/g
 
@@ -26,9 +26,9 @@ interface Started {
 }
 
 /**
- * Somebody who does what a document says, in its order: each `sh` block in a shell, each `js` block as in a browser, from a
- * folder of its own. Where a block goes on without an end (a stream), Ctrl-C ends it once the answer is as shown. The block with
- * `npm start` is left running: it is a real `synod dev`, only on free ports, and all that follows is sent there.
+ * Follows a document like a user, in a temporary folder: `sh` blocks run in a shell, `js` blocks as in a browser. An
+ * endless command gets Ctrl-C once its output matches. `npm start` runs a real `synod dev` on free ports, and later
+ * snippets are redirected to it.
  */
 export class Reader {
   readonly #folder: string
@@ -37,13 +37,13 @@ export class Reader {
   #brokers: readonly { readonly id: string; readonly port: string; readonly pid: string }[] = []
 
   constructor(t: TestContext) {
-    // Before the folder's own hook, so that nothing writes to it any more when it is removed.
+    // Registered before the folder's cleanup hook, so that all writers stop before the folder is removed.
     t.after(() => this.#endAll())
     this.#folder = tempDir(t)
     this.#environment = { ...process.env, PATH: `${this.#makeTools()}:${process.env['PATH']}` }
   }
 
-  /** A file that the document supposes its reader to have. */
+  /** Creates a file that the document assumes to exist. */
   have(name: string, content: string): void {
     writeFileSync(join(this.#folder, name), content)
   }
@@ -120,7 +120,7 @@ export class Reader {
     return `line ${line}:\n${code}answered (${started.child.exitCode}):\n${answer}\nand not:\n${this.#here(shown ?? '')}`
   }
 
-  /** The ports and processes of this cluster where the document says those of everybody's. */
+  /** Replaces the document's ports and pids with those of this cluster. */
   #here(text: string): string {
     return this.#brokers.reduce(
       (so, { id, port, pid }) =>
@@ -162,7 +162,7 @@ export class Reader {
     await Promise.all([...this.#running].map((child) => this.#end(child)))
   }
 
-  /** `npm` and `npx` as a reader has them, without the network: what they would run is what was built here. */
+  /** Offline substitutes for `npm` and `npx` that run the local build. */
   #makeTools(): string {
     const folder = join(this.#folder, 'bin')
     mkdirSync(folder)
@@ -184,7 +184,7 @@ function signalGroup(child: ChildProcess, signal: NodeJS.Signals): void {
   try {
     process.kill(-child.pid!, signal)
   } catch (error) {
-    // Its processes ended by themselves meanwhile.
+    // The processes have already exited.
     if (!(error instanceof Error && 'code' in error && error.code === 'ESRCH')) throw error
   }
 }

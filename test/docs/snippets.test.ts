@@ -20,7 +20,7 @@ test('a snippet is a block of sh or js with the unmarked block right below it', 
   ])
 })
 
-test('an answer is as shown only when all of it is, and dots stand for anything', () => {
+test('output must match completely, with an ellipsis as wildcard', () => {
   assert.ok(isAsShown('{"offset":0,"at":"now"}\n', '{"offset":0,"at":"…"}'))
   assert.ok(isAsShown('a\nb\nc', '…\nc'))
   assert.ok(!isAsShown('{"offset":1,"at":"now"}', '{"offset":0,"at":"…"}'))

@@ -1,4 +1,4 @@
-/** A piece of a document that a reader would copy, and what the document says that it answers. */
+/** A code block that a reader would copy, with its documented output. */
 export interface Snippet {
   readonly language: string
   readonly code: string
@@ -8,7 +8,7 @@ export interface Snippet {
   readonly shown: string | undefined
 }
 
-/** All blocks in the given languages, in order. Blocks without a language are no commands, or somebody's answer. */
+/** All blocks in the given languages, in order. Blocks without a language are not run. */
 export function snippetsOf(
   markdown: string,
   languages: readonly string[] = ['sh', 'js'],
@@ -30,10 +30,10 @@ export function snippetsOf(
   return snippets
 }
 
-/** Whether the answer is the one that is shown, where `…` stands for any text, and as a line of its own for any lines or none. */
+/** Compares real and documented output. `…` matches any text; alone on a line, it matches any number of lines. */
 export function isAsShown(answer: string, shown: string): boolean {
   const literal = (text: string): string => text.replaceAll(/[.*+?^${}()|[\]\\]/g, '\\$&')
-  // The columns of a table move with the width of what stands in them.
+  // Column widths depend on the content.
   const pattern = shown
     .trim()
     .replaceAll(/^…\n/gm, '…')

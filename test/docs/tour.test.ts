@@ -5,7 +5,7 @@ import { followClientReadmes } from './client-readmes.ts'
 import { Reader } from './reader.ts'
 import { snippetsOf } from './snippets.ts'
 
-/** Tests run at the project's root. The tools that a reader is told to have, and those of any system. */
+/** The snippets need curl and the standard POSIX tools. */
 const without = process.platform === 'win32' ? 'The tour is for a POSIX shell.' : false
 
 test('docs/tour.md does what it shows, from the first line to the last', { skip: without }, async (t) => {
@@ -20,7 +20,7 @@ test('docs/tour.md does what it shows, from the first line to the last', { skip:
   await reader.stop()
 })
 
-test('the snippets of README.md work as they stand there', { skip: without }, async (t) => {
+test('the snippets of README.md work as written', { skip: without }, async (t) => {
   const snippets = snippetsOf(readFileSync('README.md', 'utf8'))
   assert.ok(snippets.length >= 8, `Only ${snippets.length} snippets were found.`)
   const reader = new Reader(t)

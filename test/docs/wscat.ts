@@ -1,8 +1,6 @@
 import { WebSocket } from 'ws'
 
-/**
- * What documents use of wscat, `wscat -c URL`, for tests: `npx` would have to fetch the real one. Prints what that one prints.
- */
+/** Imitates `wscat -c URL`, so that the tests do not have to download wscat. */
 const [flag, url] = process.argv.slice(2)
 if (flag !== '-c' || url === undefined) throw new Error('Only `wscat -c URL` is known here.')
 const socket = new WebSocket(url)

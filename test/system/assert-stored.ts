@@ -44,7 +44,7 @@ function assertAcknowledged(
     assert.equal(
       place.get(value),
       `${partition}@${offset}`,
-      `broker ${broker}: ${value} is where its producer was told`,
+      `broker ${broker}: ${value} is at the offset of its receipt`,
     )
   }
 }

@@ -17,14 +17,14 @@ interface Line {
 type Ending = Line | undefined
 
 /**
- * Ingests numbered values, one after the other. With numbers it goes on after any break, at the next broker, with the first
- * value that it has no receipt for; without, it ends where its first connection does.
+ * Ingests numbered values in order. With sequence numbers, it resumes on the next broker at the first unacknowledged
+ * value. Without them, it stops when its connection ends.
  */
 export class Ingester {
   readonly acknowledged: Acknowledged[] = []
-  /** Values with a receipt, of which some may not say where they are. */
+  /** Acknowledged values. Some receipts may lack an offset. */
   receiptCount = 0
-  /** How often it had to begin anew. */
+  /** The number of reconnects. */
   breakCount = 0
   readonly done: Promise<Ending>
   readonly #urls: () => readonly string[]
@@ -42,7 +42,7 @@ export class Ingester {
     this.#turn = first
     this.#options = options
     this.done = this.#run()
-    // Whoever waits for it hears of a failure; a test that failed before does not.
+    // Avoids an unhandled rejection if the test fails before it awaits the result.
     this.done.catch(() => {})
   }
 

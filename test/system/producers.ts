@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { randomUUID } from 'node:crypto'
 import { eventually } from '../support/eventually.ts'
 
-/** What a producer was told about one value. */
+/** The receipt for one value. */
 export interface Acknowledged {
   readonly value: string
   readonly partition: number
@@ -15,8 +15,8 @@ interface Problem {
 }
 
 /**
- * Produces numbered values one after the other until told to stop, each with idempotency fields, and sends again what a
- * problem says may be sent again, to the next broker. So every value must end up stored exactly once.
+ * Produces numbered values in order until it is stopped. Retries idempotently on the next broker, so every value must
+ * be stored exactly once.
  */
 export class LoadProducer {
   readonly acknowledged: Acknowledged[] = []
@@ -31,7 +31,7 @@ export class LoadProducer {
   #isAbandoned = false
   #turn = 0
 
-  /** `form`: how a value is recognised when it is sent again, by a key of its own or by the producer's numbers. */
+  /** `form` selects deduplication by idempotency key or by sequence number. */
   constructor(options: {
     urls: () => readonly string[]
     topic: string
@@ -50,13 +50,13 @@ export class LoadProducer {
     this.#urls = urls
   }
 
-  /** Finishes the value under way. */
+  /** Finishes the value in flight. */
   async stop(): Promise<void> {
     this.#isStopping = true
     await this.#done
   }
 
-  /** Gives the value under way up: a test that fails must not leave somebody behind who tries for ever. */
+  /** Abandons the value in flight, so that a failed test does not retry forever. */
   abandon(): void {
     this.#isStopping = true
     this.#isAbandoned = true

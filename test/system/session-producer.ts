@@ -4,7 +4,7 @@ import { SessionClient } from '../gateway/ws/session-client.ts'
 import { eventually } from '../support/eventually.ts'
 import type { Acknowledged } from './producers.ts'
 
-/** Stores numbered values over one session, each under its producer's next number, and sends again what may be sent again. */
+/** Produces numbered values over one session, with sequence numbers and retries. */
 export class SessionProducer {
   readonly acknowledged: Acknowledged[] = []
   readonly #client: SessionClient
@@ -18,7 +18,7 @@ export class SessionProducer {
     this.#topic = topic
     this.#name = name
     this.#done = this.#run()
-    // Whoever stops it hears of it.
+    // The failure is reported when the producer is stopped.
     this.#done.catch(() => undefined)
   }
 
@@ -28,7 +28,7 @@ export class SessionProducer {
     return new SessionProducer(client, topic, name)
   }
 
-  /** Finishes the value under way. */
+  /** Finishes the value in flight. */
   async stop(): Promise<void> {
     this.#isStopping = true
     await this.#done

@@ -4,7 +4,7 @@ import { WebSocket } from 'ws'
 import { SessionClient, type AnyServerFrame } from '../gateway/ws/session-client.ts'
 
 const SID = 'a'
-/** Small, so that grants go on all the time. */
+/** Small, so that the reader must grant credit constantly. */
 const CREDIT = { records: 50, bytes: 100_000 }
 
 export interface ReadPlace {
@@ -14,12 +14,12 @@ export interface ReadPlace {
 }
 
 /**
- * Reads a topic over sessions: grants what it has taken, and when its session ends it opens another one at the next broker
- * with the last cursor. What it got is all that it keeps, so a record that came twice stands there twice.
+ * Reads a topic over a session, and resumes on the next broker with the last cursor when the session ends. Keeps every
+ * received record, including duplicates.
  */
 export class SessionReader {
   readonly places: ReadPlace[] = []
-  /** Frames of types that a reader that lost nothing never sees. */
+  /** Frames that should not occur if no record was lost. */
   readonly surprises: unknown[] = []
   readonly closeCodes: number[] = []
   goawayCount = 0
@@ -31,7 +31,7 @@ export class SessionReader {
   #socket: WebSocket | undefined
   readonly #done: Promise<void>
 
-  /** `urls`: where to read, the first one first. */
+  /** Tries `urls` in order. */
   constructor(options: {
     readonly urls: () => readonly string[]
     readonly topic: string
@@ -77,7 +77,7 @@ export class SessionReader {
       for (const frame of client.frames.slice(takenCount)) {
         takenCount++
         if (frame.type === 'subscribed') hasBegun = true
-        // Where nobody is found to say where to begin, it is tried at the next broker.
+        // If the start position cannot be resolved, try the next broker.
         else if (frame.type === 'error' && !hasBegun && frame.problem.retryable) client.socket.terminate()
         else this.#on(client, frame)
       }

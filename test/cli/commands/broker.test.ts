@@ -14,7 +14,7 @@ const OPERATION = {
   startedAt: '2026-01-31T12:00:00.000Z',
 }
 
-test('synod broker list shows who holds what', async (t) => {
+test('synod broker list shows the load of each broker', async (t) => {
   const item = {
     id: '4',
     url: 'http://127.0.0.1:8083',
@@ -57,7 +57,7 @@ test('synod broker remove --force --wait waits until the broker is gone', async 
   const { url, requests } = await startFakeCluster(t, (request, response) => {
     if (request.method === 'DELETE') return sendJson(response, 202, OPERATION)
     if (request.url === '/v1/brokers') return sendJson(response, 200, { items: [] })
-    // A broker that goes away meanwhile is no failure.
+    // The removed broker may exit during the wait.
     if (++lookCount === 1) return void response.socket?.destroy()
     return sendJson(response, 200, { ...OPERATION, state: 'done', stepsDone: 6 })
   })
@@ -66,7 +66,7 @@ test('synod broker remove --force --wait waits until the broker is gone', async 
   assert.equal(`${requests[0]?.method} ${requests[0]?.url}`, 'DELETE /v1/brokers/4?force=true')
 })
 
-test('synod broker remove --wait asks the other brokers when the one that it was told to is removed itself', async (t) => {
+test('synod broker remove --wait polls other brokers if the one at --url is removed', async (t) => {
   const other = await startFakeCluster(t, (_request, response) =>
     sendJson(response, 200, { ...OPERATION, state: 'done', stepsDone: 6 }),
   )

@@ -33,14 +33,14 @@ describe('synod config print', () => {
     assert.ok(!text.includes(secret))
   })
 
-  test('takes the value that the help shows for what is on or off', async () => {
+  test('accepts the boolean value that the help shows', async () => {
     const { out } = await runSynod(['config', 'print', '--help'])
     const word = /--auto-create-topics \[(\w+)\]/.exec(out)?.[1] ?? assert.fail(out)
     const args = ['config', 'print', '--broker-id', '1', '--auto-create-topics', word]
     assert.match((await runSynod(args)).out, /^autoCreateTopics +true +flag/m)
   })
 
-  test('refuses unknown names of every source and says what may be meant', async (t) => {
+  test('rejects unknown names from every source, with suggestions', async (t) => {
     const file = join(tempDir(t), 'broker.yaml')
     writeFileSync(file, 'brokerId: 3\nheartbeat: 50\npublic: { prot: 7000 }\n')
     const { code, err } = await runSynod(['config', 'print', '--config', file], { SYNOD_LOGLEVEL: 'warn' })

@@ -16,7 +16,7 @@ function findingsOf({ out }: Run): readonly Finding[] {
 }
 
 describe('synod doctor', () => {
-  test('finds a running cluster well, and its port taken by its own broker', async (t) => {
+  test('accepts a healthy cluster and the port of its own broker', async (t) => {
     const cluster = await startDev(t, { brokers: 1 })
     const { url } = cluster.broker('1')
     const settings = [
@@ -41,7 +41,7 @@ describe('synod doctor', () => {
     assert.equal(taken?.level, 'problem', 'Broker 2 could not start where broker 1 listens.')
   })
 
-  test('ends with 1 at a port that is taken and a cluster that was named and does not answer', async (t) => {
+  test('exits with 1 for a taken port and an unreachable --url', async (t) => {
     const server = createServer((_, response) => void response.end('not Synod')).listen(0, '127.0.0.1')
     await once(server, 'listening')
     t.after(() => server.close())
@@ -64,7 +64,7 @@ describe('synod doctor', () => {
     assert.match(err, /^synod: \d problems? and \d warnings? found\./)
   })
 
-  test('tells every setting that does not fit, from any source, with a suggestion', async () => {
+  test('reports invalid settings from every source, with suggestions', async () => {
     const run = await runSynod(['doctor', '--json', '--heartbeat-ms', '1'], { SYNOD_DATA_FODLER: 'x' })
     assert.equal(run.code, EXIT.refused)
     assert.deepEqual(

@@ -45,7 +45,7 @@ test('synod operation wait ends with an error when the operation failed', async 
   })
 })
 
-test('synod operation wait says once why nothing goes on', async (t) => {
+test('synod operation wait reports once why an operation is blocked', async (t) => {
   let lookCount = 0
   const { url } = await startFakeCluster(t, (request, response) => {
     if (request.url === '/v1/brokers') return sendJson(response, 200, { items: [] })
@@ -58,7 +58,7 @@ test('synod operation wait says once why nothing goes on', async (t) => {
   assert.match(lines[0] ?? '', /is done/)
 })
 
-test('synod operation cancel shows what it has become', async (t) => {
+test('synod operation cancel shows the resulting state', async (t) => {
   const { url, requests } = await startFakeCluster(t, (_request, response) =>
     sendJson(response, 200, { ...MOVE, state: 'cancelled' }),
   )
@@ -67,6 +67,6 @@ test('synod operation cancel shows what it has become', async (t) => {
   assert.equal(`${requests[0]?.method} ${requests[0]?.url}`, 'POST /v1/operations/op7/cancel')
 })
 
-test('an id that is none is wrong usage', async () => {
+test('an invalid operation id is a usage error', async () => {
   await assert.rejects(runCommand(operation, 'operation', 'show', 'seven'), /op7/)
 })

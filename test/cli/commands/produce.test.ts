@@ -45,7 +45,7 @@ describe('synod produce', () => {
     assert.deepEqual(lines, ['Stored 2 records in orders (partition 0: 0 to 1).'])
   })
 
-  test('does not say that nothing was stored after a try that may have been', async (t) => {
+  test('reports an unknown outcome if an earlier attempt may have been stored', async (t) => {
     const problems = [
       { status: 504, code: 'outcome-unknown', sideEffects: 'possible', retryable: false },
       { status: 507, code: 'topic-full', sideEffects: 'none', retryable: false, hint: 'Nothing was stored.' },

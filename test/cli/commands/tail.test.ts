@@ -55,7 +55,7 @@ function streamsOf(cluster: FakeCluster): string[] {
 }
 
 describe('synod tail', () => {
-  test('prints what is there but blank lines, and ends, with --no-follow', async (t) => {
+  test('with --no-follow, prints the existing records and skips blank lines', async (t) => {
     const cluster = await startFakeCluster(
       t,
       (_, response) => void response.end(`\n${line(0, 0, 'a')}\n${line(1, 5, 'b')}\n`),
@@ -66,7 +66,7 @@ describe('synod tail', () => {
     assert.deepEqual(streamsOf(cluster), ['from=earliest&follow=false&partition=1'])
   })
 
-  test('goes on where a broken stream ended, in each partition', async (t) => {
+  test('resumes a broken stream in each partition', async (t) => {
     const answers: ((response: ServerResponse) => void)[] = [
       (response) => response.write(line(0, 10, 'a') + line(1, 5, 'b') + line(0, 11, 'c')),
       (response) => response.write(line(0, 12, 'd')),
@@ -92,7 +92,7 @@ describe('synod tail', () => {
     assert.deepEqual(lines, ['0@1 old'])
   })
 
-  test('fixes latest and the last N to offsets, so that a break loses and repeats nothing', async (t) => {
+  test('resolves relative positions to offsets before streaming', async (t) => {
     const answer: Answer = ({ url }, response) => {
       if (url.includes('/stream')) response.write(line(0, 40, 'a'))
       else sendJson(response, 200, topicWith([40, 3]))
@@ -107,7 +107,7 @@ describe('synod tail', () => {
     assert.deepEqual(streamsOf(last), ['from=0@35,1@1&follow=true'])
   })
 
-  test('asks a partition itself for its place where the topic does not tell its end', async (t) => {
+  test('resolves the offset separately if the topic lacks a high watermark', async (t) => {
     const cluster = await startFakeCluster(t, ({ url }, response) => {
       if (url.includes('/stream')) response.write(line(0, 40, 'a'))
       else if (url.includes('/offsets')) sendJson(response, 200, { offset: 7 })
@@ -119,7 +119,7 @@ describe('synod tail', () => {
     assert.ok(cluster.requests.some(({ url }) => url.endsWith('/partitions/1/offsets?at=latest')))
   })
 
-  test('ends with the problem that a stream ends with, unless it passes', async (t) => {
+  test('retries after a transient problem and fails at a permanent one', async (t) => {
     const problems = [
       { code: 'no-leader', detail: 'There is no leader.', retryable: true },
       { code: 'topic-deleted', detail: 'The topic is gone.', retryable: false },
@@ -135,7 +135,7 @@ describe('synod tail', () => {
     assert.deepEqual(notes, ['There is no leader. Retrying.'])
   })
 
-  test('fails at once when nobody answers at the start', async () => {
+  test('fails immediately if no broker responds at the start', async () => {
     const { output } = collectOutput()
     await assert.rejects(
       tail('orders', { url: 'http://127.0.0.1:2', follow: true, from: 'earliest' }, output, undefined),

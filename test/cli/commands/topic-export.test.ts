@@ -19,13 +19,13 @@ function line(partition: number, offset: number): string {
 interface Fake {
   /** The next offset of each partition. */
   readonly ends: readonly number[]
-  /** Each stream is broken after so many records. */
+  /** Each stream breaks after this many records. */
   readonly breakAfter?: number
   readonly topicId?: string
   readonly problemAt?: number
 }
 
-/** A topic that ends where it is said, and whose streams may break. */
+/** Serves a topic with the given ends and stream failures. */
 function startTopic(t: TestContext, fake: Fake): Promise<FakeCluster> {
   return startFakeCluster(t, ({ url }, response) => {
     const { pathname, searchParams } = new URL(url, 'http://x')
@@ -83,14 +83,14 @@ describe('synod topic export', () => {
     await assert.rejects(run(cluster, { from: '0@x' }), CommandError)
   })
 
-  test('goes on where a stream broke', async (t) => {
+  test('resumes a broken stream', async (t) => {
     const cluster = await startTopic(t, { ends: [3, 1], breakAfter: 1 })
     const printed = await run(cluster)
     assert.equal(`${printed.slice(0, 4).join('\n')}\n`, WHOLE)
     for (const note of printed.slice(4)) assert.match(note, /Retrying for up to 5 s\.$/)
   })
 
-  test('touches no file that is there, and says how to go on', async (t) => {
+  test('never overwrites a file, and suggests --resume', async (t) => {
     const cluster = await startTopic(t, { ends: [1] })
     const file = join(tempDir(t), 'orders.ndjson')
     assert.deepEqual(await run(cluster, { output: file }), [`Wrote 1 record of orders into ${file}.`])
@@ -105,7 +105,7 @@ describe('synod topic export', () => {
     ])
   })
 
-  test('resumes what broke off, to the end that was fixed then, and drops a line that was half written', async (t) => {
+  test('resumes up to the original end and drops a partial line', async (t) => {
     const file = join(tempDir(t), 'orders.ndjson')
     const broken = await startTopic(t, { ends: [3, 1], problemAt: 2 })
     await assert.rejects(run(broken, { output: file }), /Gone/)
@@ -135,7 +135,7 @@ describe('synod topic export', () => {
     assert.equal(readFileSync(file, 'utf8'), WHOLE)
   })
 
-  test('resumes what broke off before there was a file', async (t) => {
+  test('resumes an export that was interrupted before it created the file', async (t) => {
     const file = join(tempDir(t), 'orders.ndjson')
     const ranges = [{ partition: 0, nextOffset: 0, untilOffset: 1 }]
     writeFileSync(`${file}.progress`, JSON.stringify({ topic: 'orders', topicId: 't1', ranges, bytes: 0 }))
@@ -143,11 +143,11 @@ describe('synod topic export', () => {
     assert.equal(readFileSync(file, 'utf8'), line(0, 0))
   })
 
-  test('resumes nothing of a topic that was made anew, or whose file is shorter than it was', async (t) => {
+  test('refuses to resume a re-created topic or a truncated file', async (t) => {
     const file = join(tempDir(t), 'orders.ndjson')
     await assert.rejects(run(await startTopic(t, { ends: [3], problemAt: 2 }), { output: file }), /Gone/)
-    const anew = await startTopic(t, { ends: [3], topicId: 't2' })
-    await assert.rejects(run(anew, { output: file, resume: true }), /another topic/)
+    const recreated = await startTopic(t, { ends: [3], topicId: 't2' })
+    await assert.rejects(run(recreated, { output: file, resume: true }), /another topic/)
     writeFileSync(file, '')
     await assert.rejects(run(await startTopic(t, { ends: [3] }), { output: file, resume: true }), /shorter/)
     writeFileSync(`${file}.progress`, 'x')

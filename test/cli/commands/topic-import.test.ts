@@ -12,7 +12,7 @@ import type { FakeCluster } from '../fake-cluster.ts'
 import { tempDir } from '../../support/temp-dir.ts'
 import { collectOutput, runCommand } from '../run-command.ts'
 
-/** Knows each producer's next number in each partition and what it sent, and refuses all else, as the cluster does. */
+/** Checks sequence numbers per producer and partition, like a real cluster. */
 async function startTopic(
   t: TestContext,
   partitionCount: number,
@@ -73,7 +73,7 @@ const LINES = [
 ].join('\n')
 
 describe('synod topic import', () => {
-  test('sends each partition in order, a content type by itself, and a repeat stores nothing', async (t) => {
+  test('keeps partition order, sends typed records alone, and skips duplicates', async (t) => {
     const cluster = await startTopic(t, 2)
     assert.deepEqual(await run(cluster, LINES), ['Stored 4 records in orders.'])
     const sent = cluster.requests
@@ -91,7 +91,7 @@ describe('synod topic import', () => {
     ])
   })
 
-  test('goes on behind what an earlier run stored of a longer input', async (t) => {
+  test('stores only the new records of a longer input', async (t) => {
     const cluster = await startTopic(t, 1)
     await run(cluster, '{"text":"a"}\n{"text":"b"}\n')
     assert.deepEqual(await run(cluster, '{"text":"a"}\n{"text":"b"}\n{"text":"c"}\n'), [
@@ -100,7 +100,7 @@ describe('synod topic import', () => {
     assert.equal(cluster.requests.at(-1)?.body, '{"records":[{"text":"c","partition":0}]}')
   })
 
-  test('is run again after it went on once, though its requests were cut otherwise', async (t) => {
+  test('skips duplicates even if the batch boundaries differ', async (t) => {
     const cluster = await startTopic(t, 1)
     const lines = Array.from({ length: 3_000 }, (_, index) => `{"text":"${index}"}`)
     await run(cluster, lines.slice(0, 500).join('\n'))
@@ -110,7 +110,7 @@ describe('synod topic import', () => {
     ])
   })
 
-  test('stores nothing of a file with a line that is refused, and all of it once it is run as the hint says', async (t) => {
+  test('stores nothing from an invalid file, and everything with --repartition', async (t) => {
     const cluster = await startTopic(t, 2)
     const file = join(tempDir(t), 'orders.ndjson')
     const lines = Array.from({ length: 3_000 }, (_, index) => `{"key":"k${index}","partition":${index % 3}}`)
@@ -126,7 +126,7 @@ describe('synod topic import', () => {
     ])
   })
 
-  test('takes no record for known that another run has put elsewhere', async (t) => {
+  test('does not treat records as duplicates if their placement changed', async (t) => {
     const cluster = await startTopic(t, 2)
     const text = Array.from({ length: 20 }, (_, index) => `{"key":"k${index}","partition":0}`).join('\n')
     const placedByKey = text.replaceAll(',"partition":0', '')
@@ -140,7 +140,7 @@ describe('synod topic import', () => {
     ])
   })
 
-  test('tries again while nobody can store it, and names the lines of what is refused', async (t) => {
+  test('retries transient errors and reports the line numbers of rejected records', async (t) => {
     assert.deepEqual(await run(await startTopic(t, 1, [503]), '{"text":"a"}'), ['Stored 1 record in orders.'])
     await assert.rejects(
       run(await startTopic(t, 1, [422]), '\n{"text":"a"}\n{"text":"b"}'),

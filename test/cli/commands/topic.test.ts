@@ -52,7 +52,7 @@ describe('synod topic', () => {
     assert.deepEqual(json.lines, ['{"topics":["a","b","c"]}'])
   })
 
-  test('creates with what was asked for and nothing else', async (t) => {
+  test('sends only the given options when creating a topic', async (t) => {
     const cluster = await startFakeCluster(t, (_, response) => sendJson(response, 201, ORDERS))
     const args = [
       '--partitions',
@@ -73,7 +73,7 @@ describe('synod topic', () => {
     })
   })
 
-  test('says so when the topic is there already', async (t) => {
+  test('reports that a topic already exists', async (t) => {
     const cluster = await startFakeCluster(t, (_, response) => sendJson(response, 200, ORDERS))
     const { lines } = await runCommand(topic, 'topic', 'create', 'orders', '--url', cluster.url)
     assert.deepEqual(lines, ['orders already exists with 2 partitions.'])
@@ -114,7 +114,7 @@ describe('synod topic', () => {
     assert.equal(cluster.requests[0]?.url, '/v1/topics/a%2Fb')
   })
 
-  test('refuses arguments that are no numbers or no settings', async () => {
+  test('rejects invalid numbers and settings', async () => {
     await assert.rejects(runCommand(topic, 'topic', 'create', 'a', '--partitions', 'two'), CommanderError)
     await assert.rejects(runCommand(topic, 'topic', 'create', 'a', '--config', 'retention'), CommanderError)
     await assert.rejects(runCommand(topic, 'topic', 'create'), CommanderError)

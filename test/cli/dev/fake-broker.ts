@@ -6,8 +6,8 @@ import type { BrokerSpec } from '../../../src/cli/dev/supervisor.ts'
 export type Manner = 'good' | 'fails' | 'ends-early' | 'stubborn' | 'removed' | 'removed-before'
 
 /**
- * The shortest program that keeps the promises of `synod serve --ready-json`: it says when it is ready and stops when
- * its standard input ends. A stubborn one does not mind SIGTERM.
+ * A minimal imitation of `synod serve --ready-json`: it reports ready and stops when its standard input closes. A
+ * stubborn one ignores SIGTERM.
  */
 const SCRIPT = `
 const manner = process.argv[2]
@@ -20,7 +20,7 @@ else if (manner === 'fails') {
   if (manner === 'stubborn') process.on('SIGTERM', () => console.error('no'))
   process.stdin.on('end', () => process.exit(0)).resume()
   console.error('a line for the log')
-  console.log('a line of somebody else')
+  console.log('unrelated output')
   if (manner === 'removed') setTimeout(() => {
     console.log(JSON.stringify({ removed: true, id: '1' }))
     process.exit(0)

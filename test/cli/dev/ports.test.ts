@@ -6,7 +6,7 @@ import { describe, test } from 'node:test'
 import { freePorts, isPortFree } from '../../../src/cli/dev/ports.ts'
 
 describe('freePorts', () => {
-  test('gives different ports that can be used, below those of outgoing connections', async () => {
+  test('returns distinct free ports below the ephemeral range', async () => {
     const ports = await freePorts(7, '127.0.0.1', new Set())
     assert.equal(new Set(ports).size, 7)
     for (const port of ports) {
@@ -15,7 +15,7 @@ describe('freePorts', () => {
     }
   })
 
-  test('leaves out what is excepted, and gives up when nothing is left', async () => {
+  test('skips excluded ports and fails if none is left', async () => {
     const all = new Set(Array.from({ length: 65_536 }, (_, port) => port))
     await assert.rejects(freePorts(1, '127.0.0.1', all), /No free port/)
   })

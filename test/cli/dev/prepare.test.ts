@@ -19,7 +19,7 @@ async function take(t: TestContext, port: number): Promise<void> {
   t.after(() => server.close())
 }
 
-/** New brokers get the next ports, which a test beside this one may use just now. */
+/** New brokers get the next ports, which a concurrent test may be using. */
 async function unlessTaken<Result>(attempt: () => Promise<Result>): Promise<Result> {
   for (let triesLeft = 20; ; triesLeft--) {
     try {
@@ -45,7 +45,7 @@ describe('prepareCluster', () => {
     assert.deepEqual((await prepareCluster(folder, { brokers: 3, host: HOST })).cluster, first.cluster)
   })
 
-  test('gives the public ports in a row from --port on, and new ones when asked', async (t) => {
+  test('assigns consecutive public ports from --port', async (t) => {
     const folder = tempDir(t)
     const [port = 0] = await freePorts(1, HOST, new Set())
     const { cluster } = await prepareCluster(folder, { brokers: 1, port, host: HOST })
@@ -77,7 +77,7 @@ describe('prepareCluster', () => {
     )
   })
 
-  test('says how a cluster gets fewer brokers', async (t) => {
+  test('explains how to shrink a cluster', async (t) => {
     const folder = tempDir(t)
     await prepareCluster(folder, { brokers: 3, port: 0, host: HOST })
     await assert.rejects(
@@ -90,7 +90,7 @@ describe('prepareCluster', () => {
     )
   })
 
-  test('refuses a number of brokers out of bounds and ports beyond the last', async (t) => {
+  test('rejects an invalid broker count or port range', async (t) => {
     const isUsage = (error: unknown): boolean =>
       error instanceof CommandError && error.exitCode === EXIT.usage
     await assert.rejects(prepareCluster(tempDir(t), { brokers: 0, host: HOST }), isUsage)
@@ -111,7 +111,7 @@ describe('prepareCluster', () => {
     )
   })
 
-  test('draws new internal ports when one was taken meanwhile, and says so', async (t) => {
+  test('picks new internal ports if one is taken, and reports it', async (t) => {
     const folder = tempDir(t)
     const { cluster } = await prepareCluster(folder, { port: 0, host: HOST })
     const before = cluster.brokers.map(({ internalPort }) => internalPort)

@@ -66,7 +66,7 @@ describe('Supervisor', () => {
     assert.match(readFileSync(join(folder, 'broker-2.log'), 'utf8'), /a line for the log/)
   })
 
-  test('starts a broker again that was killed, as another process', async (t) => {
+  test('restarts a killed broker', async (t) => {
     const { supervisor, events } = supervise(t, [fakeBroker(tempDir(t), '1')], { restartDelayMs: 10 })
     await supervisor.start()
     const [first = 0] = pids(supervisor)
@@ -78,7 +78,7 @@ describe('Supervisor', () => {
     await supervisor.stop()
   })
 
-  test('leaves a dead broker as it is when told so', async (t) => {
+  test('does not restart a broker if restarts are disabled', async (t) => {
     const { supervisor, events } = supervise(t, [fakeBroker(tempDir(t), '1'), fakeBroker(tempDir(t), '2')])
     await supervisor.start()
     process.kill(pids(supervisor)[0] ?? 0, 'SIGKILL')
@@ -90,7 +90,7 @@ describe('Supervisor', () => {
     await supervisor.stop()
   })
 
-  test('does not start anything again while it stops', async (t) => {
+  test('restarts no broker during shutdown', async (t) => {
     const { supervisor, events } = supervise(t, [fakeBroker(tempDir(t), '1')], { restartDelayMs: 60_000 })
     await supervisor.start()
     process.kill(pids(supervisor)[0] ?? 0, 'SIGKILL')
@@ -113,7 +113,7 @@ describe('Supervisor', () => {
     assert.deepEqual(supervisor.running, [])
   })
 
-  test('fails when a broker ends without a word, or cannot be run at all', async (t) => {
+  test('fails if a broker exits silently or cannot be spawned', async (t) => {
     const early = supervise(t, [fakeBroker(tempDir(t), '1', 'ends-early')])
     await assert.rejects(
       early.supervisor.start(),
@@ -123,7 +123,7 @@ describe('Supervisor', () => {
     await assert.rejects(missing.supervisor.start(), /Broker 1 did not start: .*ENOENT/)
   })
 
-  test('kills a broker that does not mind SIGTERM', async (t) => {
+  test('kills a broker that ignores SIGTERM', async (t) => {
     const { supervisor } = supervise(t, [fakeBroker(tempDir(t), '1', 'stubborn')], { killAfterMs: 50 })
     await supervisor.start()
     const [pid = 0] = pids(supervisor)
@@ -131,7 +131,7 @@ describe('Supervisor', () => {
     assert.equal(isRunning(pid), false)
   })
 
-  test('puts a large log aside', async (t) => {
+  test('rotates a large log', async (t) => {
     const folder = tempDir(t)
     const log = join(folder, 'broker-1.log')
     writeFileSync(log, '')
@@ -159,7 +159,7 @@ describe('Supervisor', () => {
     await eventually(() => assert.equal(isRunning(pid), false))
   })
 
-  test('does not start a broker again that the cluster removed', async (t) => {
+  test('does not restart a removed broker', async (t) => {
     const { supervisor, events } = supervise(t, [fakeBroker(tempDir(t), '1', 'removed')], {
       restartDelayMs: 1,
     })
@@ -171,7 +171,7 @@ describe('Supervisor', () => {
     )
   })
 
-  test('a broker that was removed while it was down is no failed start, and is not started again', async (t) => {
+  test('neither fails nor restarts if a broker was removed while it was down', async (t) => {
     const { supervisor, events } = supervise(t, [fakeBroker(tempDir(t), '1', 'removed-before')], {
       restartDelayMs: 1,
     })

@@ -19,7 +19,7 @@ function look(
 }
 
 describe('changesBetween', () => {
-  test('tells of states, the controller and who leads', () => {
+  test('reports changes of state, controller and leaders', () => {
     const before = look('1', ['alive', 2], ['alive', 1])
     assert.deepEqual(changesBetween(before, before), [])
     assert.deepEqual(changesBetween(before, look('2', ['dead', 0], ['alive', 3])), [
@@ -34,7 +34,7 @@ describe('changesBetween', () => {
 })
 
 describe('watchCluster', () => {
-  test('asks the next broker when one does not answer, and tells each change once', async (t) => {
+  test('falls back to the next broker and reports each change once', async (t) => {
     let now = look('1', ['alive', 1])
     const { url, requests } = await startFakeCluster(t, (request, response) =>
       sendJson(response, 200, request.url === '/v1/cluster' ? now : { items: now.brokers }),

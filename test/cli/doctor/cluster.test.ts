@@ -15,20 +15,20 @@ function broker(
   return { id, url: `http://b${id}`, state: 'alive', version: '1.0', ...changes, own: { ...WELL, ...own } }
 }
 
-function told(findings: readonly Finding[]): readonly string[] {
+function issuesOf(findings: readonly Finding[]): readonly string[] {
   return findings.filter(({ level }) => level !== 'ok').map(({ level, sentence }) => `${level}: ${sentence}`)
 }
 
 function judged(controller: string | undefined, ...brokers: BrokerView[]): readonly string[] {
-  return told(checkCluster({ id: 'c', controller, brokers }))
+  return issuesOf(checkCluster({ id: 'c', controller, brokers }))
 }
 
 describe('doctor on a cluster', () => {
-  test('has nothing to say of one that is well', () => {
+  test('finds no problem in a healthy cluster', () => {
     assert.deepEqual(judged('1', broker('1'), broker('2'), broker('3', { state: 'draining' })), [])
   })
 
-  test('names who is silent, who votes in nothing, and who controls nothing', () => {
+  test('reports dead brokers, fenced brokers and a missing controller', () => {
     const silent = broker('2', { state: 'dead' }, { hasResponded: false })
     const fenced = broker('3', { state: 'fenced', reason: 'Its disk is another one.' })
     assert.deepEqual(judged(undefined, broker('1'), silent, fenced), [
@@ -38,13 +38,13 @@ describe('doctor on a cluster', () => {
     ])
   })
 
-  test('does not take a broker for silent that the others do not hear', () => {
+  test('distinguishes an isolated broker from a dead one', () => {
     assert.deepEqual(judged('1', broker('1'), broker('2', { state: 'dead' }), broker('3')), [
       'problem: Broker 2 responds at http://b2, but the other brokers cannot reach it.',
     ])
   })
 
-  test('says that a store which forgot something waits for a start, and a new one for its votes', () => {
+  test('advises a restart for a fenced store, and waiting for a new store', () => {
     const fenced = (changes: Partial<BrokerView>) =>
       checkCluster({
         id: 'c',
@@ -56,14 +56,14 @@ describe('doctor on a cluster', () => {
     assert.match(fenced({ pendingStore: 'abc' })?.todo ?? '', /^Leave it running/)
   })
 
-  test('sends nobody to start a broker again whose store may be the newest copy that is left', () => {
+  test('advises against a restart if the store may be the newest copy', () => {
     const broker3 = broker('3', { state: 'fenced', reason: 'It lost.' })
     const findings = checkCluster({ id: 'c', controller: undefined, brokers: [broker('1'), broker3] })
     const fenced = findings.find(({ sentence }) => sentence.startsWith('Broker 3'))
     assert.match(fenced?.todo ?? '', /^Do not restart it until the other brokers have a majority/)
   })
 
-  test('names who cannot be reached by clients, is not ready, or has another clock or version', () => {
+  test('reports unreachable and unready brokers, clock skew and mixed versions', () => {
     assert.deepEqual(
       judged(
         '1',
@@ -80,7 +80,7 @@ describe('doctor on a cluster', () => {
     )
   })
 
-  test('warns of a cluster in which nobody may fail', () => {
+  test('warns if the cluster tolerates no failure', () => {
     assert.deepEqual(judged('1', broker('1')), ['warning: A cluster of one broker tolerates no failure.'])
   })
 
@@ -93,19 +93,19 @@ describe('doctor on a cluster', () => {
     ...changes,
   })
 
-  test('warns of partitions that were left with too few replicas, where there are brokers for more', () => {
+  test('warns about too few replicas if more brokers are available', () => {
     const few = [partition(0), partition(1, { replicas: ['1', '2'], inSync: ['1', '2'] })]
-    assert.deepEqual(told(checkPartitions(few, 2)), [])
-    assert.deepEqual(told(checkPartitions(few, 3)), [
+    assert.deepEqual(issuesOf(checkPartitions(few, 2)), [])
+    assert.deepEqual(issuesOf(checkPartitions(few, 3)), [
       'warning: 1 of 2 partitions have fewer than three replicas and tolerate no failure: orders/1.',
     ])
   })
 
   test('counts partitions without a leader or with replicas behind, and names some', () => {
-    assert.deepEqual(told(checkPartitions([], 3)), [])
-    assert.deepEqual(told(checkPartitions([partition(0), partition(1, { inSync: null })], 3)), [])
+    assert.deepEqual(issuesOf(checkPartitions([], 3)), [])
+    assert.deepEqual(issuesOf(checkPartitions([partition(0), partition(1, { inSync: null })], 3)), [])
     const leaderless = [0, 1, 2, 3].map((number) => partition(number, { leader: null }))
-    assert.deepEqual(told(checkPartitions([...leaderless, partition(4, { inSync: ['1'] })], 3)), [
+    assert.deepEqual(issuesOf(checkPartitions([...leaderless, partition(4, { inSync: ['1'] })], 3)), [
       'problem: 4 of 5 partitions have no leader: orders/0, orders/1, orders/2, ….',
       'problem: 1 of 5 partitions refuse writes because too few replicas are in sync: orders/4.',
     ])
@@ -135,7 +135,7 @@ test('doctor reports partitions that have a leader and still refuse writes', () 
     { ...led, topic: 'b', sizeBytes: 9, config: { onFull: 'reject', retentionBytes: 9 } },
     { ...led, topic: 'c', config: { closed: true }, inSync: ['1', '2'] },
   ]
-  assert.deepEqual(told(checkPartitions(partitions, 3)), [
+  assert.deepEqual(issuesOf(checkPartitions(partitions, 3)), [
     'problem: 1 of 3 partitions refuse writes because too few replicas are in sync: a/0.',
     'problem: 1 of 3 partitions are full and refuse writes: b/0.',
     'warning: 1 of 3 partitions refuse writes because their topic is closed: c/0.',

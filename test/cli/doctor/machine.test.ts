@@ -17,14 +17,14 @@ import { tempDir } from '../../support/temp-dir.ts'
 const GIB = 1024 ** 3
 
 describe('doctor on this machine', () => {
-  test('knows which versions of Node do not fit and which are old', () => {
+  test('detects unsupported and outdated Node versions', () => {
     const levels = ['v18.20.0', '20.18.9', '20.19.0', '21.0.0', '22.0.0', '26.1.0'].map(
       (each) => checkNode(each).level,
     )
     assert.deepEqual(levels, ['problem', 'problem', 'warning', 'warning', 'ok', 'ok'])
   })
 
-  test('knows a folder that is to be made, an empty one, and one with the stores of several brokers', async (t) => {
+  test('recognizes a missing folder, an empty one, and one with several stores', async (t) => {
     const folder = tempDir(t)
     const sentence = async (path: string): Promise<string | undefined> =>
       (await checkFolder(path))[0]?.sentence
@@ -41,7 +41,7 @@ describe('doctor on this machine', () => {
     )
   })
 
-  test('sees a store that has lost a part or is damaged', async (t) => {
+  test('detects an incomplete or damaged store', async (t) => {
     const folder = tempDir(t)
     mkdirSync(join(folder, 'journal'))
     assert.match((await checkFolder(folder))[0]?.sentence ?? '', /lost its store\.json/)
@@ -52,7 +52,7 @@ describe('doctor on this machine', () => {
     assert.match((await checkFolder(other))[0]?.sentence ?? '', /lost its journal/)
   })
 
-  test('sees the store of another broker, and what is not a folder', async (t) => {
+  test('detects the store of another broker, and a path that is not a folder', async (t) => {
     const folder = tempDir(t)
     mkdirSync(join(folder, 'journal'))
     const file = join(folder, 'store.json')
@@ -66,7 +66,7 @@ describe('doctor on this machine', () => {
     assert.deepEqual(await checkDisk(file), [])
   })
 
-  test('judges room as a broker does', () => {
+  test('uses the same free space threshold as a broker', () => {
     const level = (freeBytes: number, totalBytes: number): string =>
       checkFreeSpace('/d', { freeBytes, totalBytes }).level
     assert.equal(level(0.4 * GIB, 2 * GIB), 'problem')
@@ -83,7 +83,7 @@ describe('doctor on this machine', () => {
     assert.deepEqual(readdirSync(folder), [])
   })
 
-  test('sees a port that is taken, by whom it may be, and an address that is not of this machine', async (t) => {
+  test('detects a taken port, a port used by this broker, and a foreign address', async (t) => {
     const server = createServer().listen(0, '127.0.0.1')
     await once(server, 'listening')
     t.after(() => server.close())

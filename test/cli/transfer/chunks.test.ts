@@ -21,7 +21,7 @@ function shape(chunks: readonly Chunk[]): [partition: number, seq: number, count
 }
 
 describe('Chunks', () => {
-  test('cut at the bound of records and of bytes, counting each partition by itself', () => {
+  test('respect the record and byte limits per partition', () => {
     const chunks = new Chunks(BOUNDS)
     const cut = [
       record(0, 1),
@@ -42,7 +42,7 @@ describe('Chunks', () => {
     assert.deepEqual(chunks.rest(), [])
   })
 
-  test('give a record that needs a request of its own one, after what came before it', () => {
+  test('send a record that cannot be batched alone and in order', () => {
     const chunks = new Chunks(BOUNDS)
     assert.deepEqual(shape(chunks.add(record(0, 1))), [])
     assert.deepEqual(shape(chunks.add(record(0, 1, true))), [
@@ -51,7 +51,7 @@ describe('Chunks', () => {
     ])
   })
 
-  test('count records whose partition was chosen by themselves, and keep the order', () => {
+  test('number records with a chosen partition separately, and keep the order', () => {
     const chunks = new Chunks(BOUNDS)
     const cut = [false, true, true, false].flatMap((isChosen) => chunks.add(record(0, 1, false, isChosen)))
     assert.deepEqual(
@@ -64,7 +64,7 @@ describe('Chunks', () => {
     )
   })
 
-  test('let nothing wait beyond the bound over all partitions', () => {
+  test('flush all partitions at the total byte limit', () => {
     const chunks = new Chunks(BOUNDS)
     for (const partition of [0, 1, 2]) assert.deepEqual(chunks.add(record(partition, 80)), [])
     assert.deepEqual(shape(chunks.add(record(3, 80))), [

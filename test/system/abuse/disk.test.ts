@@ -13,7 +13,7 @@ import { acknowledgedBeyond, LoadProducer } from '../producers.ts'
 import { readAll } from '../read-all.ts'
 
 const MIB = 1024 * 1024
-/** A little more than what must stay free for writes to be taken. */
+/** Slightly more than the free space that writes require. */
 const DISK_MIB = 800
 const CREATE = ['--auto-create-topics']
 
@@ -50,7 +50,7 @@ test('Refuses writes on a disk that is nearly full, goes on reading, and takes w
   }
 })
 
-test('Stops in one sentence when the disk takes no more, and has all that it acknowledged at the next start', async (t) => {
+test('Exits with a clear message on a full disk, and keeps all acknowledged records', async (t) => {
   const disk = mountSmallDisk(DISK_MIB)
   if (typeof disk === 'string') return t.skip(disk)
   try {
@@ -81,7 +81,7 @@ test('Stops in one sentence when the disk takes no more, and has all that it ack
   }
 })
 
-test('Goes on with the others when one disk takes no more, and has that broker back when there is room', async (t) => {
+test('Keeps serving when one disk is full, and the broker rejoins when it has space', async (t) => {
   const folder = tempDir(t)
   const full = join(folder, 'broker-2')
   mkdirSync(full)
@@ -131,7 +131,7 @@ async function topicLedElsewhere(url: string, broker: string): Promise<string> {
   throw new Error(`Broker ${broker} leads every topic.`)
 }
 
-/** Records may be refused by now; what the broker does for itself is not, and meets the end of the disk. */
+/** Records may already be rejected, but the broker's internal writes still hit the full disk. */
 async function createTopicsUntilGone(url: string): Promise<void> {
   for (let number = 0; number < 200; number++) {
     try {

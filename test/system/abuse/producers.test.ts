@@ -7,7 +7,7 @@ import { call, json, produce, type Answer } from '../api.ts'
 
 const TOPIC = '/v1/topics/orders'
 
-test('Producers that repeat, skip, overtake and contradict themselves store each record once or not at all', async (t) => {
+test('Repeated, skipped, reordered and conflicting requests store each record at most once', async (t) => {
   const cluster = await startDev(t)
   const brokers = [...cluster.brokers()]
   const [first, second, third] = brokers.map((broker) => broker.url) as [string, string, string]
@@ -22,7 +22,7 @@ test('Producers that repeat, skip, overtake and contradict themselves store each
   await t.test('Appends at the expected offset or not at all', () =>
     assertExpectedOffset([first, second, third]),
   )
-  await t.test('Changes a topic only as the one who last saw it', () => assertIfMatch(first, second))
+  await t.test('Changes a topic only if If-Match is current', () => assertIfMatch(first, second))
   await t.test('Takes nothing into a closed topic, on any broker', () => assertClosed([first, second, third]))
   await assertUnharmed(cluster, brokers)
 })
@@ -56,7 +56,7 @@ async function assertKeys([first, second, third]: Urls): Promise<void> {
     assert.deepEqual(replayed.body, { ...stored.body, duplicate: true })
     assertProblem(await send(url, 'b', key), 422, 'idempotency-key-reused')
   }
-  // Twenty tries at once over all brokers are one record.
+  // Twenty concurrent attempts across all brokers store one record.
   const many = await Promise.all(
     Array.from({ length: 21 }, (_, index) =>
       send([first, second, third][index % 3] as string, 'c', { 'idempotency-key': 'order-2' }),
@@ -108,7 +108,7 @@ async function assertExpectedOffset([first, second, third]: Urls): Promise<void>
   const wrong = await append(second, next + 1)
   assertProblem(wrong, 412, 'offset-mismatch')
   assert.equal(wrong.body['highWatermark'], next)
-  // Of those who expect the same offset one wins.
+  // Only one of the requests that expect the same offset succeeds.
   const tries = await Promise.all(
     [first, second, third, first, second, third].map((url) => append(url, next)),
   )

@@ -9,20 +9,20 @@ import { assertUnharmed, footprintOf, footprintsOf, handshake, openSocket } from
 import { call, json, produce, topicOf } from '../api.ts'
 
 const MIB = 1024 * 1024
-/** What a reader that is not held back would make its broker keep: far more than the bounds below. */
+/** Without backpressure, the broker would buffer this much, far above the limits below. */
 const VALUES = 250
-/** Beyond what a broker needs to keep the newest records in memory; the collector of garbage takes its time with buffers. */
+/** Allows for the cache of recent records and for late garbage collection of buffers. */
 const GROWTH_MIB_MAX = 150
 /** An empty ping of a client, masked with zeros. */
 const PING = Buffer.from([0x89, 0x80, 0, 0, 0, 0])
 
-test('Readers that ask for much and take little cost the brokers neither memory nor time', async (t) => {
+test('Slow readers do not exhaust the memory or CPU of a broker', async (t) => {
   const cluster = await startDev(t)
   const brokers = [...cluster.brokers()] as [DevBroker, DevBroker, DevBroker]
   for (const topic of ['large', 'doomed'])
     assert.equal((await call(brokers[0].url, `/v1/topics/${topic}`, json('PUT', {}))).status, 201)
 
-  await t.test('Holds back for a WebSocket that does not read, and for it alone', async (sub) => {
+  await t.test('Applies backpressure only to the WebSocket that does not read', async (sub) => {
     await assertSlowReader(sub, brokers)
     sub.diagnostic(footprintsOf(brokers))
   })
@@ -30,12 +30,14 @@ test('Readers that ask for much and take little cost the brokers neither memory 
     await assertPipelinedPages(sub, brokers[1])
     sub.diagnostic(footprintsOf(brokers))
   })
-  await t.test('Stays alive and small while many do not take the pages that they asked for', async (sub) => {
+  await t.test('Bounds its memory while many clients do not read their pages', async (sub) => {
     await assertUnreadPages(sub, brokers[2])
     sub.diagnostic(footprintsOf(brokers))
   })
-  await t.test('Ends a connection that asks and asks', (sub) => assertEndlessRequests(sub, brokers[0]))
-  await t.test('Gives back what a thousand WebSockets took, again and again', async (sub) => {
+  await t.test('Closes a connection that pipelines requests without end', (sub) =>
+    assertEndlessRequests(sub, brokers[0]),
+  )
+  await t.test('Frees the resources of a thousand WebSockets, repeatedly', async (sub) => {
     await assertManySockets(sub, brokers[0], (line) => sub.diagnostic(line))
   })
   await t.test('Tells readers of a topic that it was deleted', (sub) => assertDeletedTopic(sub, brokers))
@@ -55,7 +57,7 @@ async function assertSlowReader(t: TestContext, brokers: readonly DevBroker[]): 
   const counts = await Promise.all(brokers.map((broker) => countRecords(t, broker, 'large')))
   const value = 'x'.repeat(MIB - 100)
   for (let at = 0; at < VALUES; at += 5) {
-    // It lives: one that is silent for 40 s is closed, and a busy disk may take longer than that for all of this.
+    // Keep the socket alive: it is closed after 40 s of silence, and a busy disk can take longer than that.
     slow.write(PING)
     const answers = await Promise.all(
       Array.from({ length: 5 }, (_, index) => produce(brokers[(at + index) % 3]!.url, 'large', value)),
@@ -107,7 +109,7 @@ async function assertPipelinedPages(t: TestContext, broker: DevBroker): Promise<
   assert.ok(memory.peakMiB() < 3 * GROWTH_MIB_MAX, `the broker grew by ${memory.peakMiB()} MiB`)
 }
 
-/** Fifty clients ask for 750 MiB and take nothing; what the system's buffers do not take waits within a budget. */
+/** Fifty clients request 750 MiB and read nothing. The unsent responses must stay within their budget. */
 async function assertUnreadPages(t: TestContext, broker: DevBroker): Promise<void> {
   const memory = watchMemory(t, broker)
   const sockets = Array.from({ length: 50 }, () => openSocket(t, broker.url))
@@ -116,7 +118,7 @@ async function assertUnreadPages(t: TestContext, broker: DevBroker): Promise<voi
     socket.write(PAGE.repeat(5))
   }
   for (let asked = 0; asked < 50; asked++) {
-    // On a busy machine one may be refused; what counts is that it goes on.
+    // A busy machine may reject one request. The broker only has to keep serving.
     await eventually(
       async () => {
         const request = { method: 'POST', body: 'still here' }

@@ -26,11 +26,11 @@ const jsonText = (method: string, body: Body): RequestInit => ({
   headers: { 'content-type': 'application/json' },
 })
 
-/** Each is refused, says so, and changes nothing. */
+/** Each request must be rejected with this code and without side effects. */
 const REFUSALS: readonly Refusal[] = [
-  ['a topic that is not there', 404, 'topic-not-found', '/v1/topics/nowhere'],
-  ['a method that is not there', 405, 'method-not-allowed', `${TOPIC}/records`, { method: 'DELETE' }],
-  ['a path that is not there', 404, 'not-found', '/v1/topics/kept/nothing/here'],
+  ['a topic that does not exist', 404, 'topic-not-found', '/v1/topics/nowhere'],
+  ['a method that does not exist', 405, 'method-not-allowed', `${TOPIC}/records`, { method: 'DELETE' }],
+  ['a path that does not exist', 404, 'not-found', '/v1/topics/kept/nothing/here'],
   ['JSON that breaks off', 400, 'malformed-json', TOPIC, jsonText('PUT', '{"partitions":')],
   ['JSON that nests without end', 400, 'malformed-json', TOPIC, jsonText('PUT', '['.repeat(30_000))],
   [
@@ -79,8 +79,8 @@ const REFUSALS: readonly Refusal[] = [
     json('POST', { records: Array.from({ length: 1_001 }, () => ({ text: 'a' })) }),
   ],
   ['a batch of nothing', 400, 'invalid-field', `${TOPIC}/batches`, json('POST', { records: [] })],
-  ['a partition that is not there', 404, 'partition-not-found', `${TOPIC}/records?partition=7`, text('x')],
-  ['an offset that is none', 400, 'invalid-offset', `${PAGE}?from=1e3`],
+  ['a partition that does not exist', 404, 'partition-not-found', `${TOPIC}/records?partition=7`, text('x')],
+  ['a malformed offset', 400, 'invalid-offset', `${PAGE}?from=1e3`],
   ['an offset beyond 2^53', 400, 'invalid-offset', `${PAGE}?from=9007199254740993`],
   ['an offset beyond the end', 416, 'offset-out-of-range', `${PAGE}?from=99999`],
   ['a page of no record', 400, 'invalid-parameter', `${PAGE}?limit=0`],
@@ -94,12 +94,12 @@ const REFUSALS: readonly Refusal[] = [
   ],
 ]
 
-/** Bytes that are no request, or hardly one; the answer's status, or none when the connection just ends. */
+/** Malformed requests with the expected status, or undefined if the connection closes without a response. */
 const BROKEN: readonly (readonly [what: string, bytes: string | Uint8Array, status: number | undefined])[] = [
   ['bytes of TLS', Buffer.of(22, 3, 1, 2, 0, 1, 0, 1, 252, 3, 3), 400],
   ['the preface of HTTP/2', 'PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n', 400],
-  ['a version to come', `GET /v1/topics HTTP/3.0\r\n${HEAD}\r\n`, 400],
-  ['a method of nobody', `BREW /v1/topics HTTP/1.1\r\n${HEAD}\r\n`, 400],
+  ['a future version', `GET /v1/topics HTTP/3.0\r\n${HEAD}\r\n`, 400],
+  ['an unknown method', `BREW /v1/topics HTTP/1.1\r\n${HEAD}\r\n`, 400],
   ['a header line of 20 kB', `GET /v1/topics HTTP/1.1\r\n${HEAD}X: ${'a'.repeat(20_000)}\r\n\r\n`, 431],
   ['5,000 header lines', `GET /v1/topics HTTP/1.1\r\n${HEAD}${'X: 1\r\n'.repeat(5_000)}\r\n`, 431],
   ['no Host', 'GET /v1/topics HTTP/1.1\r\n\r\n', 400],
@@ -128,7 +128,7 @@ const BROKEN: readonly (readonly [what: string, bytes: string | Uint8Array, stat
   ['a tunnel', `CONNECT x:80 HTTP/1.1\r\n${HEAD}\r\n`, undefined],
 ]
 
-test('A cluster takes what clients should not send, stores only what it acknowledged, and stays well', async (t) => {
+test('A cluster survives invalid requests and stores only acknowledged records', async (t) => {
   const cluster = await startDev(t)
   const brokers = [...cluster.brokers()]
   const { url } = brokers[0]!
@@ -139,7 +139,7 @@ test('A cluster takes what clients should not send, stores only what it acknowle
   await t.test('Refuses each wrong request with its code, on every broker', async () => {
     for (const broker of brokers) for (const refusal of REFUSALS) await assertRefused(broker.url, refusal)
   })
-  await t.test('Says what else could be done', async () => {
+  await t.test('Suggests the correct request', async () => {
     const wrongMethod = await call(url, `${TOPIC}/records`, { method: 'DELETE' })
     assert.equal(wrongMethod.headers.get('allow'), 'POST, GET, HEAD, OPTIONS')
     const plain = await call(url, `${TOPIC}/subscribe`)
@@ -148,18 +148,16 @@ test('A cluster takes what clients should not send, stores only what it acknowle
       /^wscat -c 'ws:\/\/127\.0\.0\.1:\d+\/v1\/topics\/kept\/subscribe/,
     )
   })
-  await t.test('Answers bytes that are no request with a problem, and ends the connection', async () => {
+  await t.test('Returns a problem for malformed HTTP and closes the connection', async () => {
     for (const [what, bytes, status] of BROKEN) await assertBroken(url, what, bytes, status)
   })
   await t.test('Answers HTTP/0.9 and 1.0 and closes', async () => {
     for (const line of ['GET /readyz', 'GET /readyz HTTP/1.0'])
       assert.match(await exchange(url, `${line}\r\n\r\n`), /^HTTP\/1\.1 200 OK\r\n/, line)
   })
-  await t.test('Gives up requests that do not end', () => assertSlowAreRefused(url))
-  await t.test('Keeps names of JavaScript apart from its own', () => assertOddNames(url))
-  await t.test('Answers a produce as what it became, whatever follows it on the connection', () =>
-    assertPipelined(url),
-  )
+  await t.test('Times out incomplete requests', () => assertSlowAreRefused(url))
+  await t.test('Treats Object.prototype names as ordinary names', () => assertOddNames(url))
+  await t.test('Returns the real result of a produce that is followed by garbage', () => assertPipelined(url))
   await t.test('Stored nothing that it refused', () => assertStoredValues(cluster, ['first', 'piped']))
   t.diagnostic(`after: ${footprintsOf(brokers)}`)
   await assertUnharmed(cluster, brokers)
@@ -195,7 +193,7 @@ async function assertBroken(
   bytes: string | Uint8Array,
   status: number | undefined,
 ): Promise<void> {
-  // What stays open after its answer is ended here, by the answer's last byte.
+  // The connection may stay open, so stop at the last byte of the response.
   const answer = await exchange(url, bytes, (received) => received.endsWith('}'))
   if (status === undefined) return assert.equal(answer, '', what)
   assert.match(answer, new RegExp(`^HTTP/1\\.1 ${status} `), what)
@@ -203,7 +201,7 @@ async function assertBroken(
   assert.match(answer, /\r\nRequest-Id: \S+\r\n/i, what)
 }
 
-/** All at once, because each takes the five seconds that the broker grants. */
+/** Runs concurrently, because each request waits for the broker's 5 s timeout. */
 async function assertSlowAreRefused(url: string): Promise<void> {
   const [headers, body, chunks] = await Promise.all([
     exchange(url, `GET /v1/topics HTTP/1.1\r\n${HEAD}X: `),

@@ -7,13 +7,13 @@ import type { DevBroker, DevCluster } from '../../support/dev-cluster.ts'
 import { eventually } from '../../support/eventually.ts'
 import { call } from '../api.ts'
 
-/** What a process holds. Files that LevelDB has mapped are not counted: the system takes those back when it likes. */
+/** The resources of a process. Excludes files mapped by LevelDB, which the operating system can reclaim. */
 export interface Footprint {
   readonly memoryMiB: number
   readonly descriptorCount: number
 }
 
-/** Memory that only this process can give back is far below this, whatever clients did. */
+/** No client behaviour may push a broker's private memory near this limit. */
 const MEMORY_MIB_MAX = 700
 
 /** Undefined where the system has no /proc to read it from. */
@@ -39,7 +39,7 @@ export function footprintsOf(brokers: readonly DevBroker[]): string {
     .join('; ')
 }
 
-/** All brokers are the processes that they were, ready, of a sane size, and have nothing bad to say in their logs. */
+/** Asserts that no broker restarted, and that all are ready, within the memory limit and free of logged errors. */
 export async function assertUnharmed(cluster: DevCluster, before: readonly DevBroker[]): Promise<void> {
   assert.deepEqual(
     cluster.brokers().map(({ id, pid }) => ({ id, pid })),

@@ -74,7 +74,7 @@ async function produceAll(
   return receipts
 }
 
-/** Reads along from one broker, and goes on at the others when that one dies. */
+/** Follows the topic on one broker and fails over to the others. */
 class Reader {
   readonly records: SynodRecord[] = []
 
@@ -89,7 +89,7 @@ class Reader {
   }
 }
 
-/** Every flight has a place of its own; places are dense within a partition and in the order of the input. */
+/** Every flight has its own offset. Offsets have no gaps and follow the input order within a partition. */
 function assertReceipts(receipts: readonly Receipt[], flights: readonly Flight[]): void {
   assert.equal(receipts.length, flights.length)
   const next = new Map<number, number>()
@@ -140,7 +140,7 @@ async function assertInSync(cluster: DevCluster): Promise<void> {
     assert.equal(inSync?.length, 3, `partition ${partition} has all replicas in sync`)
 }
 
-/** The broker that came back serves the very bytes from its own disk. */
+/** The restarted broker serves identical bytes from its own disk. */
 async function assertBytes(
   cluster: DevCluster,
   id: string,

@@ -42,7 +42,7 @@ test('Every receipt of an ingest is of a record stored once, though the leader i
     numbered.some(({ breakCount }) => breakCount > 0),
     'One was connected to the broker that died.',
   )
-  // A broker that came back a moment ago may know less for a while.
+  // A broker that has just restarted may still lag.
   await eventually(
     async () => assertStoredOnce(await readAll(urls()[0]!, 'orders', PARTITIONS), numbered, ingesters),
     { timeoutMs: 30_000 },

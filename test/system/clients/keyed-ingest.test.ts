@@ -71,7 +71,7 @@ function ingest(
   })
 }
 
-test('An ingest that is cut off or loses its leader is sent again with its key until it ends: each line is stored once, where every receipt of it says', async (t) => {
+test("A keyed ingest stores each line once across broken connections and failovers", async (t) => {
   const cluster = await startDev(t)
   const urls = () => cluster.brokers().map(({ url }) => url)
   const nth = (turn: number): string => urls()[turn % urls().length]!
@@ -104,7 +104,7 @@ test('An ingest that is cut off or loses its leader is sent again with its key u
       },
       { timeoutMs: 30_000 },
     )
-    // Once more, at the third: all of it is known by now.
+    // Repeat on the third broker, where every line is now a duplicate.
     note(await ingest(nth(repetition + 2), { key, body }))
   }
   assert.equal(placeOf.size, LINES * REPETITIONS)

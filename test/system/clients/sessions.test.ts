@@ -103,7 +103,7 @@ function readFrom(
   return reader
 }
 
-/** It got every value that was acknowledged, where its producer was told, each once, in order, and nothing but records. */
+/** Asserts that the reader got each acknowledged value once, in order, at its receipt's offset, and no other frames. */
 async function assertRead(reader: SessionReader, acknowledged: readonly Acknowledged[]): Promise<void> {
   await eventually(() => assert.equal(reader.places.length, acknowledged.length), { timeoutMs: 20_000 })
   const next = new Map<number, number>()

@@ -61,7 +61,7 @@ async function produceOne(url: string, value: string): Promise<{ readonly status
   }
 }
 
-/** From its n-th sync on after this call, each thread of the process is told that the disk failed. */
+/** Makes every thread's syncs fail, starting with its n-th sync after this call. */
 async function injectSyncError(t: TestContext, pid: number, when: number): Promise<void> {
   const inject = `inject=fdatasync,fsync:error=EIO:when=${when}+`
   const args = ['-f', '-p', String(pid), '-e', 'trace=fdatasync,fsync', '-e', inject]

@@ -30,7 +30,7 @@ async function stateOf(cluster: DevCluster) {
   return body as { readonly state: string; readonly reason?: string; readonly pendingStore?: string }
 }
 
-test('A broker that is started from an old copy of its folder votes in nothing, and nothing is lost', async (t) => {
+test('A broker started from an old copy of its folder is fenced, and no record is lost', async (t) => {
   const cluster = await startDev(t)
   const { url } = cluster.broker('1')
   const folder = join(cluster.folder, `broker-${OLD}`)

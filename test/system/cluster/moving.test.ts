@@ -8,7 +8,7 @@ import { acknowledgedBeyond, LoadProducer } from '../producers.ts'
 
 const PARTITIONS = 6
 
-/** Waits for an operation at any broker that answers; gives what it ended as. */
+/** Waits for an operation on any reachable broker and returns its result. */
 async function ended(cluster: DevCluster, id: string): Promise<Record<string, unknown>> {
   return eventually(
     async () => {
@@ -53,7 +53,7 @@ test('a cluster grows from three brokers to five and shrinks to three under load
     ...['a', 'b'].map((name) => new LoadProducer({ urls, topic: 'orders', name })),
     new LoadProducer({ urls, topic: 'orders', name: 'c', form: 'sequence' }),
   ]
-  // However the test ends, nobody goes on producing.
+  // Stop the producers even if the test fails.
   t.after(() => producers.forEach((producer) => producer.abandon()))
   await acknowledgedBeyond(producers, 50)
 
@@ -64,10 +64,10 @@ test('a cluster grows from three brokers to five and shrinks to three under load
     json('PUT', { brokers: ['4', '5', '1'] }),
   )
   assert.equal((await ended(cluster, move))['state'], 'done')
-  // Another broker may have told of its end first.
+  // Another broker may have reported the end first.
   await eventually(async () => assert.deepEqual((await replicasOf(url))[0], ['4', '5', '1']))
 
-  // The controller dies in the middle of a drain: whoever follows it goes on.
+  // Kill the controller during a drain. Its successor must continue.
   const { body } = await call(url, '/v1/cluster')
   const controller = String(body['controller'])
   const leaving = ['1', '2', '3'].find((id) => id !== controller)!

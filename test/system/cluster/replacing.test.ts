@@ -24,7 +24,7 @@ async function underLoad(t: TestContext): Promise<{ cluster: DevCluster; produce
     ...['a', 'b'].map((name) => new LoadProducer({ urls, topic: 'orders', name })),
     new LoadProducer({ urls, topic: 'orders', name: 'c', form: 'sequence' }),
   ]
-  // However the test ends, nobody goes on producing.
+  // Stop the producers even if the test fails.
   t.after(() => producers.forEach((producer) => producer.abandon()))
   await acknowledgedBeyond(producers, 200)
   return { cluster, producers }
@@ -38,7 +38,7 @@ async function controllerOf(cluster: DevCluster): Promise<string> {
   })
 }
 
-/** The broker dies and its disk with it; it is started again by itself, on an empty folder. */
+/** Kills the broker and wipes its folder. The supervisor restarts it. */
 async function loseDisk(cluster: DevCluster, id: string): Promise<void> {
   const { pid } = cluster.broker(id)
   cluster.kill(id)
@@ -56,7 +56,7 @@ async function backAgain(cluster: DevCluster, id: string, pid: number): Promise<
   )
 }
 
-/** Every broker says that this one takes part in votes again, and its replacement has come to its end. */
+/** Waits until the replacement has ended and every broker sees this one as a voter. */
 async function votesAgain(cluster: DevCluster, id: string): Promise<void> {
   await eventually(
     async () => {
@@ -98,7 +98,7 @@ test('a broker that lost its disk under load votes again with a new one, and ano
   await nothingLost(cluster, producers)
 })
 
-test('the replacement of a disk goes on when the controller is killed in the middle', async (t) => {
+test('a disk replacement continues after the controller is killed', async (t) => {
   const { cluster, producers } = await underLoad(t)
   const controller = await controllerOf(cluster)
   const lost = ['1', '2', '3'].find((id) => id !== controller)!

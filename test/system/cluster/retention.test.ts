@@ -11,7 +11,7 @@ const VALUE_BYTES = 256 * 1024
 const VALUE_COUNT = 160
 const KEPT_BYTES = 4 * MEBIBYTE
 
-test('Keeps the disk of every broker bounded, and brings one back that was away for longer', async (t) => {
+test('Retention bounds every disk, and a broker catches up after its missing records were trimmed', async (t) => {
   const first = await startDev(t, { args: ['--no-restart'] })
   const [away, ...others] = first.brokers()
   assert.ok(away !== undefined && others[0] !== undefined)

@@ -7,7 +7,7 @@ import { restartGently } from '../rolling.ts'
 
 const PARTITIONS = 6
 
-test('Loses nothing and refuses nothing for good while each broker is restarted in turn', async (t) => {
+test('A rolling restart loses no record and fails no request permanently', async (t) => {
   const cluster = await startDev(t)
   await call(cluster.brokers()[0]!.url, '/v1/topics/orders', json('PUT', { partitions: PARTITIONS }))
   const urls = () => cluster.brokers().map((broker) => broker.url)

@@ -7,7 +7,7 @@ import { busiestLeader, call, json, produce } from '../api.ts'
 const TOPIC = 'staged'
 const RECORDS = 20
 
-/** How often each stage was told, and all its seconds, by the name in `/metrics`. */
+/** The sample count and total seconds of each stage in `/metrics`. */
 async function stagesAt(url: string): Promise<Record<string, { count: number; seconds: number }>> {
   const text = String((await call(url, '/metrics')).body['text'])
   const stages: Record<string, { count: number; seconds: number }> = {}
@@ -21,7 +21,7 @@ async function stagesAt(url: string): Promise<Record<string, { count: number; se
   return stages
 }
 
-test('/metrics says where the time of a record goes, at its leader and at the broker that passes it on', async (t) => {
+test('/metrics reports stage latencies on the leader and on the forwarding broker', async (t) => {
   const cluster = await startDev(t)
   const [first] = cluster.brokers()
   await call(first!.url, `/v1/topics/${TOPIC}`, json('PUT', { partitions: 1 }))
@@ -38,7 +38,7 @@ test('/metrics says where the time of a record goes, at its leader and at the br
   const here = await stagesAt(leader.url)
   const since = (stage: string) => here[stage]!.count - before[stage]!.count
   assert.equal(since('append'), RECORDS / 2)
-  // One after the other, so that each record goes its way alone.
+  // Sequential, so that each record is one sample.
   for (const stage of ['queue', 'replication', 'apply'])
     assert.ok(since(stage) >= RECORDS, `${stage}: ${since(stage)}`)
   // Two followers are a majority, so the leader's disk may take several at once.

@@ -32,7 +32,7 @@ test('Stops cleanly, leaves no process behind, and finds its data at the next st
   await second.stop()
 })
 
-test('Tells a person that it stops, and where the data stays', async (t) => {
+test('Prints that it is stopping and where the data is', async (t) => {
   const folder = tempDir(t)
   const args = ['dev', '--brokers', '1', '--port', '0', '--data', folder]
   const child = spawn(process.execPath, [MAIN, ...args], { stdio: ['ignore', 'pipe', 'inherit'] })
@@ -45,7 +45,7 @@ test('Tells a person that it stops, and where the data stays', async (t) => {
   assert.ok(said.endsWith(`  stopped; the data stays in ${folder}\n`), said)
 })
 
-test('Finds its data again when somebody has taken an internal port, so that all brokers have moved', async (t) => {
+test('Keeps its data when a taken internal port moves all brokers to new ports', async (t) => {
   const first = await startDev(t)
   assert.equal((await produce(first.brokers()[0]!.url, 'greetings', 'hello')).status, 201)
   await first.stop()
@@ -75,7 +75,7 @@ test('Takes its brokers with it when it is killed', async (t) => {
   )
 })
 
-test('Starts a broker that died again, and it takes part as before', async (t) => {
+test('Restarts a dead broker, which rejoins the cluster', async (t) => {
   const cluster = await startDev(t)
   const { id, url, pid } = cluster.brokers()[1]!
   cluster.kill(id)

@@ -62,7 +62,7 @@ async function fill(url: string): Promise<void> {
     assert.equal((await call(url, '/v1/topics/from/batches', json('POST', { records: many }))).status, 201)
 }
 
-test('what topic export writes, topic import stores again, byte for byte, and once', async (t) => {
+test('export and import preserve records byte for byte, without duplicates', async (t) => {
   const { url } = (await startDev(t, { brokers: 1 })).broker('1')
   const folder = tempDir(t)
   const [first, second] = [join(folder, 'from.ndjson'), join(folder, 'to.ndjson')]
@@ -82,7 +82,7 @@ test('what topic export writes, topic import stores again, byte for byte, and on
   assert.equal(readFileSync(second, 'utf8').replaceAll('{"topic":"to",', '{"topic":"from",'), lines)
 })
 
-/** Runs the command until the check holds, and ends it at once; it may have come to its end before. */
+/** Kills the command as soon as the check passes, unless it has already exited. */
 async function killWhen(check: () => void | Promise<void>, ...args: readonly string[]): Promise<void> {
   const child = spawn(process.execPath, [MAIN, ...args], { stdio: 'ignore' })
   const closed = once(child, 'close')
@@ -91,7 +91,7 @@ async function killWhen(check: () => void | Promise<void>, ...args: readonly str
   await closed
 }
 
-test('an import and an export that are killed are whole after a second run, with nothing twice', async (t) => {
+test('a killed import and a killed export resume without duplicates', async (t) => {
   const { url } = (await startDev(t, { brokers: 1 })).broker('1')
   const folder = tempDir(t)
   const [input, output] = [join(folder, 'input.ndjson'), join(folder, 'output.ndjson')]
@@ -122,7 +122,7 @@ test('an import and an export that are killed are whole after a second run, with
   assert.equal(stored.length, texts.length)
 })
 
-test('an export goes whole into a topic with fewer partitions, as the hint says, and through a pipe', async (t) => {
+test('an export can be imported into fewer partitions, and through a pipe', async (t) => {
   const { url } = (await startDev(t, { brokers: 1 })).broker('1')
   const file = join(tempDir(t), 'from.ndjson')
   const lines = Array.from({ length: 3_000 }, (_, index) =>

@@ -14,7 +14,7 @@ interface Serving {
   readonly child: ChildProcess
 }
 
-/** `synod serve` as a person starts it, by a shell that has done `before`. Killed after the test. */
+/** Starts `synod serve` from a shell that runs `before` first. Kills it after the test. */
 async function serve(t: TestContext, before = 'true'): Promise<Serving> {
   const [port = 0] = await freePorts(1, '127.0.0.1', new Set())
   const settings = `--broker-id 1 --public-port ${port} --internal-port 0 --auto-create-topics --data-folder "$0"`
@@ -30,12 +30,12 @@ async function isReady(port: number): Promise<void> {
   })
 }
 
-test('A broker goes on when nobody reads its standard output any more, and stops in order', async (t) => {
+test('A broker survives a closed standard output and stops cleanly', async (t) => {
   const { port, child } = await serve(t)
   child.stdout?.destroy()
   await isReady(port)
   assert.equal(await post(port, new Agent()), 201)
-  // What it says when it is ready has gone to nobody by the time that this is answered.
+  // By the time this succeeds, the broker has written its ready line to the closed pipe.
   const path = '/v1/topics/large/partitions/0/records?from=latest&wait=1s'
   assert.equal((await fetch(`http://127.0.0.1:${port}${path}`)).status, 200)
   child.kill('SIGTERM')
@@ -44,19 +44,23 @@ test('A broker goes on when nobody reads its standard output any more, and stops
 
 const withoutLimits = process.platform === 'win32' ? 'Windows has no such limit.' : false
 
-test('Clients that take all connections leave the store its files', { skip: withoutLimits }, async (t) => {
-  const { port, child } = await serve(t, 'ulimit -n 160')
-  await isReady(port)
-  const agent = new Agent({ keepAlive: true, maxSockets: 1 })
-  t.after(() => agent.destroy())
-  assert.equal(await post(port, agent), 201)
-  const sockets = Array.from({ length: 200 }, () => connect(port, '127.0.0.1').on('error', () => undefined))
-  t.after(() => sockets.forEach((socket) => socket.destroy()))
-  await eventually(() => assert.ok(sockets.some((socket) => socket.closed)))
-  // The journal begins a new file after 4 MiB, and again.
-  for (let turn = 0; turn < 20; turn++) assert.equal(await post(port, agent), 201)
-  assert.equal(child.exitCode, null)
-})
+test(
+  'Client connections cannot exhaust the file descriptors of the store',
+  { skip: withoutLimits },
+  async (t) => {
+    const { port, child } = await serve(t, 'ulimit -n 160')
+    await isReady(port)
+    const agent = new Agent({ keepAlive: true, maxSockets: 1 })
+    t.after(() => agent.destroy())
+    assert.equal(await post(port, agent), 201)
+    const sockets = Array.from({ length: 200 }, () => connect(port, '127.0.0.1').on('error', () => undefined))
+    t.after(() => sockets.forEach((socket) => socket.destroy()))
+    await eventually(() => assert.ok(sockets.some((socket) => socket.closed)))
+    // The journal begins a new file after 4 MiB, and again.
+    for (let turn = 0; turn < 20; turn++) assert.equal(await post(port, agent), 201)
+    assert.equal(child.exitCode, null)
+  },
+)
 
 function post(port: number, agent: Agent): Promise<number | undefined> {
   return new Promise((resolve, reject) => {

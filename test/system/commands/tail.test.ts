@@ -22,7 +22,7 @@ const STARTS: Readonly<Record<string, (url: string) => Promise<string>>> = {
   },
 }
 
-test('tail begins where it was told in each partition, also in one that was silent until the connection broke', async (t) => {
+test('tail keeps its start position in a partition that had no records before a reconnect', async (t) => {
   const broker = await launchBroker(tempDir(t))
   t.after(() => broker.stop())
   const proxy = await tcpProxy(t, Number(new URL(broker.url).port), (chunk) => chunk)

@@ -76,7 +76,7 @@ async function growBack(cluster: DevCluster): Promise<void> {
   )
 }
 
-test('one of three brokers goes on alone when the disks of the others are lost, and grows back to three', async (t) => {
+test('one of three brokers recovers alone after the other disks are lost, and the cluster grows back', async (t) => {
   const first = await startDev(t)
   const { folder } = first
   const one = first.broker('1').url
@@ -114,8 +114,8 @@ test('one of three brokers goes on alone when the disks of the others are lost, 
   const cluster = await startDev(t, { folder })
   const { url } = cluster.broker('1')
   assert.deepEqual([...(await valuesAt(url))].sort(), [...values].sort())
-  const told = (await call(url, '/v1/operations')).body['items'] as Record<string, unknown>[]
-  const record = told.find(({ kind }) => kind === 'unsafe-recover')
+  const operations = (await call(url, '/v1/operations')).body['items'] as Record<string, unknown>[]
+  const record = operations.find(({ kind }) => kind === 'unsafe-recover')
   assert.equal(record?.['state'], 'done')
   assert.match(String(record?.['problem']), /made broker 1 go on alone with 4 groups of the brokers 1, 2, 3/)
   await eventually(async () => assert.equal((await produce(url, 'orders', 'after')).status, 201))
