@@ -1,20 +1,18 @@
-import type { Clock } from '../time/clock.ts'
-import { CONTROLLER_GROUP, storeId, type BrokerId, type GroupId, type Replica } from '../types/ids.ts'
-import type { BrokerConfig } from '../config.ts'
+import { Hosting } from '../partition/hosting/hosting.ts'
+import { sleep } from '../time/clock.ts'
+import type { BrokerId, GroupId } from '../types/ids.ts'
 import type { Health } from '../controller/cluster-status.ts'
 import type { Metadata } from '../controller/metadata/metadata.ts'
 import { SynodError } from '../errors.ts'
 import type { Ports } from '../gateway/ports.ts'
-import type { Logger } from '../observability/logger.ts'
-import type { Stages } from '../observability/stages.ts'
 import type { Message } from '../paxos/messages.ts'
-import type { LogStore } from '../storage/log-store.ts'
 import { DamagedStoreError } from '../storage/storage-errors.ts'
-import type { Transport, TransportHandlers } from '../transport/transport.ts'
+import type { TransportHandlers } from '../transport/transport.ts'
 import { ControlPlane } from './control-plane.ts'
+import { groupKinds } from './group-kinds.ts'
 import type { DamageWatch } from './monitors/damage-watch.ts'
 import type { DiskWatch } from './monitors/disk-watch.ts'
-import { buildEngine, type Engine } from './engine.ts'
+import { buildEngine, type Engine, type Environment } from './engine.ts'
 import { handOverAll } from './membership/hand-over.ts'
 import { heldMetadata } from './recovery/held-metadata.ts'
 import { Membership, type MembershipOptions } from './membership/membership.ts'
@@ -24,27 +22,9 @@ import { Registration } from './membership/registration.ts'
 import { DuplicateIdDetector } from './monitors/duplicate-id-detector.ts'
 import { buildWatches, type Watches } from './monitors/watches.ts'
 
-/** All that reaches outside a broker: its disk, its peers, time and chance. Only what clients use to reach it is left out. */
-export interface CompositionOptions {
-  readonly config: BrokerConfig
-  /** Open, and not recovered yet. `stop` closes it. */
-  readonly store: LogStore & { readonly isSyncing: boolean }
-  readonly transport: Transport
+export interface CompositionOptions extends Environment {
   /** How founding brokers talk before there is a cluster. */
   readonly founding: Pick<MembershipOptions, 'askHello' | 'tellFormation'>
-  readonly clock: Clock
-  /** Epoch milliseconds. */
-  readonly wallMs: () => number
-  /** Milliseconds since boot, including the time that the machine was suspended. */
-  readonly uptimeMs?: () => number
-  /** Drawn at each start of the process. */
-  readonly bootId: string
-  /** An id that nobody draws twice: of a cluster, of a request. */
-  readonly newId: () => string
-  readonly logger: Logger
-  readonly stages: Stages
-  /** Milliseconds between two comparisons of the replicas; a simulator has no time for the usual `EXCHANGE_MS`. */
-  readonly exchangeMs?: number
   /** Where clients reach this broker; asked when it tells the cluster. */
   readonly publicUrl: () => string
   /** The cluster removed this broker: its process is to stop, and not to start again. */
@@ -67,6 +47,7 @@ const TYPED_WAIT_MS = 1_000
  */
 export class Composition {
   readonly engine: Engine
+  readonly hosting: Hosting
   readonly membership: Membership
   readonly disk: DiskWatch
   readonly damage: DamageWatch
@@ -86,12 +67,8 @@ export class Composition {
     this.#options = options
     const { config, store, logger } = options
     const warn = (sentence: string) => logger.warn({}, sentence)
-    this.engine = buildEngine({
-      ...options,
-      registeredStore: (broker) => this.#registeredStore(broker),
-      presentStore: (broker) => this.#control?.group.metadata.presentStore(broker as BrokerId),
-      fatal: (error) => this.fail(error),
-    })
+    this.engine = buildEngine(options, (error) => this.fail(error))
+    this.hosting = new Hosting({ ...this.engine, kindOf: groupKinds(this.engine) })
     this.membership = new Membership({
       config,
       store,
@@ -100,15 +77,12 @@ export class Composition {
       controllers: () => this.#control?.group.replica.paxos.configuration.voters,
       warn,
       isStopped: () => this.#isStopped,
-      pause: (delayMs) => this.#pause(delayMs),
+      pause: (delayMs) => sleep(options.clock, delayMs),
     })
     this.#watches = buildWatches(this.engine, {
-      config,
       seeds: this.membership.seedAddresses,
       askHello: options.founding.askHello,
-      metadata: () => this.#control?.group.metadata,
       warn,
-      fatal: (error) => this.fail(error),
     })
     this.disk = this.#watches.disk
     this.damage = this.#watches.damage
@@ -149,43 +123,39 @@ export class Composition {
     } catch (error) {
       // A store that is damaged as a whole is not used again: the next start goes on with an empty one, and without a vote.
       const hasPeers = this.membership.seedAddresses.size > 0
-      if (error instanceof DamagedStoreError && hasPeers) await this.engine.vouching.fence(error.message)
+      if (error instanceof DamagedStoreError && hasPeers)
+        await this.engine.voteEligibility.fence(error.message)
       throw error
     }
   }
 
   async #join(): Promise<void> {
-    const { heartbeats, vouching, digests, hosting, time } = this.engine
-    const { store, config, logger, onRemoved } = this.#options
+    const { heartbeats, voteEligibility, consistencyChecks, time } = this.engine
+    const { store, onRemoved } = this.#options
+    const { engine, hosting } = this
     await this.disk.start()
     const recovered = await store.recover()
     this.damage.recovered(recovered)
     for (const group of recovered) time.own.noteStoredDate(group.applied.lastAppendedAtMs)
     const start = await this.membership.join(recovered)
     if (start === undefined || this.#isStopped) return
-    const partitions = recovered.filter(({ group }) => group !== CONTROLLER_GROUP)
-    const { rows } = start
-    const { commit: applied, tail } = start.recovered
-    let metadata: Metadata | undefined
-    await hosting.addRecovered(partitions, {
-      // As the own log has it, chosen or not: a topic's window never changes. Mostly nobody asks.
-      windowOf: (group) =>
-        (metadata ??= heldMetadata({ rows, applied, tail })).partition(group)?.topic.config,
-      isStopped: () => this.#isStopped,
-    })
+    const partitions = recovered.filter(({ group }) => group !== start.group)
+    // A replay needs only settings that never change, so metadata that is not chosen yet will do.
+    let held: Metadata | undefined
+    const topicOf = (group: GroupId) => (held ??= heldMetadata(start)).partition(group)?.topic
+    await hosting.load(partitions, topicOf, () => this.#isStopped)
     if (this.#isStopped) return
-    await vouching.begin()
-    const { disk, fullDisk, seeds } = this.#watches
+    await voteEligibility.begin()
+    const { seeds } = this.#watches
     // A sole voter needs no other broker to accept writes, so it checks its seeds first.
     if (start.recovered.state.configuration.voters.length === 1) await seeds.check()
     if (this.#isStopped) return
-    const { engine } = this
     const { addresses } = this.membership
-    const control = new ControlPlane({ config, engine, start, disk, fullDisk, addresses, logger, onRemoved })
+    const control = new ControlPlane(start, { engine, hosting, watches: this.#watches, addresses, onRemoved })
     this.#control = control
     control.open()
     heartbeats.start()
-    digests.start()
+    consistencyChecks.start()
     seeds.start()
     this.membership.spread()
     await this.#registrationOf(control).register()
@@ -193,7 +163,7 @@ export class Composition {
     this.#isReady = true
     this.damage.start()
     this.#watches.clock.start()
-    hosting.reconcileOrphans(control.group.metadata)
+    hosting.reconcileOrphans()
   }
 
   #registrationOf(control: ControlPlane): Registration {
@@ -201,7 +171,7 @@ export class Composition {
     const internal = ownAddress(this.#options.config, this.engine.transport.port)
     this.#registration = new Registration({
       control,
-      vouching: this.engine.vouching,
+      voteEligibility: this.engine.voteEligibility,
       clock,
       logger,
       addresses: () => ({ publicUrl: publicUrl(), internal }),
@@ -230,8 +200,8 @@ export class Composition {
     this.#isStopped = true
     this.engine.loop.stop()
     this.engine.heartbeats.stop()
-    this.engine.vouching.halt()
-    this.engine.digests.stop()
+    this.engine.voteEligibility.halt()
+    this.engine.consistencyChecks.stop()
     for (const watch of Object.values(this.#watches)) watch.stop()
   }
 
@@ -243,7 +213,7 @@ export class Composition {
       heartbeats.drain()
       await handOverAll(this.engine)
       registry.resignAll()
-      await this.#pause(DRAIN_MS)
+      await sleep(this.engine.clock, DRAIN_MS)
     }
     this.#isStopped = true
     for (const watch of Object.values(this.#watches)) watch.stop()
@@ -251,12 +221,12 @@ export class Composition {
 
   /** Answers all who still wait, and closes the store. After `leave`, when no client asks any more. */
   async stop(): Promise<void> {
-    const { transport, hosting, vouching } = this.engine
+    const { transport, voteEligibility } = this.engine
     this.halt()
     this.#control?.stop(new SynodError('draining', 'The broker stops.', { retryAfterMs: 500 }))
     await transport.stop()
-    await hosting.settled()
-    await vouching.stop()
+    await this.hosting.settled()
+    await voteEligibility.stop()
     await this.#options.store.close()
   }
 
@@ -277,11 +247,6 @@ export class Composition {
     this.#options.onRemoved()
   }
 
-  #registeredStore(broker: number): Replica['store'] | undefined {
-    const info = this.#control?.group.metadata.broker(broker as BrokerId)
-    return info === undefined ? undefined : storeId(info.store)
-  }
-
   #health(): Health {
     const reason = this.#whyNotReady()
     const isStarted = this.#control !== undefined
@@ -296,7 +261,7 @@ export class Composition {
 
   #whyNotReady(): string | undefined {
     if (this.#isStopped || this.#isDraining) return 'The broker stops.'
-    const reason = this.engine.vouching.reason ?? this.#watches.seeds.conflict
+    const reason = this.engine.voteEligibility.reason ?? this.#watches.seeds.conflict
     if (reason !== undefined) return reason
     if (this.#isReady) return undefined
     if (this.#registration !== undefined) return this.#registration.whyWaiting
@@ -306,21 +271,21 @@ export class Composition {
   }
 
   #handlers(): TransportHandlers {
-    const { registry, heartbeats, digests } = this.engine
+    const { registry, heartbeats, consistencyChecks } = this.engine
     return {
       onMessage: (from, group, message) => registry.receive(from, group, message),
       onHeartbeat: (from, heartbeat) => heartbeats.received(from, heartbeat),
-      onDigest: (from, digest) => digests.received(from, digest),
+      onDigest: (from, digest) => consistencyChecks.received(from, digest),
       onRefused: (peer) => heartbeats.refused(peer),
       onDuplicateBrokerId: (detail) => this.#refusedAsDuplicate(detail),
       onAddress: (peer, address) => {
         if (this.membership.addresses.announce(peer, address)) this.#control?.followAddresses()
       },
       onHeard: (peer) => heartbeats.heard(peer),
-      onRequest: async (from, request, options) => {
+      onRequest: async (_from, request, { deadlineMs, signal }) => {
         if (this.#control === undefined)
           throw new SynodError('no-leader', 'The broker is starting.', { retryAfterMs: 500 })
-        return this.#control.handle(from, request, options)
+        return this.engine.router.calls.serve(request, deadlineMs, signal)
       },
       onTypedMessage: (from, group, message) => this.#typed(from, group, message),
       onHello: () => ({
@@ -337,9 +302,5 @@ export class Composition {
     throw new SynodError('not-found', `This broker holds no replica of group ${group}.`, {
       hint: "Group 0 is the controller's; each partition has a group of its own on the brokers that hold it.",
     })
-  }
-
-  #pause(delayMs: number): Promise<void> {
-    return new Promise((resolve) => this.#options.clock.later(resolve, delayMs))
   }
 }

@@ -1,118 +1,53 @@
+import type { GroupAdmin } from '../partition/routing/group-admin.ts'
 import type { BrokerId } from '../types/ids.ts'
-import type { BrokerConfig } from '../config.ts'
 import { LeaderBalancer } from '../controller/placement/leader-balancer.ts'
-import { askLeaderships, Leaderships } from '../controller/leaderships.ts'
+import type { Leaderships } from '../controller/leaderships.ts'
 import type { MetadataGroup } from '../controller/metadata/metadata-group.ts'
 import { OperationReconciler } from '../controller/operations/operation-reconciler.ts'
-import type { Logger } from '../observability/logger.ts'
-import type { Inspector } from '../partition/routing/inspect.ts'
-import { leaderState } from '../partition/routing/leader-state.ts'
-import type { LeaderMoves } from '../partition/routing/move-leader.ts'
-import type { Reassignments } from '../partition/routing/reassignments.ts'
+import { leaderState, type Inspector } from '../partition/routing/inspect.ts'
 import type { Engine } from './engine.ts'
 
-/** How long the controller waits for another broker while it balances leaders. */
-const ASK_TIMEOUT_MS = 2_000
-/** How long a command of its own, or a change of who votes on the metadata, may take. */
+const REPORT_TIMEOUT_MS = 2_000
 const COMMAND_TIMEOUT_MS = 5_000
 
-export interface ControllerDutiesOptions {
-  readonly config: BrokerConfig
-  readonly engine: Engine
-  readonly group: MetadataGroup
-  readonly inspector: Inspector
-  readonly moves: LeaderMoves
-  readonly reassignments: Reassignments
-  readonly logger: Logger
-}
-
-/** What a broker does by itself, without being asked, while it is the controller; each one stands by to be it. */
-export class ControllerDuties {
-  readonly leaderships: Leaderships
-  readonly #options: ControllerDutiesOptions
-  readonly #balance: LeaderBalancer
-  readonly #operations: OperationReconciler
-
-  constructor(options: ControllerDutiesOptions) {
-    this.#options = options
-    const { engine, group } = options
-    this.leaderships = new Leaderships({
-      self: engine.self.broker,
-      registry: engine.registry,
-      heartbeats: engine.heartbeats,
-      metadata: group.metadata,
-      clock: engine.loop.clock,
-    })
-    this.#balance = this.#buildBalance()
-    this.#operations = this.#buildOperations()
+/** The controller's background work. Every broker runs these loops, but they act only while it is the controller. */
+export function controllerDuties(
+  { self, config, metadata, heartbeats, router, clock, time, host, logger, newId }: Engine,
+  group: MetadataGroup,
+  { inspector, admin, leaderships }: { inspector: Inspector; admin: GroupAdmin; leaderships: Leaderships },
+): readonly { start(): void; stop(): void }[] {
+  // A fenced broker counts as dead. A broker on a new store counts as alive, because it is about to get its votes back.
+  const isAlive = (id: BrokerId) => id === self.broker || heartbeats.isVoting(id, metadata.presentStore(id))
+  const shared = {
+    isController: () => group.isController,
+    nowMs: () => clock.nowMs(),
+    later: clock.later.bind(clock),
+    say: logger.info.bind(logger),
+    fatal: host.fatal,
   }
-
-  start(): void {
-    this.#operations.start()
-    if (this.#options.config.leaderBalance === 'on') this.#balance.start()
-  }
-
-  stop(): void {
-    this.#operations.stop()
-    this.#balance.stop()
-  }
-
-  /** A fenced broker is as good as gone; a broker on another store is on its way to be given its votes. */
-  #isAlive(broker: BrokerId): boolean {
-    const { self, heartbeats } = this.#options.engine
-    const present = this.#options.group.metadata.presentStore(broker)
-    return broker === self.broker || heartbeats.isVoting(broker, present)
-  }
-
-  #buildBalance(): LeaderBalancer {
-    const { engine, group, moves, logger } = this.#options
-    const { router, loop, host } = engine
-    const self = engine.self.broker
-    const { metadata } = group
-    return new LeaderBalancer({
-      isController: () => group.isController,
-      brokers: () =>
-        metadata
-          .brokers()
-          .map(({ id }) => id)
-          .filter((id) => this.#isAlive(id)),
-      shares: () => new Map(metadata.brokers().map(({ id }) => [id, metadata.load(id).leaderCount])),
-      ask: async (broker) =>
-        broker === self ? this.leaderships.report() : askLeaderships(router, broker, ASK_TIMEOUT_MS),
-      move: async ({ group: moved, from, to }) => {
-        if (from === self) return moves.moveHere(moved, to)
-        await moves.order(from, moved, to)
-      },
-      nowMs: () => loop.clock.nowMs(),
-      later: (run, delayMs) => loop.clock.later(run, delayMs),
-      say: (facts, sentence) => logger.info(facts, sentence),
-      fatal: (error) => host.fatal(error),
-    })
-  }
-
-  #buildOperations(): OperationReconciler {
-    const { engine, group, inspector, reassignments, logger, config } = this.#options
-    const { router, loop, host, time } = engine
-    const self = engine.self.broker
-    return new OperationReconciler({
-      self,
-      metadata: group.metadata,
-      isController: () => group.isController,
-      voters: () => group.replica.paxos.configuration.voters,
-      submit: (command) => group.submit(command, COMMAND_TIMEOUT_MS),
-      stateOf: (routed) => leaderState(routed, { self, inspector, router }),
-      order: (routed, voters, after) => reassignments.order(routed, voters, after),
-      orderOwn: (voters) => group.replica.reconfigure(voters, COMMAND_TIMEOUT_MS),
-      isAlive: (broker) => this.#isAlive(broker),
-      isFull: (broker) => engine.heartbeats.isFull(broker),
-      nowMs: () => loop.clock.nowMs(),
-      wallMs: () => time.nowMs(),
-      requestId: engine.newId,
-      replaceAfterMs: config.replaceAfterMs,
-      upgrade: config.upgrade,
-      later: (run, delayMs) => loop.clock.later(run, delayMs),
-      say: (facts, sentence) => logger.info(facts, sentence),
-      fatal: (error) => host.fatal(error),
-    })
-  }
+  const operations = new OperationReconciler({
+    ...shared,
+    self: self.broker,
+    metadata,
+    voters: () => group.replica.paxos.configuration.voters,
+    submit: (command) => group.submit(command, COMMAND_TIMEOUT_MS),
+    stateOf: (routed) => leaderState(routed, router, inspector),
+    order: (routed, voters, after) => admin.reconfigure(routed, voters, after),
+    orderOwn: (voters) => group.replica.reconfigure(voters, COMMAND_TIMEOUT_MS),
+    isAlive,
+    isFull: (broker) => heartbeats.isFull(broker),
+    wallMs: () => time.nowMs(),
+    requestId: newId,
+    replaceAfterMs: config.replaceAfterMs,
+    upgrade: config.upgrade,
+  })
+  if (config.leaderBalance !== 'on') return [operations]
+  const balancer = new LeaderBalancer({
+    ...shared,
+    brokers: () => metadata.brokers().flatMap(({ id }) => (isAlive(id) ? [id] : [])),
+    shares: () => new Map(metadata.brokers().map(({ id }) => [id, metadata.load(id).leaderCount])),
+    ask: (broker) => leaderships.of(broker, REPORT_TIMEOUT_MS),
+    move: (move) => admin.moveLeaderFrom(move.from, move.group, move.to),
+  })
+  return [operations, balancer]
 }

@@ -1,24 +1,10 @@
-import { OwnWritesLog } from '../partition/log/own-writes.ts'
 import type { BrokerId } from '../types/ids.ts'
 import type { Topic } from '../types/topic.ts'
 import { SynodError } from '../errors.ts'
-import type { ClusterStatus, Health } from '../controller/cluster-status.ts'
-import type { Operations } from '../controller/operations/operations.ts'
-import type { TopicDirectory } from '../controller/topics.ts'
-import type { PartitionState, PaxosState, Ports } from '../gateway/ports.ts'
-import type { GroupState, Inspector } from '../partition/routing/inspect.ts'
-import type { PartitionLog } from '../partition/log/partition-log.ts'
-import type { LeaderMoves } from '../partition/routing/move-leader.ts'
-
-/** What exists only once the broker belongs to a cluster. */
-export interface Services {
-  readonly log: PartitionLog
-  readonly directory: TopicDirectory
-  readonly operations: Operations
-  readonly inspector: Inspector
-  readonly moves: LeaderMoves
-  readonly status: ClusterStatus
-}
+import type { Health } from '../controller/cluster-status.ts'
+import type { PartitionState, Ports } from '../gateway/ports.ts'
+import type { GroupState } from '../partition/routing/inspect.ts'
+import type { Services } from './services.ts'
 
 /**
  * The gateway's ports, filled by the broker's parts. The public listener is open from the beginning, so that a taken port is
@@ -48,15 +34,14 @@ export function gatewayPorts(options: {
       retryAfterMs: 1_000,
     })
   }
-  const log = new OwnWritesLog(() => services().log)
   return {
     log: {
       append: async (request) => {
         checkWritable()
-        return log.append(request)
+        return services().clientLog.append(request)
       },
-      read: (request) => log.read(request),
-      resolve: (topic, partition, position, freshness) => log.resolve(topic, partition, position, freshness),
+      read: async (request) => services().clientLog.read(request),
+      resolve: async (...request) => services().clientLog.resolve(...request),
       leaderOf: (topic, partition) => options.services()?.log.leaderOf(topic, partition),
     },
     topics: {
@@ -70,9 +55,9 @@ export function gatewayPorts(options: {
       alter: async (name, change, ifRevision) => services().directory.alter(name, change, ifRevision),
       delete: async (name, ifRevision) => services().directory.delete(name, ifRevision),
       describe: async (topic) => describe(topic, await services().inspector.topic(topic)),
-      moveLeader: async (topic, partition, to) => services().moves.move(topic, partition, to),
-      trim: (topic, partition, beforeOffset) => log.trim(topic, partition, beforeOffset),
-      paxos: async (topic, partition) => paxosState(await services().inspector.partition(topic, partition)),
+      moveLeader: async (topic, partition, to) => services().admin.moveLeader(topic, partition, to),
+      trim: async (...request) => services().clientLog.trim(...request),
+      paxos: async (topic, partition) => services().inspector.partition(topic, partition),
     },
     operations: operationsPort(services),
     cluster: {
@@ -119,33 +104,6 @@ function describe(topic: Topic, states: readonly (GroupState | undefined)[]): re
       sizeBytes: state?.sizeBytes,
     }
   })
-}
-
-function paxosState(state: GroupState): PaxosState {
-  const {
-    answeredBy,
-    ballot,
-    leader,
-    role,
-    promised,
-    accepted,
-    acceptedSlot,
-    chosen,
-    highWatermark,
-    replicas,
-  } = state
-  return {
-    answeredBy,
-    ballot,
-    leader,
-    role,
-    promised,
-    accepted,
-    acceptedSlot,
-    chosen,
-    highWatermark,
-    replicas,
-  }
 }
 
 /** What a broker does that has no services yet. `clusterId`: '' before it is part of a cluster. */

@@ -12,7 +12,7 @@ export function describeMetrics(
   const { queued } = engine.host
   const { gauge, counter } = metrics
   const usage = () => store.usage()
-  const checks = engine.digests
+  const checks = engine.consistencyChecks
   gauge('replicas', 'Partition replicas on this broker.', () => registry.replicaCount)
   gauge('leaders', 'Partitions that this broker leads.', () => registry.leaderCount)
   counter('consistency_checks_total', 'Consistency check messages sent to peers.', () => checks.sentCount)

@@ -4,7 +4,7 @@ import type { BrokerInfo, Member } from '../types/topic.ts'
 import type { Heartbeats } from '../partition/hosting/heartbeats.ts'
 import type { Registry } from '../partition/hosting/registry.ts'
 import type { Router } from '../partition/routing/router.ts'
-import { askLeaderships } from './leaderships.ts'
+import type { Leaderships } from './leaderships.ts'
 import type { MetadataGroup } from './metadata/metadata-group.ts'
 
 /** A broker with what this one knows of its present state. */
@@ -54,6 +54,7 @@ export class ClusterStatus {
   readonly #heartbeats: Heartbeats
   readonly #registry: Registry
   readonly #router: Router
+  readonly #leaderships: Leaderships
   readonly #clock: Clock
   readonly #diskFreeBytes: () => number | undefined
   readonly #fencedReason: () => string | undefined
@@ -65,6 +66,7 @@ export class ClusterStatus {
     heartbeats: Heartbeats
     registry: Registry
     router: Router
+    leaderships: Leaderships
     clock: Clock
     diskFreeBytes: () => number | undefined
     /** Of this broker. */
@@ -75,6 +77,7 @@ export class ClusterStatus {
     this.#heartbeats = options.heartbeats
     this.#registry = options.registry
     this.#router = options.router
+    this.#leaderships = options.leaderships
     this.#clock = options.clock
     this.#diskFreeBytes = options.diskFreeBytes
     this.#fencedReason = options.fencedReason
@@ -122,7 +125,7 @@ export class ClusterStatus {
     if (id === this.#self) return this.#registry.leaderCount
     if (state === 'dead') return 0
     try {
-      return (await askLeaderships(this.#router, id, ASK_TIMEOUT_MS)).ledCount
+      return (await this.#leaderships.of(id, ASK_TIMEOUT_MS)).ledCount
     } catch {
       // It went away just now: what is known here has to do.
       return undefined

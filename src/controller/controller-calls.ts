@@ -1,6 +1,6 @@
-import { CONTROLLER_GROUP, type BrokerId } from '../types/ids.ts'
+import { json, type Call, type CallEffect } from '../partition/routing/call.ts'
+import { CONTROLLER_GROUP } from '../types/ids.ts'
 import { isLeaderless, SynodError } from '../errors.ts'
-import { decodeJson, encodeJson } from '../partition/routing/forward.ts'
 import type { Router } from '../partition/routing/router.ts'
 import type { Controller } from './controller.ts'
 import type { MetadataGroup } from './metadata/metadata-group.ts'
@@ -12,18 +12,27 @@ const LEARN_TIMEOUT_MS = 3_000
 
 /** Asks the controller, whichever broker that is. */
 export class ControllerCalls {
-  readonly #self: BrokerId
   readonly #group: MetadataGroup
-  readonly #controller: Controller
+  readonly #request: Call<ControllerRequest, ControllerAnswer>
+  readonly #introduction: Call<ControllerRequest, ControllerAnswer>
   readonly #router: Router
   #asking: Promise<void> | undefined
   #askingNext: Promise<void> | undefined
 
-  constructor(options: { self: BrokerId; group: MetadataGroup; controller: Controller; router: Router }) {
-    this.#self = options.self
-    this.#group = options.group
-    this.#controller = options.controller
-    this.#router = options.router
+  constructor(group: MetadataGroup, controller: Controller, router: Router) {
+    this.#group = group
+    this.#router = router
+    const shape = { request: json<ControllerRequest>(), reply: json<ControllerAnswer>(), effect: effectOf }
+    this.#request = router.calls.define({
+      ...shape,
+      name: 'controller',
+      run: (request) => controller.handle(request),
+    })
+    this.#introduction = router.calls.define({
+      ...shape,
+      name: 'introduction',
+      run: (request) => this.#ask(request),
+    })
   }
 
   /** Asks for a change; resolves when this broker knows of it too, so that the next request here finds it. */
@@ -36,30 +45,19 @@ export class ControllerCalls {
    * of is asked, whether it is alive or not. They pass it on: others may vote by now, and the controller may be one of those.
    */
   async introduce(request: ControllerRequest): Promise<ControllerAnswer> {
+    const { calls } = this.#router
+    const context = { group: CONTROLLER_GROUP, timeoutMs: CONTROLLER_TIMEOUT_MS }
     let reason: unknown
     for (const voter of this.#group.voters) {
-      if (voter === this.#self) continue
+      if (voter === calls.self) continue
       try {
-        const body = encodeJson(request)
-        const answer = await this.#router.at(
-          voter,
-          CONTROLLER_GROUP,
-          'introduction',
-          body,
-          CONTROLLER_TIMEOUT_MS,
-        )
-        return await this.#learned(decodeJson(answer) as ControllerAnswer)
+        return await this.#learned(await calls.at(voter, this.#introduction, request, context))
       } catch (error) {
         if (error instanceof SynodError && !isLeaderless(error)) throw error
         reason = error
       }
     }
     throw new SynodError('no-leader', 'No controller answers this broker yet.', { cause: reason })
-  }
-
-  /** On behalf of a broker that knows too little of the cluster to find the controller. */
-  passOn(request: ControllerRequest): Promise<ControllerAnswer> {
-    return this.#ask(request)
   }
 
   async #learned(answer: ControllerAnswer): Promise<ControllerAnswer> {
@@ -98,22 +96,13 @@ export class ControllerCalls {
   }
 
   #ask(request: ControllerRequest): Promise<ControllerAnswer> {
-    return this.#router.atLeader(
-      { group: CONTROLLER_GROUP, replicas: this.#group.voters },
-      {
-        kind: 'controller',
-        changes: changesOf(request),
-        local: () => this.#controller.handle(request),
-        body: () => encodeJson(request),
-        decode: (answer) => decodeJson(answer) as ControllerAnswer,
-      },
-      CONTROLLER_TIMEOUT_MS,
-    )
+    const routed = { group: CONTROLLER_GROUP, replicas: this.#group.voters }
+    return this.#router.atLeader(routed, this.#request, request, CONTROLLER_TIMEOUT_MS)
   }
 }
 
 /** A delete that is sent again could delete a topic that was made anew in between. */
-function changesOf({ kind }: ControllerRequest): 'nothing' | 'once' | 'each-time' {
-  if (kind === 'position') return 'nothing'
-  return kind === 'deleteTopic' ? 'each-time' : 'once'
+function effectOf({ kind }: ControllerRequest): CallEffect {
+  if (kind === 'position') return 'read-only'
+  return kind === 'deleteTopic' ? 'not-idempotent' : 'idempotent'
 }

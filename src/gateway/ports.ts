@@ -2,7 +2,9 @@ import type { BrokerId } from '../types/ids.ts'
 import type { Operation } from '../types/operation.ts'
 import type { Member, Topic } from '../types/topic.ts'
 import type { TopicConfig } from '../types/topic-settings.ts'
-import type { CommittedBatch, Idempotency, RecordDraft } from '../types/record.ts'
+import type { Log } from '../types/log.ts'
+
+export type * from '../types/log.ts'
 
 /**
  * All that the gateway needs of the broker. Nothing inner is imported: `broker.ts` hands in what fulfils these, tests hand
@@ -14,92 +16,6 @@ export interface Ports {
   readonly cluster: ClusterView
   readonly operations: OperationsPort
 }
-
-export interface Log {
-  /**
-   * Stores all records as one atomic slot, or none. Resolves when a majority has them on disk.
-   * Errors: 'no-leader', 'no-quorum', 'not-enough-in-sync', 'overloaded', 'draining' (nothing stored);
-   * 'outcome-unknown' (may be stored); 'producer-fenced', 'sequence-gap' {expectedSeq}, 'idempotency-key-reused',
-   * 'offset-mismatch' {highWatermark}, 'topic-closed', 'topic-deleted'.
-   */
-  append(request: AppendRequest): Promise<AppendReceipt>
-  /**
-   * Committed batches from the one that holds `fromOffset`. Waits up to `waitMs` for the first when there is none.
-   * Errors: 'offset-trimmed' {logStart}, 'offset-out-of-range' {highWatermark}, 'topic-deleted', 'replica-behind',
-   * 'replica-damaged', 'no-leader'.
-   */
-  read(request: ReadRequest): Promise<ReadResult>
-  /**
-   * The offset that a start position means now, in one partition. Errors, unless it is asked of a replica near by:
-   * 'no-leader', 'no-quorum', 'offset-out-of-range' and 'replica-behind' for what it is to know.
-   */
-  resolve(topic: Topic, partition: number, position: StartPosition, freshness?: Freshness): Promise<number>
-  /** Who leads the partition, as far as this broker knows: a hint. */
-  leaderOf(topic: Topic, partition: number): BrokerId | undefined
-}
-
-/** How new an answer has to be. Left out: what a nearby replica knows to be committed, and all that this broker acknowledged. */
-export interface Freshness {
-  /**
-   * `leader`: what the leader knows to be committed. `linearizable`: not older than anything that anybody was told before this
-   * call, which a majority confirms.
-   */
-  readonly consistency: 'local' | 'leader' | 'linearizable'
-  /** Whoever answers has the record at this offset. */
-  readonly afterOffset?: number | undefined
-}
-
-export interface AppendRequest {
-  readonly topic: Topic
-  readonly partition: number
-  readonly records: readonly RecordDraft[]
-  readonly idempotency: Idempotency | undefined
-  /** The offset that the first record must get. */
-  readonly expectedOffset: number | undefined
-  readonly acks: 'majority' | 'all'
-}
-
-export interface AppendReceipt {
-  /** Undefined for a duplicate so old that its place is no longer remembered; it was stored. */
-  readonly baseOffset: number | undefined
-  readonly recordCount: number
-  readonly appendedAtMs: number
-  readonly duplicate: boolean
-  /** The broker that leads, for `Synod-Leader`. */
-  readonly leader: BrokerId
-}
-
-export interface ReadRequest {
-  readonly topic: Topic
-  readonly partition: number
-  readonly fromOffset: number
-  /** Stops after the batch that reaches either bound; at least one batch when there is one. */
-  readonly recordsMax: number
-  readonly bytesMax: number
-  readonly waitMs: number
-  readonly signal: AbortSignal | undefined
-  readonly freshness?: Freshness | undefined
-  /** The caller keeps reading, so this read need not include what this broker has just acknowledged. */
-  readonly isFollowing?: boolean
-}
-
-export interface ReadResult {
-  /** The first may begin before `fromOffset`: skip those records. */
-  readonly batches: readonly CommittedBatch[]
-  readonly logStart: number
-  readonly highWatermark: number
-  /** Whoever answered hears of no leader now, so that records may come elsewhere and not here. */
-  readonly isLeaderless?: boolean
-}
-
-export type StartPosition =
-  | { readonly kind: 'earliest' }
-  | { readonly kind: 'latest' }
-  | { readonly kind: 'offset'; readonly offset: number }
-  /** The last `count` records. */
-  | { readonly kind: 'last'; readonly count: number }
-  /** The first record appended at or after the time. */
-  | { readonly kind: 'time'; readonly timeMs: number }
 
 export interface TopicSpec {
   readonly partitions: number | undefined

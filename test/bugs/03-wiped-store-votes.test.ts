@@ -67,7 +67,7 @@ test('bug 3: a broker whose disk is an old copy votes in nothing, and the others
   cluster.putBack(old, copy)
   const forgetful = await cluster.open(old)
   await cluster.until(() =>
-    assert.match(forgetful.engine.vouching.reason ?? '', /has lost writes that it had confirmed/),
+    assert.match(forgetful.engine.voteEligibility.reason ?? '', /has lost writes that it had confirmed/),
   )
   await cluster.refused(cluster.append(leader, topic, 'without a majority'), 'no-quorum', {
     withinMs: 15_000,
@@ -80,7 +80,7 @@ test('bug 3: a broker whose disk is an old copy votes in nothing, and the others
     'only two have it',
     'after it',
   ])
-  assert.equal(forgetful.isReady && forgetful.engine.vouching.reason === undefined, false)
+  assert.equal(forgetful.isReady && forgetful.engine.voteEligibility.reason === undefined, false)
 })
 
 test('bug 3: a whole cluster that is killed at one moment starts as before', async (t) => {
@@ -90,7 +90,7 @@ test('bug 3: a whole cluster that is killed at one moment starts as before', asy
   await cutPower(scene)
   await cluster.finish(cluster.append(leader, topic, 'b'), { withinMs: 15_000 })
   await assertStored(scene, ['a', 'b'])
-  for (const { engine } of cluster.brokers) assert.equal(engine.vouching.reason, undefined)
+  for (const { engine } of cluster.brokers) assert.equal(engine.voteEligibility.reason, undefined)
 })
 
 test('bug 3: a wiped broker learns all that is stored, and votes only in a configuration that names its new store', async (t) => {
@@ -108,14 +108,17 @@ test('bug 3: a wiped broker learns all that is stored, and votes only in a confi
   // There are two, and no majority: neither does the new store count, nor can it be given a vote.
   await cluster.refused(cluster.append(leader, topic, 'c'), 'no-quorum', { withinMs: 15_000 })
   assert.equal(fresh.control.group.replica.paxos.isVoter, false)
-  assert.match(fresh.engine.vouching.reason ?? '', /^$|takes part in no vote until its store is replaced/)
+  assert.match(
+    fresh.engine.voteEligibility.reason ?? '',
+    /^$|takes part in no vote until its store is replaced/,
+  )
   await cluster.open(other)
   await cluster.until(() => {
     const { configuration } = fresh.partition(group)!.replica.paxos
     assert.ok(configuration.number > 1)
     assert.ok(configuration.voters.some(({ broker, store }) => broker === fresh.id && store === storeId))
     assert.equal(fresh.partition(group)?.replica.paxos.isVoter, true)
-    assert.equal(fresh.engine.vouching.reason, undefined)
+    assert.equal(fresh.engine.voteEligibility.reason, undefined)
   })
   assert.equal(fresh.partition(group)?.highWatermark, 2)
   await cluster.kill(other)

@@ -76,9 +76,7 @@ test('what cannot be is refused with a reason', async (t) => {
 test('who is not the controller says so', async (t) => {
   const cluster = await TestCluster.start(t)
   const follower = cluster.brokers.find((broker) => !broker.control.group.isController)!
-  const request = { kind: 'controller', group: 0 as never, body: Buffer.from('{"kind":"position"}') }
-  const options = { deadlineMs: 1_000, signal: new AbortController().signal }
-  await cluster.refused(follower.control.handle(1 as never, request, options), 'no-leader')
+  await cluster.refused(follower.serve('controller', 0, { kind: 'position' }), 'no-leader')
 })
 
 test('a new broker may ask anybody: who is not the controller passes it on', async (t) => {
@@ -86,10 +84,7 @@ test('a new broker may ask anybody: who is not the controller passes it on', asy
   const follower = cluster.brokers.find((broker) => !broker.control.group.isController)!
   const [{ membership: _, ...known }] = follower.control.group.metadata.brokers() as [Member]
   const stranger = { ...known, id: 9, store: '9'.repeat(32) }
-  const body = Buffer.from(JSON.stringify({ kind: 'registerBroker', broker: stranger }))
-  const request = { kind: 'introduction', group: 0 as never, body }
-  const options = { deadlineMs: 1_000, signal: new AbortController().signal }
-  await cluster.finish(follower.control.handle(9 as never, request, options))
+  await cluster.finish(follower.serve('introduction', 0, { kind: 'registerBroker', broker: stranger }))
   await cluster.until(() => {
     for (const { control } of cluster.brokers)
       assert.equal(control.group.metadata.broker(9 as never)?.store, stranger.store)

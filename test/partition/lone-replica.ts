@@ -8,7 +8,7 @@ import { CatchUpPace } from '../../src/partition/replica/catch-up-pace.ts'
 import { Snapshots } from '../../src/partition/replica/snapshots.ts'
 import { Loop } from '../../src/partition/replica/loop.ts'
 import { Replica } from '../../src/partition/replica/replica.ts'
-import type { HostedMachine } from '../../src/partition/replica/replica-host.ts'
+import type { StateMachine } from '../../src/partition/replica/state-machine.ts'
 import { MemoryIdentityFile } from '../../src/storage/identity.ts'
 import { openMemoryStore } from '../../src/storage/memory-log-store.ts'
 import { brokerId, groupId, NO_SLOT, storeId, type BrokerId, type GroupId } from '../../src/types/ids.ts'
@@ -23,10 +23,7 @@ export interface Sent {
 }
 
 /** Remembers the bodies that were applied, and answers each with its text. */
-class TextMachine implements HostedMachine<string> {
-  readonly nextOffset = 0
-  readonly lastAppendedAtMs = 0
-  readonly mark = undefined
+class TextMachine implements StateMachine<string> {
   readonly applied: string[] = []
   apply(entry: Entry): string {
     const text = Buffer.from(entry.body).toString()
@@ -37,10 +34,14 @@ class TextMachine implements HostedMachine<string> {
   takeRows() {
     return []
   }
+  allRows() {
+    return []
+  }
   restore(): void {}
 }
 
 export interface LoneOptions {
+  readonly isUrgent?: boolean
   readonly voterCount?: number
   readonly tuning?: Partial<PaxosTuning>
   readonly bytesMax?: number
@@ -98,9 +99,10 @@ export async function openReplica(options: LoneOptions = {}) {
     recovered: { state, commit: NO_SLOT, chainAtCommit: 0, tail: [] },
     logBytes: 0,
     machine,
+    isUrgent: options.isUrgent,
     tuning: { ...DEFAULT_TUNING, ...options.tuning },
     host,
-    listener: { stamp: () => {}, applied: () => {}, turnEnded: () => {}, roleChanged: () => {} },
+    listener: { applied: () => {}, turnEnded: () => {}, roleChanged: () => {} },
   })
   replica.onStoreStatus(ADMITTED.storeStatus)
   const propose = (text: string, timeoutMs = 1_000) =>

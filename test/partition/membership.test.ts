@@ -7,7 +7,7 @@ import { TestCluster } from '../support/cluster.ts'
 /** What the control plane would put on record, told to every broker that runs. */
 function record(cluster: TestCluster, topic: Topic, change: Partial<PartitionPlacement>): Topic {
   const altered = { ...topic, partitions: topic.partitions.map((one) => ({ ...one, ...change })) }
-  for (const broker of cluster.brokers) broker.engine.hosting.altered(altered)
+  for (const broker of cluster.brokers) broker.composition.hosting.altered(altered)
   return altered
 }
 
@@ -80,7 +80,7 @@ test('a replica that votes by its log stays while the metadata that reaches its 
   const leader = cluster.leaderOf(topic)
   const voters = [leader, cluster.others(leader).find((id) => id !== added)!, added]
   const moved = await change(cluster, topic, voters)
-  const { hosting } = cluster.broker(added).engine
+  const { hosting } = cluster.broker(added).composition
   hosting.altered(topic)
   assert.equal(cluster.broker(added).store.retiredAt(group), 0)
   await cluster.until(() => assert.equal(cluster.broker(added).partition(group)?.replica.paxos.isVoter, true))

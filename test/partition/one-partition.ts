@@ -1,5 +1,6 @@
 import { randomUUID } from 'node:crypto'
 import { crc32 } from 'node:zlib'
+import { emptyGroup } from '../../src/partition/hosting/stored-group.ts'
 import { NO_BALLOT, type Ballot } from '../../src/paxos/ballot.ts'
 import { chainEntry } from '../../src/paxos/entry.ts'
 import type { LinkView } from '../../src/paxos/link-view.ts'
@@ -71,13 +72,8 @@ export class OnePartition {
     const state = initialState({ number: 1, voters: [self, ...others], learners: [], fromSlot: NO_SLOT })
     this.#store.append({ group: GROUP, writes: [{ kind: 'state', state }], onDurable: () => {} })
     this.partition = new Partition({
-      group: GROUP,
+      ...emptyGroup(GROUP, state),
       self,
-      recovered: { state, commit: NO_SLOT, chainAtCommit: 0, tail: [] },
-      logBytes: 0,
-      rows: [],
-      nextOffset: 0,
-      lastAppendedAtMs: 0,
       config: DEFAULT_TOPIC_CONFIG,
       host: {
         loop,

@@ -2,6 +2,8 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { SynodError, type ErrorCode } from '../../src/errors.ts'
 import { Registry } from '../../src/partition/hosting/registry.ts'
+import { CallTable } from '../../src/partition/routing/call-table.ts'
+import { json } from '../../src/partition/routing/call.ts'
 import { Router } from '../../src/partition/routing/router.ts'
 import { PeerLost, type Transport } from '../../src/transport/transport.ts'
 import { brokerId, groupId } from '../../src/types/ids.ts'
@@ -17,22 +19,21 @@ async function route(answers: readonly unknown[]): Promise<unknown> {
   const left = [...answers]
   const transport: Pick<Transport, 'request'> = { request: () => Promise.reject(left.shift()) }
   const router = new Router({
-    self: brokerId(1),
+    calls: new CallTable(brokerId(1), transport, { partition: () => undefined }),
     registry: new Registry(),
-    transport: transport as Transport,
     clock,
     isAlive: () => true,
   })
   const call = {
-    kind: 'append',
-    changes: 'once' as const,
-    local: () => Promise.reject(new Error('It leads nothing.')),
-    body: () => new Uint8Array(0),
-    decode: () => 'done',
+    name: 'append',
+    effect: () => 'idempotent' as const,
+    run: () => Promise.reject(new Error('It leads nothing.')),
+    request: json(),
+    reply: json(),
   }
   let outcome: { readonly error: unknown } | undefined
   router
-    .atLeader({ group: groupId(7), replicas: [brokerId(2), brokerId(3)] }, call, 1_000)
+    .atLeader({ group: groupId(7), replicas: [brokerId(2), brokerId(3)] }, call, null, 1_000)
     .catch((error: unknown) => {
       outcome = { error }
     })

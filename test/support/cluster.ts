@@ -2,10 +2,10 @@ import assert from 'node:assert/strict'
 import type { TestContext } from 'node:test'
 import { memoryShares } from '../../src/config/memory.ts'
 import type { BrokerConfig } from '../../src/config.ts'
-import type { Services } from '../../src/broker/gateway-ports.ts'
+import type { Services } from '../../src/broker/services.ts'
 import type { ErrorCode } from '../../src/errors.ts'
 import { SynodError } from '../../src/errors.ts'
-import type { AppendCall, ReadCall } from '../../src/partition/log/partition-log.ts'
+import type { AppendRequest, ReadRequest } from '../../src/types/log.ts'
 import type { StoreTuning } from '../../src/storage/options.ts'
 import { brokerId, type BrokerId } from '../../src/types/ids.ts'
 import type { RecordDraft } from '../../src/types/record.ts'
@@ -200,7 +200,7 @@ export class TestCluster {
     at: number,
     topic: Topic,
     value: string | readonly string[],
-    more: Partial<Omit<AppendCall, 'topic' | 'records'>> = {},
+    more: Partial<Omit<AppendRequest, 'topic' | 'records'>> = {},
   ): Promise<{
     readonly baseOffset: number | undefined
     readonly duplicate: boolean
@@ -222,7 +222,7 @@ export class TestCluster {
   async read(
     at: number,
     topic: Topic,
-    more: Partial<Omit<ReadCall, 'topic'>> = {},
+    more: Partial<Omit<ReadRequest, 'topic'>> = {},
   ): Promise<readonly string[]> {
     const { batches } = await this.services(at).log.read({ ...readAll(topic), ...more })
     const from = more.fromOffset ?? 0
@@ -262,7 +262,7 @@ export class TestCluster {
   }
 }
 
-export function readAll(topic: Topic): ReadCall {
+export function readAll(topic: Topic): ReadRequest {
   return {
     topic,
     partition: 0,

@@ -4,11 +4,12 @@ import type { ControlPlane } from '../../src/broker/control-plane.ts'
 import type { DiskWatch } from '../../src/broker/monitors/disk-watch.ts'
 import type { Engine } from '../../src/broker/engine.ts'
 import type { Membership } from '../../src/broker/membership/membership.ts'
-import type { Services } from '../../src/broker/gateway-ports.ts'
+import type { Services } from '../../src/broker/services.ts'
 import type { BrokerConfig } from '../../src/config.ts'
 import { NO_STAGES } from '../../src/observability/stages.ts'
 import type { Logger } from '../../src/observability/logger.ts'
-import type { Partition } from '../../src/partition/log/partition.ts'
+import { Partition } from '../../src/partition/log/partition.ts'
+import { decodeBody, encodeBody, json } from '../../src/partition/routing/call.ts'
 import { MemoryIdentityFile } from '../../src/storage/identity.ts'
 import { MemoryNotes } from '../../src/storage/notes.ts'
 import type { JournaledStore } from '../../src/storage/journaled-store.ts'
@@ -146,7 +147,14 @@ export class TestBroker {
   }
 
   partition(group: GroupId): Partition | undefined {
-    return this.engine.registry.partition(group)
+    return this.engine.registry.get(group, Partition)
+  }
+
+  /** Serves a call as if another broker had sent it, and returns the JSON part of the reply. */
+  async serve(kind: string, group: number, value: unknown, ...bytes: Uint8Array[]): Promise<unknown> {
+    const body = Buffer.concat([encodeBody(json(), value), ...bytes])
+    const reply = await this.engine.router.calls.serve({ kind, group: group as GroupId, body }, 5_000)
+    return decodeBody(json(), reply).value
   }
 
   /** Becomes part of the cluster and tells it where it is; `isReady` afterwards. */

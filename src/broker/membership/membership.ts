@@ -5,7 +5,8 @@ import {
   spreadConfiguration,
   type FirstConfiguration,
 } from '../../controller/cluster-bootstrap.ts'
-import type { StartOfGroup } from '../../partition/group.ts'
+import type { StoredGroup } from '../../partition/hosting/group-kind.ts'
+import { emptyGroup, loadGroup } from '../../partition/hosting/stored-group.ts'
 import { initialState, type StateRecord } from '../../paxos/state.ts'
 import type { Replica as ReplicaId } from '../../types/ids.ts'
 import type { LogStore, RecoveredGroup } from '../../storage/log-store.ts'
@@ -82,7 +83,7 @@ export class Membership {
   }
 
   /** Waits until the store belongs to a cluster, and returns its metadata group. Undefined if stopped first. */
-  async join(recovered: readonly RecoveredGroup[]): Promise<StartOfGroup | undefined> {
+  async join(recovered: readonly RecoveredGroup[]): Promise<StoredGroup | undefined> {
     const { store } = this.#options
     const found = recovered.find(({ group }) => group === CONTROLLER_GROUP)
     this.#first = found?.state
@@ -90,24 +91,7 @@ export class Membership {
     this.#mayFound = (await store.notes.read('replaces')) === undefined
     if (store.identity.clusterId === '') await this.#bootstrap.join()
     if (store.identity.clusterId === '') return undefined
-    if (found === undefined)
-      return {
-        recovered: { state: this.#firstState(), commit: NO_SLOT, chainAtCommit: 0, tail: [] },
-        rows: [],
-        logBytes: 0,
-      }
-    return {
-      recovered: {
-        state: found.state,
-        commit: found.applied.slot,
-        chainAtCommit: found.chainAtApplied,
-        known: found.known,
-        tail: found.tail,
-        damaged: found.damaged,
-      },
-      rows: await store.recoverRows(CONTROLLER_GROUP),
-      logBytes: found.applied.logBytes,
-    }
+    return found === undefined ? emptyGroup(CONTROLLER_GROUP, this.#firstState()) : loadGroup(store, found)
   }
 
   /** Adopts the first configuration from another seed. The sender retries if this rejects. */

@@ -10,7 +10,7 @@ import type { VoteEligibility } from './vote-eligibility.ts'
 
 export interface RegistrationOptions {
   readonly control: ControlPlane
-  readonly vouching: VoteEligibility
+  readonly voteEligibility: VoteEligibility
   readonly clock: Clock
   readonly logger: Logger
   /** Where clients and other brokers reach this one. */
@@ -48,15 +48,15 @@ export class Registration {
 
   /** Retries until a controller responds. A rejection is fatal. */
   async register(): Promise<void> {
-    const { control, vouching, logger, clock, addresses } = this.#options
+    const { control, voteEligibility, logger, clock, addresses } = this.#options
     const startMs = clock.nowMs()
     // A fenced broker receives no metadata, so it would never see its own registration.
-    while (!this.#options.isStopped() && !vouching.hasLostWrites) {
+    while (!this.#options.isStopped() && !voteEligibility.hasLostWrites) {
       try {
         await control.register(addresses())
-        if (vouching.reason !== undefined)
+        if (voteEligibility.reason !== undefined)
           logger.info({}, 'The store of this broker has been replaced: it votes again in all its groups.')
-        vouching.registeredWith(undefined)
+        voteEligibility.registeredWith(undefined)
         return this.#watchForRemoval()
       } catch (error) {
         if (!(error instanceof SynodError)) throw error
@@ -75,8 +75,8 @@ export class Registration {
 
   /** This broker is registered with another store. It remains a learner until the controller replaces that store. */
   async #requestReplacement(registered: string): Promise<boolean> {
-    const { control, vouching, logger } = this.#options
-    vouching.registeredWith(registered)
+    const { control, voteEligibility, logger } = this.#options
+    voteEligibility.registeredWith(registered)
     try {
       await control.replaceStore()
       return true

@@ -1,5 +1,6 @@
 import type { ClusterTime } from '../../detector/cluster-time.ts'
 import { CLOCK_SETTLE_MS } from '../../detector/steady-clock.ts'
+import type { HostedGroup } from '../../partition/hosting/group-kind.ts'
 import { nextAppendTime } from '../../partition/records/time-steps.ts'
 import type { Timers } from '../../time/clock.ts'
 import { Ticker } from '../../time/ticker.ts'
@@ -11,7 +12,7 @@ const JUMP_REPORTED_MS = 3_600_000
 interface Parts {
   readonly time: ClusterTime
   readonly clock: Timers
-  readonly registry: { partitions(): Iterable<{ readonly lastAppendedAtMs: number }> }
+  readonly registry: { partitions(): Iterable<HostedGroup> }
   warn(message: string): void
 }
 
@@ -73,7 +74,8 @@ export class ClockWatch {
   }
 
   #futureRecords(nowMs: number): Fault | undefined {
-    for (const { lastAppendedAtMs } of this.#parts.registry.partitions()) {
+    for (const { replica } of this.#parts.registry.partitions()) {
+      const { lastAppendedAtMs = 0 } = replica.machine
       if (nextAppendTime(lastAppendedAtMs, nowMs) >= lastAppendedAtMs) continue
       const message = `Some records are dated ${durationText(lastAppendedAtMs - nowMs)} in the future: a clock was ahead then, or is behind now. They age from when this was noticed.`
       return { id: 'future', message }

@@ -10,7 +10,7 @@ const INTERVAL_MS = 1_000
 export interface SeedParts extends Pick<Engine, 'store' | 'heartbeats'> {
   readonly seeds: ReadonlyMap<BrokerId, PeerAddress>
   readonly clock: Pick<Clock, 'later'>
-  metadata(): Metadata | undefined
+  readonly metadata: Metadata
   askHello(address: PeerAddress): Promise<Hello>
   warn(message: string): void
 }
@@ -64,7 +64,7 @@ export class SeedWatch {
 
   async #ask(id: BrokerId, address: PeerAddress): Promise<void> {
     const { askHello, store, heartbeats, metadata } = this.#parts
-    const removed = metadata()?.removedBrokers() ?? []
+    const removed = metadata.removedBrokers()
     if (heartbeats.isAlive(id) || removed.some((broker) => broker.id === id))
       return void this.#foreign.delete(id)
     const hello = await askHello(address).catch(() => undefined)

@@ -1,6 +1,7 @@
 import { randomUUID } from 'node:crypto'
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
+import { loadGroup } from '../../partition/hosting/stored-group.ts'
 import { CONTROLLER_GROUP, type BrokerId, type GroupId, type Replica as ReplicaId } from '../../types/ids.ts'
 import type { Topic } from '../../types/topic.ts'
 import type { BrokerConfig } from '../../config.ts'
@@ -91,9 +92,8 @@ async function recover(
     throw refusal('The folder belongs to no cluster: there is nothing to recover.')
   if (store.hasLostWrites || (await store.notes.read('fenced')) !== undefined)
     throw refusal('The disk has lost writes that it had confirmed: this folder cannot be trusted.')
-  const rows = await store.recoverRows(CONTROLLER_GROUP)
   // All stored entries count as chosen from now on.
-  const metadata = heldMetadata({ rows, applied: own.applied.slot, tail: own.tail })
+  const metadata = heldMetadata(await loadGroup(store, own))
   const { askHello = foundingCalls(config).askHello } = options
   const reachable = await reachableVoters(addressesOf(metadata, config), clusterId, askHello)
   const lost = found.filter((each) => isVoter(each, self) && !hasMajority(each, [self, ...reachable]))

@@ -1,71 +1,41 @@
-import type { FeatureLevel, LevelRange } from '../../types/feature-level.ts'
-import { CONTROLLER_GROUP, type BrokerId, type Replica as ReplicaId } from '../../types/ids.ts'
-import {
-  DEFAULT_TUNING,
-  ENTRY_KIND,
-  Replica,
-  type PaxosTuning,
-  type ReplicaHost,
-  type StartOfGroup,
-} from '../../partition/group.ts'
-import { LogCompaction } from '../../partition/replica/log-compaction.ts'
+import type { GroupStart } from '../../partition/hosting/group-kind.ts'
+import { MachineGroup } from '../../partition/hosting/machine-group.ts'
+import type { Clock } from '../../time/clock.ts'
+import type { FeatureLevel } from '../../types/feature-level.ts'
+import type { BrokerId } from '../../types/ids.ts'
+import { AppliedWaiters } from '../applied-waiters.ts'
 import { encodeProposal } from './command-codec.ts'
 import type { Command } from './commands.ts'
-import { Metadata } from './metadata.ts'
+import type { Metadata } from './metadata.ts'
 import type { MetadataApplied, MetadataEvent, MetadataOutcome } from './outcomes.ts'
-import { AppliedWaiters } from '../applied-waiters.ts'
 
-/** The metadata is small and everybody needs it, so a replica counts as behind sooner (docs/protocol.md#synchronize). */
-const TUNING: PaxosTuning = { ...DEFAULT_TUNING, maxLagSlots: 100 }
+/** The metadata is small and all other groups depend on it, so its replicas may lag less (docs/protocol.md#synchronize). */
+const PRIORITY = { tuning: { maxLagSlots: 100 }, isUrgent: true }
 const CHECKPOINTS_LEVEL: FeatureLevel = 2
 
-export interface MetadataGroupOptions {
-  readonly self: ReplicaId
-  readonly start: StartOfGroup
-  readonly host: ReplicaHost
-  readonly levels?: LevelRange | undefined
-  readonly checkpointEntries?: number | undefined
-  /** What this broker has to do because of a command, in the order of the commands. */
-  onEvent(event: MetadataEvent): void
-  onLeaderChange(leader: BrokerId | undefined): void
-}
-
-/** This broker's replica of the controller's group: the metadata, and the way to change it where this broker leads. */
-export class MetadataGroup {
-  readonly metadata: Metadata
-  readonly replica: Replica<MetadataApplied>
+/** This broker's replica of the metadata. The broker that leads this group is the controller. */
+export class MetadataGroup extends MachineGroup<Metadata, MetadataApplied> {
   readonly waiting = new AppliedWaiters()
-  readonly #host: ReplicaHost
+  readonly #clock: Clock
+  readonly #onEvent: (event: MetadataEvent) => void
 
-  constructor(options: MetadataGroupOptions) {
-    const { self, start, host } = options
-    this.#host = host
-    this.metadata = new Metadata(options.levels)
-    this.metadata.restore(start.rows, { slot: start.recovered.commit, nextOffset: 0, lastAppendedAtMs: 0 })
-    this.waiting.applied(start.recovered.commit)
-    const compaction = new LogCompaction(options.checkpointEntries)
-    this.replica = new Replica<MetadataApplied>({
-      group: CONTROLLER_GROUP,
-      self,
-      recovered: start.recovered,
-      logBytes: start.logBytes,
-      machine: this.metadata,
-      tuning: TUNING,
-      host,
-      listener: {
-        stamp: () => {},
-        applied: (_entry, { events }) => events.forEach((event) => options.onEvent(event)),
-        wasReset: () => this.metadata.takeResetEvents().forEach((event) => options.onEvent(event)),
-        turnEnded: () => {
-          this.waiting.applied(this.replica.appliedSlot)
-          if (this.metadata.level >= CHECKPOINTS_LEVEL) compaction.turnEnded(this.replica)
-        },
-        roleChanged: (_role, _ballot, leader) => options.onLeaderChange(leader),
-      },
-    })
+  /** `onEvent` receives each change that this broker has to act on, in log order. */
+  constructor(
+    start: GroupStart,
+    metadata: Metadata,
+    onEvent: (event: MetadataEvent) => void,
+    checkpointEntries?: number,
+  ) {
+    super(start, metadata, { ...PRIORITY, checkpointEntries })
+    this.#clock = start.host.loop.clock
+    this.#onEvent = onEvent
+    this.waiting.applied(start.applied.slot)
   }
 
-  /** Brokers that vote on the metadata: the seeds. */
+  get metadata(): Metadata {
+    return this.machine
+  }
+
   get voters(): readonly BrokerId[] {
     return this.replica.paxos.configuration.voters.map((voter) => voter.broker)
   }
@@ -74,24 +44,30 @@ export class MetadataGroup {
     return this.replica.isLeader
   }
 
-  /** Proposes a command; only the controller can. Resolves with what it came to, and the slot that holds it. */
+  /** Proposes a command, which only the controller can do. */
   async submit(
     command: Command,
     timeoutMs: number,
   ): Promise<{ readonly outcome: MetadataOutcome; readonly slot: number }> {
-    const body = encodeProposal(command, this.metadata.level)
-    const { result, slot } = await this.replica.propose({
-      kind: ENTRY_KIND.DATA,
-      recordCount: 0,
-      body,
-      timeoutMs,
-    })
+    const { result, slot } = await this.propose(encodeProposal(command, this.metadata.level), timeoutMs)
     return { outcome: result.outcome, slot }
   }
 
-  /** Waits until this broker knows what was decided up to `slot`. */
+  /** Waits until this broker has applied the metadata up to `slot`. */
   reached(slot: number, timeoutMs: number): Promise<void> {
-    const { clock } = this.#host.loop
-    return this.waiting.reached(slot, timeoutMs, clock)
+    return this.waiting.reached(slot, timeoutMs, this.#clock)
+  }
+
+  protected override applied({ events }: MetadataApplied): void {
+    for (const event of events) this.#onEvent(event)
+  }
+
+  protected override wasReset(): void {
+    for (const event of this.metadata.takeResetEvents()) this.#onEvent(event)
+  }
+
+  protected override turnEnded(): void {
+    this.waiting.applied(this.replica.appliedSlot)
+    if (this.metadata.level >= CHECKPOINTS_LEVEL) super.turnEnded()
   }
 }

@@ -50,10 +50,6 @@ const HANDLERS: { readonly [Kind in Command['kind']]: Handler<Kind> } = {
  * Ids of groups, topics and operations are counted up and never used again.
  */
 export class Metadata implements StateMachine<MetadataApplied> {
-  /** The metadata holds no records: what an index keeps beside rows stays empty. */
-  readonly nextOffset = 0
-  readonly lastAppendedAtMs = 0
-  readonly mark = undefined
   /** The feature levels that this broker supports. */
   readonly supportedLevels: LevelRange
   #tables = new Tables()

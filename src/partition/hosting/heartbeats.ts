@@ -1,3 +1,4 @@
+import { EventEmitter } from 'node:events'
 import type { Clock } from '../../time/clock.ts'
 import { PauseDetector } from '../../time/pause-detector.ts'
 import { Ticker } from '../../time/ticker.ts'
@@ -21,14 +22,12 @@ export interface HeartbeatOptions {
   readonly heartbeatMs: number
   readonly store: { usage(): StoreUsage; readonly durableLsn: number }
   send(to: BrokerId, heartbeat: Heartbeat): void
-  /** The liveness, status or connectivity of a broker changed. */
-  onChange(view: LinkView): void
-  /** This broker's store has lost writes and must not vote. */
-  onForgotten(): void
 }
 
 /** Drives the failure detector and notifies the affected groups. Heartbeats are per peer, not per group. */
 export class Heartbeats {
+  /** `change`: the view of the peers changed. `fenced`: this broker's store has lost writes and must not vote. */
+  readonly events = new EventEmitter<{ change: [LinkView]; fenced: [] }>()
   readonly #options: HeartbeatOptions
   #peers: readonly BrokerId[] = []
   #view: LinkView | undefined
@@ -145,9 +144,9 @@ export class Heartbeats {
   }
 
   #publishStoreStatus(): void {
-    const { registry, lossDetector, onForgotten } = this.#options
+    const { registry, lossDetector } = this.#options
     if (this.#isStarted) registry.storeStatusChanged(lossDetector.storeStatus)
-    if (lossDetector.storeStatus.isFenced) onForgotten()
+    if (lossDetector.storeStatus.isFenced) this.events.emit('fenced')
   }
 
   #beat(): void {
@@ -197,12 +196,12 @@ export class Heartbeats {
   }
 
   #updateView(): void {
-    const { detector, clock, registry, onChange } = this.#options
+    const { detector, clock, registry } = this.#options
     if (!detector.tick(clock.nowMs()) && this.#view !== undefined) return
     const before = this.#view
     this.#view = detector.view
     registry.linksChanged(this.#view, changedBrokers(before, this.#view))
-    onChange(this.#view)
+    this.events.emit('change', this.#view)
   }
 }
 

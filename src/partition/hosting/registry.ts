@@ -3,37 +3,18 @@ import type { BrokerId, GroupId } from '../../types/ids.ts'
 import type { LinkView } from '../../paxos/link-view.ts'
 import type { Message } from '../../paxos/messages.ts'
 import type { StoreStatus } from '../../paxos/may-vote.ts'
-import type { Partition } from '../log/partition.ts'
-import type { Replica } from '../replica/replica.ts'
+import { notLeader } from '../errors.ts'
+import type { AnyReplica, HostedGroup } from './group-kind.ts'
 
 /** A leader change wakes at most this many callers at once. The others wait for their timeout. */
 export const WATCHERS_MAX = 10_000
 
-/** What the registry needs of a group; the controller's group is one as well as each partition. */
-export type AnyReplica = Pick<
-  Replica<unknown>,
-  | 'group'
-  | 'paxos'
-  | 'machine'
-  | 'position'
-  | 'receive'
-  | 'onCommitHint'
-  | 'exchange'
-  | 'links'
-  | 'damaged'
-  | 'repairedCount'
-  | 'onStoreStatus'
-  | 'resign'
-  | 'transfer'
-  | 'reconfigure'
-  | 'setLearners'
-  | 'isLeader'
->
+type GroupClass<Group> = abstract new (...parameters: never[]) => Group
 
-/** All groups that this broker holds a replica of, and who waits for one of them to get a leader. */
+/** This broker's replicas, by group. */
 export class Registry {
   readonly #replicas = new Map<GroupId, AnyReplica>()
-  readonly #partitions = new Map<GroupId, Partition>()
+  readonly #partitions = new Map<GroupId, HostedGroup>()
   /** Who waits for a group to get a leader. */
   readonly leaderChanges = new Waiters<GroupId>({ wakeMax: WATCHERS_MAX })
   /** Of replicas that are gone: what was counted counts on. */
@@ -65,18 +46,20 @@ export class Registry {
     return count
   }
 
-  addPartition(partition: Partition): void {
-    this.#partitions.set(partition.group, partition)
-    this.addReplica(partition.replica)
+  /** Adds a partition of a topic. */
+  add(hosted: HostedGroup): void {
+    this.#partitions.set(hosted.replica.group, hosted)
+    this.addReplica(hosted.replica)
   }
 
+  /** Adds a replica that receives messages but is not counted or balanced as a partition. */
   addReplica(replica: AnyReplica): void {
     this.#replicas.set(replica.group, replica)
     if (this.#links !== undefined) replica.links(this.#links)
     if (this.#storeStatus !== undefined) replica.onStoreStatus(this.#storeStatus)
   }
 
-  remove(group: GroupId): Partition | undefined {
+  remove(group: GroupId): HostedGroup | undefined {
     const partition = this.#partitions.get(group)
     this.#formerRepairedCount += partition?.replica.repairedCount ?? 0
     this.#partitions.delete(group)
@@ -85,11 +68,35 @@ export class Registry {
     return partition
   }
 
-  partition(group: GroupId): Partition | undefined {
+  partition(group: GroupId): HostedGroup | undefined {
     return this.#partitions.get(group)
   }
 
-  partitions(): IterableIterator<Partition> {
+  /** Undefined also if the group is of another class. */
+  get<Group extends HostedGroup>(group: GroupId, groupClass: GroupClass<Group>): Group | undefined {
+    const hosted = this.#partitions.get(group)
+    return hosted instanceof groupClass ? hosted : undefined
+  }
+
+  /** Like `get`, for calls that must run at the leader. Errors: 'no-leader'. */
+  leading<Group extends HostedGroup>(group: GroupId, groupClass: GroupClass<Group>): Group {
+    this.leader(group)
+    const hosted = this.get(group, groupClass)
+    if (hosted === undefined) throw notLeader(undefined)
+    return hosted
+  }
+
+  /**
+   * Throws 'no-leader' unless this broker leads the group. The error's hint comes only from the local replica: if brokers without
+   * a replica passed on their hints, they could send a caller back and forth forever.
+   */
+  leader(group: GroupId): AnyReplica {
+    const replica = this.#replicas.get(group)
+    if (replica?.isLeader !== true) throw notLeader(replica?.paxos.leader)
+    return replica
+  }
+
+  partitions(): IterableIterator<HostedGroup> {
     return this.#partitions.values()
   }
 

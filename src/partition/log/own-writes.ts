@@ -1,10 +1,9 @@
 import type { GroupId } from '../../types/ids.ts'
+import type { AppendRequest, Freshness, ReadRequest, ReadResult, StartPosition } from '../../types/log.ts'
 import type { Topic } from '../../types/topic.ts'
 import { SynodError } from '../../errors.ts'
-import type { Freshness } from './read-consistency.ts'
-import type { AppendCall, PartitionLog, Position, ReadCall } from './partition-log.ts'
-import { offsetTrimmed } from './offset-errors.ts'
-import type { PartitionRead } from './partition.ts'
+import type { PartitionLog } from './partition-log.ts'
+import { offsetTrimmed } from '../errors.ts'
 
 type InnerLog = Pick<PartitionLog, 'append' | 'trim' | 'read' | 'resolve'>
 
@@ -23,23 +22,22 @@ const PARTITIONS_MAX = 100_000
  * forwards the leader's receipt before it learns of the commit. In that gap, reads go to the leader.
  */
 export class OwnWritesLog {
-  readonly #log: () => InnerLog
+  readonly #log: InnerLog
   readonly #acknowledged = new Map<GroupId, Acknowledged>()
 
-  /** `log` may throw while the broker starts; each call then rejects with that error. */
-  constructor(log: () => InnerLog) {
+  constructor(log: InnerLog) {
     this.#log = log
   }
 
-  async append(call: AppendCall): ReturnType<InnerLog['append']> {
-    const receipt = await this.#log().append(call)
+  async append(call: AppendRequest): ReturnType<InnerLog['append']> {
+    const receipt = await this.#log.append(call)
     if (receipt.baseOffset !== undefined)
       this.#raise(groupOf(call.topic, call.partition), 'end', receipt.baseOffset + receipt.recordCount)
     return receipt
   }
 
   async trim(topic: Topic, partition: number, beforeOffset: number): Promise<number> {
-    const logStart = await this.#log().trim(topic, partition, beforeOffset)
+    const logStart = await this.#log.trim(topic, partition, beforeOffset)
     this.#raise(groupOf(topic, partition), 'start', logStart)
     return logStart
   }
@@ -49,10 +47,10 @@ export class OwnWritesLog {
    * Errors: those of `PartitionLog.read`; 'replica-behind' if the next record was acknowledged here and no reachable
    * replica has applied it.
    */
-  async read(call: ReadCall & { readonly isFollowing?: boolean }): Promise<PartitionRead> {
-    if (call.isFollowing === true) return this.#log().read(call)
+  async read(call: ReadRequest): Promise<ReadResult> {
+    if (call.isFollowing === true) return this.#log.read(call)
     const { start, end } = this.#acknowledged.get(groupOf(call.topic, call.partition)) ?? NOTHING
-    const read = await (call.fromOffset < end ? this.#readIncluding(end, call) : this.#log().read(call))
+    const read = await (call.fromOffset < end ? this.#readIncluding(end, call) : this.#log.read(call))
     if (call.fromOffset < start) throw offsetTrimmed(call.fromOffset, start)
     return {
       ...read,
@@ -61,21 +59,26 @@ export class OwnWritesLog {
     }
   }
 
-  async resolve(topic: Topic, partition: number, position: Position, freshness?: Freshness): Promise<number> {
+  async resolve(
+    topic: Topic,
+    partition: number,
+    position: StartPosition,
+    freshness?: Freshness,
+  ): Promise<number> {
     const { start, end } = this.#acknowledged.get(groupOf(topic, partition)) ?? NOTHING
     const wanted = end === 0 || position.kind === 'earliest' ? freshness : including(end, freshness)
-    const offset = await this.#log().resolve(topic, partition, position, wanted)
+    const offset = await this.#log.resolve(topic, partition, position, wanted)
     return position.kind === 'offset' ? offset : Math.max(start, offset)
   }
 
-  async #readIncluding(end: number, call: ReadCall): Promise<PartitionRead> {
-    const nearest = await this.#log().read({ ...call, waitMs: 0 })
+  async #readIncluding(end: number, call: ReadRequest): Promise<ReadResult> {
+    const nearest = await this.#log.read({ ...call, waitMs: 0 })
     const last = nearest.batches.at(-1)
     // A page that is full before the replica's end would be no different at the leader.
     const isFull = last !== undefined && last.baseOffset + last.recordCount < nearest.highWatermark
     if (nearest.highWatermark >= end || isFull) return nearest
     try {
-      return await this.#log().read({ ...call, freshness: including(end, call.freshness) })
+      return await this.#log.read({ ...call, freshness: including(end, call.freshness) })
     } catch (error) {
       // Committed records stay readable without a leader. The high watermark shows that more exist.
       if (last !== undefined && error instanceof SynodError && error.code === 'replica-behind') return nearest

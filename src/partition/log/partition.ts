@@ -1,61 +1,45 @@
 import { Waiters } from '../../time/waiters.ts'
-import type { GroupId, Replica as ReplicaId } from '../../types/ids.ts'
+import type { GroupId } from '../../types/ids.ts'
 import { slot } from '../../types/ids.ts'
+import type { ReadBounds, ReadResult } from '../../types/log.ts'
 import type { CommittedBatch } from '../../types/record.ts'
 import type { TopicConfig } from '../../types/topic-settings.ts'
 import { SynodError } from '../../errors.ts'
 import type { PaxosTuning } from '../../paxos/options.ts'
 import { DEFAULT_TUNING } from '../../paxos/options.ts'
-import { ENTRY_KIND, type Entry, type EntryKind, type RecoveredState } from '../../paxos/state.ts'
-import type { OffsetMark, Row } from '../../storage/log-store.ts'
+import { ENTRY_KIND, type Entry, type EntryKind } from '../../paxos/state.ts'
+import type { OffsetMark } from '../../storage/log-store.ts'
 import { TrimmedSlotError } from '../../storage/storage-errors.ts'
+import type { GroupKind, GroupStart, HostedGroup } from '../hosting/group-kind.ts'
 import { outcomeOf, type AppendOutcome } from '../records/append-outcome.ts'
 import type { RecordTime } from './checkpoint-ages.ts'
 import { AllInSyncAcks } from './all-in-sync-acks.ts'
 import { coalesceBatches } from '../records/coalesce.ts'
-import { offsetTrimmed, outOfRange } from './offset-errors.ts'
+import { offsetTrimmed, outOfRange } from '../errors.ts'
 import { OwnLag } from './own-lag.ts'
 import { committedBatch, peekBatch, setAppendedAt } from '../records/record-batch.ts'
 import { RecordMachine, type AppliedBatch } from '../records/record-machine.ts'
 import type { ReadLimits, ReadAhead } from './read-ahead.ts'
 import { Replica } from '../replica/replica.ts'
-import type { ReplicaHost } from '../replica/replica-host.ts'
 import type { TailCache, TailCacheView } from './tail-cache.ts'
 import { nextAppendTime } from '../records/time-steps.ts'
 import { Trimming } from './trimming.ts'
 
-export interface PartitionRead {
-  readonly batches: readonly CommittedBatch[]
-  readonly logStart: number
-  readonly highWatermark: number
-  /** The replica knows of no leader. */
-  readonly isLeaderless?: boolean
-}
-
-export interface ReadBounds {
-  readonly fromOffset: number
-  readonly recordsMax: number
-  readonly bytesMax: number
-  readonly waitMs: number
-  readonly signal: AbortSignal | undefined
-}
-
-export interface PartitionOptions {
-  readonly group: GroupId
-  readonly self: ReplicaId
-  readonly recovered: RecoveredState
-  /** What the index knew: the machine's rows, and its numbers as of `recovered.commit`. */
-  readonly rows: readonly Row[]
-  readonly nextOffset: number
-  readonly lastAppendedAtMs: number
-  readonly logBytes: number
-  readonly config: TopicConfig
-  readonly host: ReplicaHost
+/** Shared by all partitions of a broker. */
+interface RecordResources {
   readonly cache: TailCache
   readonly ahead: ReadAhead
   readonly time: RecordTime
-  /** Told at every change of role or leader, for hints and for those who wait for a leader. */
-  readonly onLeaderChange: () => void
+}
+
+type PartitionOptions = GroupStart & RecordResources & { readonly config: TopicConfig }
+
+/** The kind of all groups that hold users' records. */
+export function recordsKind(resources: RecordResources): GroupKind<Partition> {
+  return {
+    open: (start, config) => new Partition({ ...start, ...resources, config }),
+    replayMachine: (config) => new RecordMachine(config),
+  }
 }
 
 /** The limit of offset marks that one cache miss reads from the index. */
@@ -64,7 +48,7 @@ const MARKS_COUNT_MAX = 512
 const READERS_MAX = 100_000
 
 /** This broker's replica of one partition: appends records and reads committed batches. */
-export class Partition {
+export class Partition implements HostedGroup {
   readonly group: GroupId
   readonly replica: Replica<AppliedBatch>
   readonly #machine: RecordMachine
@@ -83,21 +67,17 @@ export class Partition {
     this.#options = options
     this.#cache = options.cache.open()
     this.#machine = new RecordMachine(options.config)
-    const applied = {
-      slot: options.recovered.commit,
-      nextOffset: options.nextOffset,
-      lastAppendedAtMs: options.lastAppendedAtMs,
-    }
+    const { applied } = options
     this.#machine.restore(options.rows, applied)
-    this.#stampedMs = options.lastAppendedAtMs
-    this.#toldHighWatermark = options.nextOffset
+    this.#stampedMs = applied.lastAppendedAtMs
+    this.#toldHighWatermark = applied.nextOffset
     const { clock } = options.host.loop
     this.#allInSyncAcks = new AllInSyncAcks(clock)
     this.replica = new Replica<AppliedBatch>({
       group: options.group,
       self: options.self,
       recovered: options.recovered,
-      logBytes: options.logBytes,
+      logBytes: applied.logBytes,
       machine: this.#machine,
       tuning: tuningOf(options.config),
       host: options.host,
@@ -168,7 +148,7 @@ export class Partition {
   }
 
   /** Reads committed batches from the one that contains `fromOffset`. Waits up to `waitMs` for the first. */
-  async read(bounds: ReadBounds): Promise<PartitionRead> {
+  async read(bounds: ReadBounds): Promise<ReadResult> {
     const from = bounds.fromOffset
     this.#checkNotTrimmed(from)
     if (from >= this.highWatermark && bounds.waitMs > 0)

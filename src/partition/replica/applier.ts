@@ -6,12 +6,13 @@ import type { AppliedPosition } from '../../types/digest.ts'
 import { slot, type GroupId, type Slot } from '../../types/ids.ts'
 import { invariant } from '../../types/invariant.ts'
 import type { Proposals } from './proposals.ts'
-import type { HostedMachine, ReplicaHost, ReplicaListener, ReplicaOptions } from './replica-host.ts'
+import type { ReplicaHost, ReplicaListener, ReplicaOptions } from './replica-host.ts'
+import type { StateMachine } from './state-machine.ts'
 
 /** Applies chosen entries and checkpoints to the state machine of one replica, and records the result in the index. */
 export class Applier<Result> {
   readonly #group: GroupId
-  readonly #machine: HostedMachine<Result>
+  readonly #machine: StateMachine<Result>
   readonly #host: ReplicaHost
   readonly #listener: ReplicaListener<Result>
   readonly #proposals: Proposals<Result>
@@ -41,7 +42,7 @@ export class Applier<Result> {
   }
 
   get position(): AppliedPosition {
-    const { nextOffset } = this.#machine
+    const { nextOffset = 0 } = this.#machine
     return { group: this.#group, slot: this.#appliedSlot, chain: this.#appliedChain, nextOffset }
   }
 
@@ -88,7 +89,7 @@ export class Applier<Result> {
   }
 
   #indexApplied(marks: readonly OffsetMark[], rows: readonly Row[], isReset = false): void {
-    const { nextOffset, lastAppendedAtMs } = this.#machine
+    const { nextOffset = 0, lastAppendedAtMs = 0 } = this.#machine
     this.#host.store.indexApplied({
       group: this.#group,
       slot: this.#appliedSlot,
@@ -103,9 +104,8 @@ export class Applier<Result> {
 
   /** Captures the state right after a TRIM entry, before a later entry changes it. */
   #takeSnapshot(at: Slot): void {
-    const rows = this.#machine.allRows?.()
-    if (rows === undefined) return
-    const { nextOffset: offset, lastAppendedAtMs } = this.#machine
+    const rows = this.#machine.allRows()
+    const { nextOffset: offset = 0, lastAppendedAtMs = 0 } = this.#machine
     const machine = { offset, lastAppendedAtMs, logBytes: this.#logBytes }
     this.#snapshotCount++
     this.#host.snapshots.take(this, { slot: at, machine, rows }, this.#push)

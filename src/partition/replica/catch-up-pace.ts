@@ -1,7 +1,7 @@
 import type { Moment } from '../../paxos/effects.ts'
 import type { Message } from '../../paxos/messages.ts'
 import type { LogStore } from '../../storage/log-store.ts'
-import { CONTROLLER_GROUP, NO_SLOT, type GroupId } from '../../types/ids.ts'
+import { NO_SLOT, type GroupId } from '../../types/ids.ts'
 import type { Loop, TurnTaker } from './loop.ts'
 import { SYNC_CHUNK_BYTES_MAX } from './serve.ts'
 
@@ -40,9 +40,9 @@ export class CatchUpPace implements TurnTaker {
    * obsolete request is harmless: it only fetches entries that are already here.
    */
   ask(group: GroupId, request: Extract<Message, { kind: 'syncRequest' }>, send: () => void): void {
-    // The metadata is small and says which groups there are. Parts of a checkpoint are not written before all of them are there,
+    // Parts of a checkpoint are not written before all of them are there,
     // and if one came too late the core would begin anew with another replica's.
-    if (group === CONTROLLER_GROUP || request.resetSlot !== NO_SLOT) {
+    if (request.resetSlot !== NO_SLOT) {
       this.#waiting.delete(group)
       return send()
     }

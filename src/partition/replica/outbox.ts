@@ -15,12 +15,14 @@ type Outgoing = Extract<Effect, { kind: 'send' | 'serve' | 'serveReset' | 'serve
 export class Outbox {
   readonly #host: ReplicaHost
   readonly #group: GroupId
+  readonly #isUrgent: boolean
   /** The core bounds this list: one message per write and follower, within the follower's window. */
   readonly #held: Outgoing[] = []
   readonly #taps = new Set<(to: BrokerId, message: Message) => void>()
   #durableId = 0
 
-  constructor(host: ReplicaHost, group: GroupId) {
+  constructor(host: ReplicaHost, group: GroupId, isUrgent = false) {
+    this.#isUrgent = isUrgent
     this.#host = host
     this.#group = group
   }
@@ -55,7 +57,7 @@ export class Outbox {
   }
 
   #send(to: BrokerId, message: Message): void {
-    if (message.kind !== 'syncRequest') return this.#sendNow(to, message)
+    if (message.kind !== 'syncRequest' || this.#isUrgent) return this.#sendNow(to, message)
     this.#host.pace.ask(this.#group, message, () => this.#sendNow(to, message))
   }
 

@@ -6,7 +6,7 @@ import type { LinkView } from '../../paxos/link-view.ts'
 import type { Message } from '../../paxos/messages.ts'
 import type { PaxosTuning } from '../../paxos/options.ts'
 import type { Checksum, Entry, RecoveredState, Role } from '../../paxos/state.ts'
-import type { LogStore, OffsetMark } from '../../storage/log-store.ts'
+import type { LogStore } from '../../storage/log-store.ts'
 import type { CatchUpPace } from './catch-up-pace.ts'
 import type { Loop } from './loop.ts'
 import type { QueuedBytes, Waiting } from './proposals.ts'
@@ -37,7 +37,7 @@ export interface ReplicaListener<Result> {
   /** What waits together, about to be proposed: the owner may make fewer values of it that answer for all. */
   join?(waiting: readonly Waiting<Result>[]): readonly Waiting<Result>[]
   /** Before a proposal is appended: the last chance to write the leader's time into its body. */
-  stamp(body: Uint8Array): void
+  stamp?(body: Uint8Array): void
   applied(entry: Entry, result: Result): void
   /** Everything that this turn applied has been told. */
   turnEnded(): void
@@ -48,22 +48,16 @@ export interface ReplicaListener<Result> {
   dueMs?(): number | undefined
 }
 
-/** The machine with the numbers that the index keeps beside its rows. */
-export interface HostedMachine<Result> extends StateMachine<Result> {
-  readonly nextOffset: number
-  readonly lastAppendedAtMs: number
-  /** Where the records of the entry applied last begin; undefined when it added none. */
-  readonly mark: OffsetMark | undefined
-}
-
 export interface ReplicaOptions<Result> {
   readonly group: GroupId
   readonly self: ReplicaId
   readonly recovered: RecoveredState
   /** Bytes of all bodies up to `recovered.commit`, trimmed ones included. */
   readonly logBytes: number
-  readonly machine: HostedMachine<Result>
+  readonly machine: StateMachine<Result>
   readonly tuning: PaxosTuning
+  /** The replica catches up even while the disk is busy. Meant for a small group that other groups depend on. */
+  readonly isUrgent?: boolean | undefined
   readonly host: ReplicaHost
   readonly listener: ReplicaListener<Result>
 }

@@ -8,13 +8,14 @@ import type { Message } from '../../paxos/messages.ts'
 import type { StoreStatus } from '../../paxos/may-vote.ts'
 import { ENTRY_KIND, type EntryKind } from '../../paxos/state.ts'
 import type { DamageReport } from '../../storage/log-store.ts'
-import { notLeader } from '../routing/forward.ts'
+import { notLeader } from '../errors.ts'
 import { Applier } from './applier.ts'
 import { LeaderRequests } from './leader-requests.ts'
 import { Outbox } from './outbox.ts'
 import type { TurnTaker } from './loop.ts'
 import { Proposals, REFUSALS, type Waiting } from './proposals.ts'
-import type { HostedMachine, ReplicaHost, ReplicaListener, ReplicaOptions } from './replica-host.ts'
+import type { ReplicaHost, ReplicaListener, ReplicaOptions } from './replica-host.ts'
+import type { StateMachine } from './state-machine.ts'
 
 /** Messages above this limit are dropped, which the protocol tolerates. */
 export const INBOX_MAX = 20_000
@@ -22,7 +23,7 @@ export const INBOX_MAX = 20_000
 /** Runs one Paxos group on this broker: steps the core and executes its effects as `paxos/effects.ts` requires. */
 export class Replica<Result> implements TurnTaker {
   readonly group: GroupId
-  readonly machine: HostedMachine<Result>
+  readonly machine: StateMachine<Result>
   readonly paxos: Paxos
   readonly #self: BrokerId
   readonly #host: ReplicaHost
@@ -46,7 +47,7 @@ export class Replica<Result> implements TurnTaker {
     this.#proposals = new Proposals(options.host.queued)
     const push = (event: PaxosEvent) => this.#push(event)
     this.#requests = new LeaderRequests(options.host.loop.clock, push)
-    this.#outbox = new Outbox(options.host, options.group)
+    this.#outbox = new Outbox(options.host, options.group, options.isUrgent)
     this.#applier = new Applier(options, this.#proposals, push)
     const { self, tuning, recovered } = options
     const { checksum, bootNumber } = options.host
@@ -237,7 +238,7 @@ export class Replica<Result> implements TurnTaker {
   }
 
   #proposal(waiting: Waiting<Result>): Proposal {
-    if (waiting.kind === ENTRY_KIND.DATA) this.#listener.stamp(waiting.body)
+    if (waiting.kind === ENTRY_KIND.DATA) this.#listener.stamp?.(waiting.body)
     const token = ++this.#token
     this.#proposals.offer(token, waiting)
     const { kind, recordCount, body } = waiting

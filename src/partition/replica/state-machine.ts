@@ -1,35 +1,43 @@
-import type { Slot } from '../../types/ids.ts'
 import type { Entry } from '../../paxos/state.ts'
-import type { Row } from '../../storage/log-store.ts'
+import type { OffsetMark, Row } from '../../storage/log-store.ts'
+import type { Slot } from '../../types/ids.ts'
 
-/** Machines above this folder see a log only through it. */
-export type { Entry } from '../../paxos/state.ts'
-export { ENTRY_KIND } from '../../paxos/state.ts'
+// State machines outside this folder import these from here, because they may not import `paxos` or `storage`.
+export { ENTRY_KIND, type Entry } from '../../paxos/state.ts'
 export type { Row } from '../../storage/log-store.ts'
 
-/** Where a machine stands: the slot applied last (0: none) and the numbers that are kept beside its rows. */
+/** The last applied slot (0 if none), and the numbers that the index stores next to the rows. */
 export interface AppliedPoint {
   readonly slot: Slot
-  /** Offset of the next record; 0 for machines that hold no records. */
   readonly nextOffset: number
-  /** Epoch milliseconds of the newest batch, 0 when there is none. */
   readonly lastAppendedAtMs: number
 }
 
-/** Deterministic: the same entries in the same order give the same state on every replica. No clock, no randomness. */
+/** The same entries in the same order must give the same state on every replica: no clock, no randomness. */
 export interface StateMachine<Result> {
   /**
-   * Entries come in slot order, each once; NOOP and other control entries too (they usually change nothing).
-   * Never throws because of what a body says: a body that cannot be read changes nothing, on every replica alike.
+   * Receives each entry once, in slot order. Only `ENTRY_KIND.DATA` entries carry commands. A malformed body must change nothing.
+   * A body from a newer version must throw, which stops the broker, because skipping it would make the replicas diverge.
    */
   apply(entry: Entry): Result
-  /** Rows changed since the last call, for the index; the machine forgets which. */
+  /** The rows that changed since the last call. The index stores them, so that a restart need not replay the log. */
   takeRows(): readonly Row[]
-  /**
-   * All rows as of now, though they may be read later: equal on every replica that has applied as much. For checkpoints; the log of
-   * a machine without it is never trimmed.
-   */
-  allRows?(): Iterable<Row>
-  /** Rows as stored, or as `allRows` gave them; they replace everything. */
+  /** The whole state, for a checkpoint. The caller may iterate later, so later entries must not affect the result. */
+  allRows(): Iterable<Row>
+  /** Replaces the whole state with rows from the index or from a checkpoint. */
   restore(rows: readonly Row[], applied: AppliedPoint): void
+
+  /** Records only: the offset of the next record. */
+  readonly nextOffset?: number
+  /** Records only: the time of the newest batch, in epoch milliseconds. */
+  readonly lastAppendedAtMs?: number
+  /** Records only: where the records of the last applied entry begin, if it added any. */
+  readonly mark?: OffsetMark | undefined
+}
+
+export function appliedPoint(
+  { nextOffset = 0, lastAppendedAtMs = 0 }: StateMachine<unknown>,
+  slot: Slot,
+): AppliedPoint {
+  return { slot, nextOffset, lastAppendedAtMs }
 }

@@ -1,14 +1,15 @@
+import { z } from 'zod'
 import type { Clock } from '../../time/clock.ts'
-import type { BrokerId, GroupId, Replica } from '../../types/ids.ts'
+import { groupId, type BrokerId, type GroupId, type Replica } from '../../types/ids.ts'
 import type { PartitionPlacement, Topic } from '../../types/topic.ts'
 import { SynodError } from '../../errors.ts'
 import { formatBallot } from '../../paxos/ballot.ts'
 import type { VoterProgress } from '../../paxos/options.ts'
 import type { Role } from '../../paxos/state.ts'
 import type { LogStore } from '../../storage/log-store.ts'
-import { decodeJson, encodeJson } from './forward.ts'
 import type { Registry } from '../hosting/registry.ts'
-import type { Router } from './router.ts'
+import { json, type Call } from './call.ts'
+import type { RoutedGroup, Router } from './router.ts'
 
 /** A partition's live state, as its leader (or, failing that, this broker's own replica) tells it. */
 export interface GroupState {
@@ -43,19 +44,26 @@ export class Inspector {
   readonly #router: Router
   readonly #store: Pick<LogStore, 'groupBytes'>
   readonly #clock: Clock
+  readonly #states: Call<GroupId[], readonly (GroupState | null)[]>
 
   constructor(options: {
-    self: BrokerId
     registry: Registry
     router: Router
     store: Pick<LogStore, 'groupBytes'>
     clock: Clock
   }) {
-    this.#self = options.self
+    this.#self = options.router.calls.self
     this.#registry = options.registry
     this.#router = options.router
     this.#store = options.store
     this.#clock = options.clock
+    this.#states = options.router.calls.define({
+      name: 'state',
+      request: json(z.array(z.number().transform(groupId)).max(GROUPS_MAX)),
+      reply: json(),
+      effect: () => 'read-only',
+      run: (groups) => groups.map((group) => this.here(group) ?? null),
+    })
   }
 
   /** This broker's own view of a group, undefined when it holds no replica of it. */
@@ -83,10 +91,10 @@ export class Inspector {
     }
   }
 
-  statesHere(groups: readonly GroupId[]): readonly (GroupState | null)[] {
-    if (groups.length > GROUPS_MAX)
-      throw new SynodError('malformed-request', `At most ${GROUPS_MAX} groups can be asked for at once.`)
-    return groups.map((group) => this.here(group) ?? null)
+  /** One state per group, null where the broker has no replica. Empty if the broker does not respond. */
+  at(broker: BrokerId, groups: GroupId[]): Promise<readonly (GroupState | null)[]> {
+    const context = { group: groups[0]!, timeoutMs: STATE_TIMEOUT_MS }
+    return this.#router.calls.at(broker, this.#states, groups, context).catch(() => [])
   }
 
   /**
@@ -143,20 +151,36 @@ export class Inspector {
   ): Promise<void> {
     for (let at = 0; at < placements.length; at += GROUPS_MAX) {
       const asked = placements.slice(at, at + GROUPS_MAX)
-      const body = encodeJson({ groups: asked.map((placement) => placement.group) })
-      try {
-        const answer = decodeJson(
-          await this.#router.at(broker, asked[0]!.group, 'state', body, STATE_TIMEOUT_MS),
-        )
-        ;(answer as (GroupState | null)[]).forEach((state, index) => {
-          const { group, partition } = asked[index]!
-          if (state === null) this.#router.forgetLeader(group)
-          else into[partition] = state
-        })
-      } catch {
-        // A broker that does not answer leaves this broker's own view, which is said to be its own.
-        return
-      }
+      const states = await this.at(
+        broker,
+        asked.map(({ group }) => group),
+      )
+      if (states.length === 0) return
+      states.forEach((state, index) => {
+        const { group, partition } = asked[index]!
+        if (state === null) this.#router.forgetLeader(group)
+        else into[partition] = state
+      })
     }
   }
+}
+
+/**
+ * A group's state at its leader, or undefined if no replica leads. It asks all replicas in turn, because right after a
+ * reconfiguration none of the others may know the new leader.
+ */
+export async function leaderState(
+  { group, replicas }: RoutedGroup,
+  router: Pick<Router, 'leaderOf'>,
+  inspector: Pick<Inspector, 'at'>,
+): Promise<GroupState | undefined> {
+  const asked = new Set<BrokerId>()
+  let next = router.leaderOf(group) ?? replicas[0]
+  while (next !== undefined) {
+    asked.add(next)
+    const [state] = await inspector.at(next, [group])
+    if (state?.role === 'leader') return state
+    next = [state?.leader, ...replicas].find((broker) => broker !== undefined && !asked.has(broker))
+  }
+  return undefined
 }

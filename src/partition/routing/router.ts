@@ -2,28 +2,17 @@ import type { Clock } from '../../time/clock.ts'
 import type { BrokerId, GroupId } from '../../types/ids.ts'
 import { majority } from '../../types/majority.ts'
 import { isTransient, SynodError, type ErrorCode } from '../../errors.ts'
-import { PeerLost, PeerUnreachable, type Transport } from '../../transport/transport.ts'
+import { PeerLost, PeerUnreachable } from '../../transport/transport.ts'
+import type { CallTable } from './call-table.ts'
+import type { Call, CallEffect } from './call.ts'
 import { PeerAbortSignals } from './peer-abort-signals.ts'
 import type { Registry } from '../hosting/registry.ts'
-import { AppendSequencer, type Sending } from './append-sequencer.ts'
+import { AppendSequencer } from './append-sequencer.ts'
 
 /** A group as a caller knows it: its id and who holds it, the preferred leader first. */
 export interface RoutedGroup {
   readonly group: GroupId
   readonly replicas: readonly BrokerId[]
-}
-
-export interface RoutedCall<Answer> {
-  /** Carries the call out here; throws 'no-leader' when this broker does not lead. */
-  local(timeoutMs: number): Promise<Answer>
-  /** The same call for another broker. */
-  readonly kind: string
-  readonly body: () => Uint8Array
-  readonly decode: (answer: Uint8Array, from: BrokerId) => Answer
-  /** What it changes when it is carried out: 'once' however often it is sent, or each time. */
-  readonly changes: 'nothing' | 'once' | 'each-time'
-  /** It gets to the group's leaders after all such calls that came here before it. */
-  readonly isOrdered?: boolean
 }
 
 /** How long a call that was not yet appended waits for a leader (api.md). */
@@ -63,9 +52,9 @@ interface Search {
  * only when it provably never entered the leader's log, or when repeating it is harmless.
  */
 export class Router {
+  readonly calls: CallTable
   readonly #self: BrokerId
   readonly #registry: Registry
-  readonly #transport: Transport
   readonly #clock: Clock
   readonly #isAlive: (broker: BrokerId) => boolean
   readonly #hints = new Map<GroupId, BrokerId>()
@@ -73,15 +62,14 @@ export class Router {
   readonly #order = new AppendSequencer((broker) => this.#reaches(broker))
 
   constructor(options: {
-    self: BrokerId
+    calls: CallTable
     registry: Registry
-    transport: Transport
     clock: Clock
     isAlive: (broker: BrokerId) => boolean
   }) {
-    this.#self = options.self
+    this.calls = options.calls
+    this.#self = options.calls.self
     this.#registry = options.registry
-    this.#transport = options.transport
     this.#clock = options.clock
     this.#isAlive = options.isAlive
   }
@@ -111,14 +99,6 @@ export class Router {
     return broker === this.#self || this.#isAlive(broker)
   }
 
-  /**
-   * What is told to others: as the own replica knows it. Of what this broker only heard nothing is passed on, or brokers whose
-   * replicas have moved away could send a call to each other for ever.
-   */
-  leaderToTell(group: GroupId): BrokerId | undefined {
-    return this.#registry.replica(group)?.paxos.leader
-  }
-
   /** Who does not vote does not lead, though others may still say so whom it led before its replica moved away. */
   #heard(group: GroupId): BrokerId | undefined {
     const leader = this.#hints.get(group)
@@ -142,60 +122,53 @@ export class Router {
    * Carries `call` out at the leader. `timeoutMs` bounds the call itself; the wait for a leader is bounded apart.
    * Errors: 'no-leader', 'no-quorum', 'not-enough-in-sync' (certainly not done), 'outcome-unknown', and the call's own.
    */
-  async atLeader<Answer>(routed: RoutedGroup, call: RoutedCall<Answer>, timeoutMs: number): Promise<Answer> {
-    if (call.isOrdered !== true) return this.#search(routed, call, timeoutMs, undefined)
-    const sending = this.#order.enter(routed.group)
-    try {
-      return await this.#search(routed, call, timeoutMs, sending)
-    } finally {
-      this.#order.leave(sending)
-    }
-  }
-
-  async #search<Answer>(
+  async atLeader<Request, Reply>(
     routed: RoutedGroup,
-    call: RoutedCall<Answer>,
+    call: Call<Request, Reply>,
+    request: Request,
     timeoutMs: number,
-    sending: Sending | undefined,
-  ): Promise<Answer> {
-    const endMs = this.#clock.nowMs() + timeoutMs + LEADER_WAIT_MS
-    const search: Search = {
-      tried: new Set(),
-      giveUpMs: this.#clock.nowMs() + LEADER_WAIT_MS,
-      lost: undefined,
-      refusal: undefined,
-    }
-    for (;;) {
-      const startedMs = this.#clock.nowMs()
-      const isNext = sending === undefined || this.#order.isNext(sending)
-      const target = isNext ? this.#target(routed, search.tried) : undefined
-      const isHeldUp =
-        target !== undefined && sending !== undefined && !this.#order.mayGo(sending, target, startedMs)
-      if (target !== undefined && !isHeldUp) {
-        const attempt = await this.#attempt(target, routed, call, Math.min(timeoutMs, endMs - startedMs))
-        if ('answer' in attempt) return attempt.answer
-        this.#note(attempt.error, routed, call, search)
-        if (sending !== undefined) this.#order.refused(sending)
-        if (!(attempt.error instanceof PeerUnreachable)) search.giveUpMs += this.#clock.nowMs() - startedMs
+    signal?: AbortSignal,
+  ): Promise<Reply> {
+    const { group } = routed
+    const effect = call.effect(request)
+    const giveUpMs = this.#clock.nowMs() + LEADER_WAIT_MS
+    const endMs = giveUpMs + timeoutMs
+    const search: Search = { tried: new Set(), giveUpMs, lost: undefined, refusal: undefined }
+    const ticket = call.isOrdered === true ? this.#order.enter(group) : undefined
+    try {
+      for (;;) {
+        const startedMs = this.#clock.nowMs()
+        const isNext = ticket === undefined || this.#order.isNext(ticket)
+        const target = isNext ? this.#target(routed, search.tried) : undefined
+        const isHeldUp =
+          target !== undefined && ticket !== undefined && !this.#order.mayGo(ticket, target, startedMs)
+        if (target !== undefined && !isHeldUp) {
+          const attemptMs = Math.min(timeoutMs, endMs - startedMs)
+          try {
+            if (target === this.#self) return await call.run(request, { group, timeoutMs: attemptMs, signal })
+            const reply = await this.calls.at(target, call, request, {
+              group,
+              timeoutMs: attemptMs + HOP_MS,
+              signal: effect === 'not-idempotent' ? undefined : this.#abortSignals.of(target),
+            })
+            this.#hint(group, target)
+            return reply
+          } catch (error) {
+            this.#throwUnlessRetryable(error, routed, effect, search)
+            if (ticket !== undefined) this.#order.refused(ticket)
+            if (!(error instanceof PeerUnreachable)) search.giveUpMs += this.#clock.nowMs() - startedMs
+          }
+        }
+        const leftMs = Math.min(search.giveUpMs, endMs) - this.#clock.nowMs()
+        if (leftMs <= 0) throw this.#givenUp(routed, search)
+        const waitMs = isNext ? Math.min(leftMs, RETRY_MS) : leftMs
+        if (ticket !== undefined && (isHeldUp || !isNext))
+          await this.#order.turns.next(ticket, waitMs, this.#clock)
+        else await this.#registry.leaderChanges.next(group, waitMs, this.#clock)
       }
-      const leftMs = Math.min(search.giveUpMs, endMs) - this.#clock.nowMs()
-      if (leftMs <= 0) throw this.#givenUp(routed, search)
-      const waitMs = isNext ? Math.min(leftMs, RETRY_MS) : leftMs
-      if (sending !== undefined && (isHeldUp || !isNext))
-        await this.#order.turns.next(sending, waitMs, this.#clock)
-      else await this.#registry.leaderChanges.next(routed.group, waitMs, this.#clock)
+    } finally {
+      if (ticket !== undefined) this.#order.leave(ticket)
     }
-  }
-
-  /** Asks one broker, without looking for a leader. Errors: PeerUnreachable (it was not asked), PeerLost, the call's own. */
-  async at(
-    broker: BrokerId,
-    group: GroupId,
-    kind: string,
-    body: Uint8Array,
-    timeoutMs: number,
-  ): Promise<Uint8Array> {
-    return this.#transport.request(broker, { kind, group, body }, { timeoutMs })
   }
 
   #target(routed: RoutedGroup, tried: Set<BrokerId>): BrokerId | undefined {
@@ -210,30 +183,11 @@ export class Router {
     return next
   }
 
-  async #attempt<Answer>(
-    target: BrokerId,
-    routed: RoutedGroup,
-    call: RoutedCall<Answer>,
-    timeoutMs: number,
-  ): Promise<{ answer: Answer } | { error: unknown }> {
-    try {
-      if (target === this.#self) return { answer: await call.local(timeoutMs) }
-      const request = { kind: call.kind, group: routed.group, body: call.body() }
-      const signal = call.changes === 'each-time' ? undefined : this.#abortSignals.of(target)
-      const answer = await this.#transport.request(target, request, { timeoutMs: timeoutMs + HOP_MS, signal })
-      this.#hint(routed.group, target)
-      return { answer: call.decode(answer, target) }
-    } catch (error) {
-      return { error }
-    }
-  }
-
-  /** Throws unless the call may be sent again. */
-  #note<Answer>(error: unknown, routed: RoutedGroup, call: RoutedCall<Answer>, search: Search): void {
+  #throwUnlessRetryable(error: unknown, routed: RoutedGroup, effect: CallEffect, search: Search): void {
     if (isUnknown(error)) {
       this.#hints.delete(routed.group)
-      if (call.changes === 'each-time') throw mayBeDone(error)
-      if (call.changes === 'once') search.lost = error
+      if (effect === 'not-idempotent') throw mayBeDone(error)
+      if (effect === 'idempotent') search.lost = error
     } else if (error instanceof PeerUnreachable) {
       this.#hints.delete(routed.group)
     } else if (error instanceof SynodError && isTransient(error, 'route')) {

@@ -1,5 +1,5 @@
 import type { DamagedEntry, Entry } from '../../paxos/state.ts'
-import { CONTROLLER_GROUP, type Slot } from '../../types/ids.ts'
+import { type Slot } from '../../types/ids.ts'
 import { isDamaged, readSlots, readValue, type LogSource } from '../read/entry-reader.ts'
 import { emptyThrough, firstSlotOf } from '../group-log.ts'
 import { decodeRecord, linksTo } from '../journal/journal-record.ts'
@@ -120,8 +120,7 @@ async function readTail(
   { chainAtApplied, known, room }: { chainAtApplied: number; known: Slot; room: Room },
 ): Promise<ReadTail> {
   const { log } = source
-  // What the metadata says has effects beyond its own machine, and it is small.
-  const deferrable = log.group === CONTROLLER_GROUP ? 0 : Math.min(known, log.lastSlot - 1)
+  const deferrable = Math.min(known, log.lastSlot - 1)
   let replayedThrough = log.applied.slot
   let tail: Entry[] = []
   const damaged: DamagedEntry[] = []

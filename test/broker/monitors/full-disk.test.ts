@@ -44,15 +44,15 @@ test('a broker without room is handed nothing, and leads again when there is roo
   await cluster.until(() =>
     assert.equal(cluster.broker(leader).engine.heartbeats.mayLead(cluster.broker(full).id), false),
   )
-  const { moves } = cluster.services(leader)
-  await cluster.refused(moves.move(topic, 0, cluster.broker(full).id), 'not-enough-in-sync')
-  await cluster.finish(moves.move(topic, 0, cluster.broker(other).id))
+  const { admin } = cluster.services(leader)
+  await cluster.refused(admin.moveLeader(topic, 0, cluster.broker(full).id), 'not-enough-in-sync')
+  await cluster.finish(admin.moveLeader(topic, 0, cluster.broker(other).id))
   await cluster.until(() => assert.equal(cluster.leaderOf(topic), other))
   cluster.broker(full).space = ROOM
   await cluster.until(() =>
     assert.ok(cluster.broker(other).engine.heartbeats.mayLead(cluster.broker(full).id)),
   )
-  await cluster.finish(moves.move(topic, 0, cluster.broker(full).id))
+  await cluster.finish(admin.moveLeader(topic, 0, cluster.broker(full).id))
   await cluster.until(() => assert.equal(cluster.leaderOf(topic), full))
 })
 

@@ -6,7 +6,8 @@ import type { Heartbeat } from '../../../src/detector/heartbeat.ts'
 import { StorageLossDetector } from '../../../src/detector/storage-loss-detector.ts'
 import type { LinkView } from '../../../src/paxos/link-view.ts'
 import { changedBrokers, Heartbeats } from '../../../src/partition/hosting/heartbeats.ts'
-import { Registry, type AnyReplica } from '../../../src/partition/hosting/registry.ts'
+import type { AnyReplica } from '../../../src/partition/hosting/group-kind.ts'
+import { Registry } from '../../../src/partition/hosting/registry.ts'
 import type { StoreStatus } from '../../../src/paxos/may-vote.ts'
 import { brokerId, groupId, storeId, type BrokerId } from '../../../src/types/ids.ts'
 import { sampleReport } from '../../support/sample-messages.ts'
@@ -35,9 +36,9 @@ function open() {
     heartbeatMs: 100,
     store: { usage: () => ({ ...usage }) as never, durableLsn: 42 },
     send: (to, heartbeat) => void sent.push({ to, heartbeat }),
-    onChange: (view) => void views.push(view),
-    onForgotten: () => void forgotten.push(`after ${lossDetector.lost}`),
   })
+  heartbeats.events.on('change', (view) => views.push(view))
+  heartbeats.events.on('fenced', () => forgotten.push(`after ${lossDetector.lost}`))
   heartbeats.setPeers([TWO, THREE])
   return { clock, sent, views, usage, heartbeats, registry, lossDetector, forgotten }
 }

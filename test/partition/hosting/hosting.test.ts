@@ -105,7 +105,10 @@ test('a broker whose store lost a partition that was placed here does not start'
   const { group } = topic.partitions[0]!
   const broker = cluster.broker(1)
   broker.engine.registry.remove(group)
-  assert.throws(() => broker.engine.hosting.openAll([topic]), new RegExp(`nothing of group ${group}, which`))
+  assert.throws(
+    () => broker.composition.hosting.openAll([topic]),
+    new RegExp(`nothing of group ${group}, which`),
+  )
 })
 
 test('new settings of a topic hold at once where it is led', async (t) => {

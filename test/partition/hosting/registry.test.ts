@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import type { AnyReplica } from '../../../src/partition/hosting/group-kind.ts'
 import type { LinkView } from '../../../src/paxos/link-view.ts'
-import { Registry, WATCHERS_MAX, type AnyReplica } from '../../../src/partition/hosting/registry.ts'
+import { Registry, WATCHERS_MAX } from '../../../src/partition/hosting/registry.ts'
 import { brokerId, groupId, type BrokerId } from '../../../src/types/ids.ts'
 import { VirtualClock } from '../../support/virtual-clock.ts'
 

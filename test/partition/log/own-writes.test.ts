@@ -11,12 +11,12 @@ async function behindItsReceipt(t: TestContext) {
   await cluster.until(() => assert.equal(highWatermark(cluster, follower, topic), 1))
   cluster.isolate(follower)
   const near = cluster.services(follower).log
-  const log = new OwnWritesLog(() => ({
+  const log = new OwnWritesLog({
     append: async () => ({ recordCount: 1, appendedAtMs: 0, ...(await cluster.append(leader, topic, 'b')) }),
     trim: (...args) => cluster.services(leader).log.trim(...args),
     read: (call) => near.read(call),
     resolve: (...args) => near.resolve(...args),
-  }))
+  })
   const terms = { idempotency: undefined, expectedOffset: undefined, acks: 'majority' } as const
   await cluster.finish(log.append({ topic, partition: 0, records: [], ...terms }))
   const bounds = { recordsMax: 10, bytesMax: 1_000, waitMs: 0, signal: undefined }

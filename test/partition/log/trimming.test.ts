@@ -146,7 +146,7 @@ test('a broker that was away for longer than records are kept goes on from a che
       await cluster.finish(cluster.read(leader, topic, { fromOffset: from, recordsMax: 8 })),
     )
   // What it never saw in its log it knows by the checkpoint, also as the leader.
-  await cluster.finish(cluster.services(leader).moves.move(topic, 0, cluster.broker(away).id))
+  await cluster.finish(cluster.services(leader).admin.moveLeader(topic, 0, cluster.broker(away).id))
   await cluster.until(() => assert.equal(cluster.leaderOf(topic), away))
   const again = await cluster.finish(cluster.append(away, topic, 'first', { idempotency }))
   assert.deepEqual([again.duplicate, again.baseOffset], [true, 0])

@@ -7,7 +7,7 @@ import { ENTRY_KIND, type Entry } from '../../../src/paxos/state.ts'
 import { CATCH_UP_BYTES_MAX, CatchUpPace } from '../../../src/partition/replica/catch-up-pace.ts'
 import { Loop } from '../../../src/partition/replica/loop.ts'
 import { operationBytes, type Operation } from '../../../src/storage/key-value.ts'
-import { brokerId, CONTROLLER_GROUP, groupId, slot } from '../../../src/types/ids.ts'
+import { brokerId, groupId, slot } from '../../../src/types/ids.ts'
 import { ballot } from '../../paxos/lone-replica.ts'
 import { PausableKeyValue } from '../../support/pausable-key-value.ts'
 import { turns, VirtualClock } from '../../support/virtual-clock.ts'
@@ -159,11 +159,24 @@ test('requests that nobody answers do not keep others back for long', async () =
   assert.equal(count, 100)
 })
 
-test('the metadata, and the next part of a checkpoint, wait for nothing', () => {
+test('requests for parts of a checkpoint are never held back', () => {
   const { disk, pace } = openPace()
   const left: string[] = []
   disk.pendingBytes = CATCH_UP_BYTES_MAX
-  pace.ask(CONTROLLER_GROUP, REQUEST, () => left.push('metadata'))
   pace.ask(groupId(1), { ...REQUEST, resetSlot: slot(9), part: 1 }, () => left.push('part'))
-  assert.deepEqual(left, ['metadata', 'part'])
+  assert.deepEqual(left, ['part'])
+})
+
+test('an urgent replica catches up while the disk is busy', async (t) => {
+  for (const isUrgent of [false, true]) {
+    const { replica, store, sent, settle } = await openReplica({ voterCount: 3, isUrgent })
+    const busy = { ...store.usage(), pendingBytes: CATCH_UP_BYTES_MAX }
+    t.mock.method(store, 'usage', () => busy)
+    replica.onCommitHint(TWO, slot(5))
+    await settle()
+    assert.equal(
+      sent.some(({ message }) => message.kind === 'syncRequest'),
+      isUrgent,
+    )
+  }
 })

@@ -23,7 +23,7 @@ async function sendWhileItMoves(
     }
     await send(20)
     const to = followers.find((id) => id !== cluster.leaderOf(topic))!
-    const move = cluster.services(at).moves.move(topic, 0, brokerId(to))
+    const move = cluster.services(at).admin.moveLeader(topic, 0, brokerId(to))
     await send(100)
     await cluster.finish(Promise.all([move, ...appends]))
     assert.equal(cluster.leaderOf(topic), to)
@@ -59,7 +59,7 @@ test('records do not wait for an order to move the leadership that is refused ag
   await cluster.finish(cluster.append(nonReplica!, topic, 'first'))
   cluster.isolate(followers[0]!)
   await cluster.pass(2_000)
-  const move = cluster.services(nonReplica!).moves.move(topic, 0, brokerId(followers[0]!))
+  const move = cluster.services(nonReplica!).admin.moveLeader(topic, 0, brokerId(followers[0]!))
   const refused = cluster.refused(move, 'not-enough-in-sync')
   let slowestMs = 0
   for (let count = 0; count < 20; count++) {

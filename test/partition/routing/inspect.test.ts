@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { SynodError } from '../../../src/errors.ts'
 import { brokerId, groupId } from '../../../src/types/ids.ts'
 import { TestCluster } from '../../support/cluster.ts'
 
@@ -85,11 +84,7 @@ test('a broker that reaches nobody tells its own view, and names no leader that 
 
 test('groups that are not here have no state, and a question is bounded', async (t) => {
   const cluster = await TestCluster.start(t, { size: 1 })
-  const { inspector } = cluster.services(1)
-  assert.deepEqual(inspector.statesHere([groupId(99)]), [null])
+  assert.deepEqual(await cluster.broker(1).serve('state', 99, [99]), [null])
   const many = Array.from({ length: 1_001 }, (_, index) => groupId(index))
-  assert.throws(
-    () => inspector.statesHere(many),
-    (error) => error instanceof SynodError && error.code === 'malformed-request',
-  )
+  await cluster.refused(cluster.broker(1).serve('state', 0, many), 'malformed-request')
 })

@@ -1,13 +1,9 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import type { GroupState, Inspector } from '../../../src/partition/routing/inspect.ts'
-import { encodeJson } from '../../../src/partition/routing/forward.ts'
-import { leaderState } from '../../../src/partition/routing/leader-state.ts'
-import type { Router } from '../../../src/partition/routing/router.ts'
+import { leaderState, type GroupState } from '../../../src/partition/routing/inspect.ts'
 import { brokerId, groupId, type BrokerId } from '../../../src/types/ids.ts'
 
 const GROUP = groupId(1)
-const SELF = brokerId(1)
 
 /** Brokers 1 to 7 hold replicas; `leader` leads, and nobody else knows of it but whom `knows` names. */
 async function found(leader: number, hint: number | undefined, knows: readonly number[] = []) {
@@ -17,14 +13,10 @@ async function found(leader: number, hint: number | undefined, knows: readonly n
     const named = broker === leader || knows.includes(broker) ? { leader: brokerId(leader) } : {}
     return { answeredBy: broker, role: broker === leader ? 'leader' : 'retired', ...named } as GroupState
   }
-  const router: Pick<Router, 'leaderOf' | 'at'> = {
-    leaderOf: () => (hint === undefined ? undefined : brokerId(hint)),
-    at: (broker) => Promise.resolve(encodeJson([stateAt(broker)])),
-  }
-  const inspector: Pick<Inspector, 'here'> = { here: () => stateAt(SELF) }
   const state = await leaderState(
     { group: GROUP, replicas: [1, 2, 3, 4, 5, 6, 7].map(brokerId) },
-    { self: SELF, router: router as Router, inspector: inspector as Inspector },
+    { leaderOf: () => (hint === undefined ? undefined : brokerId(hint)) },
+    { at: async (broker) => [stateAt(broker)] },
   )
   return { answeredBy: state?.answeredBy, asked }
 }

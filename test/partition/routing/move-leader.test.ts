@@ -21,7 +21,7 @@ test('any broker moves a partition to any replica, and no request fails meanwhil
   producers.catch(() => {})
   for (let round = 0; round < 12; round++) {
     const [at, to] = [1 + (round % 3), 1 + ((round * 2 + 1) % 3)]
-    await cluster.finish(cluster.services(at).moves.move(topic, 0, brokerId(to)))
+    await cluster.finish(cluster.services(at).admin.moveLeader(topic, 0, brokerId(to)))
     await cluster.until(() => assert.equal(cluster.leaderOf(topic), to), { withinMs: 1_000 })
     await cluster.pass(30)
   }
@@ -55,7 +55,7 @@ test('a broker that holds no replica, is cut off, or leads already', async (t) =
   const topic = await cluster.topic()
   const leader = cluster.leaderOf(topic)
   const [one, other] = cluster.others(leader) as [number, number]
-  const move = (to: number) => cluster.services(one).moves.move(topic, 0, brokerId(to))
+  const move = (to: number) => cluster.services(one).admin.moveLeader(topic, 0, brokerId(to))
   const error = await cluster.refused(move(9), 'not-a-replica')
   assert.deepEqual(error.facts['replicas'], topic.partitions[0]!.replicas.map(String))
   await cluster.finish(move(leader))
@@ -71,7 +71,7 @@ test('a broker that does not answer an order to hand over is as good as none tha
   const leader = cluster.leaderOf(topic)
   const [asking, target] = cluster.others(leader) as [number, number]
   const { group } = topic.partitions[0]!
-  const order = () => cluster.services(asking).moves.order(brokerId(leader), group, brokerId(target))
+  const order = () => cluster.services(asking).admin.moveLeaderFrom(brokerId(leader), group, brokerId(target))
   // The link breaks while the order is on its way, and is not there for the next one.
   const lost = assert.rejects(order(), { name: 'SynodError', code: 'no-leader' })
   cluster.network.cut(brokerId(asking), brokerId(leader))

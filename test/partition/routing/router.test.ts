@@ -1,8 +1,11 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { SynodError, type ErrorCode } from '../../../src/errors.ts'
-import { Registry, type AnyReplica } from '../../../src/partition/hosting/registry.ts'
-import { Router, type RoutedCall } from '../../../src/partition/routing/router.ts'
+import type { AnyReplica } from '../../../src/partition/hosting/group-kind.ts'
+import { Registry } from '../../../src/partition/hosting/registry.ts'
+import { CallTable } from '../../../src/partition/routing/call-table.ts'
+import { encodeBody, json, type Call, type CallEffect } from '../../../src/partition/routing/call.ts'
+import { Router } from '../../../src/partition/routing/router.ts'
 import { PeerLost, PeerUnreachable, type Transport } from '../../../src/transport/transport.ts'
 import { brokerId, groupId, type BrokerId } from '../../../src/types/ids.ts'
 import { turns, VirtualClock } from '../../support/virtual-clock.ts'
@@ -40,34 +43,33 @@ function open(options: { readonly isHere?: boolean; readonly alive?: readonly nu
       const isCut = new Promise<never>((_resolve, reject) => {
         signal?.addEventListener('abort', () => reject(new PeerLost('The request was cancelled.')))
       })
-      return Buffer.from(await Promise.race([react(), isCut]))
+      return encodeBody(json(), `${await Promise.race([react(), isCut])} by ${to}`)
     },
   } as unknown as Transport
   const alive = new Set((options.alive ?? [2, 3]).map(brokerId))
   const router = new Router({
-    self: SELF,
+    calls: new CallTable(SELF, transport, { partition: () => undefined }),
     registry,
-    transport,
     clock,
     isAlive: (broker) => alive.has(broker),
   })
-  const call = (changes: RoutedCall<string>['changes'] = 'each-time'): RoutedCall<string> => ({
-    kind: 'test',
-    changes,
-    isOrdered: changes !== 'nothing',
-    body: () => Buffer.from(''),
-    decode: (answer, from) => `${Buffer.from(answer).toString()} by ${from}`,
-    local: async (timeoutMs) => {
+  const call = (changes: CallEffect = 'not-idempotent'): Call<null, string> => ({
+    name: 'test',
+    effect: () => changes,
+    isOrdered: changes !== 'read-only',
+    request: json(),
+    reply: json(),
+    run: async (_request, { timeoutMs }) => {
       asked.push(`here within ${timeoutMs}`)
       return `${await react()} here`
     },
   })
-  const send = (changes?: RoutedCall<string>['changes'], timeoutMs = 10_000) =>
+  const send = (changes?: CallEffect, timeoutMs = 10_000) =>
     router
-      .atLeader(ROUTED, call(changes), timeoutMs)
+      .atLeader(ROUTED, call(changes), null, timeoutMs)
       .catch((error: { code?: string; message: string }) => error.code ?? error.message)
   /** Runs a call to its end in virtual time, and tells when that was. */
-  const run = async (changes?: RoutedCall<string>['changes'], timeoutMs?: number) => {
+  const run = async (changes?: CallEffect, timeoutMs?: number) => {
     const startedMs = clock.nowMs()
     let outcome: string | undefined
     void send(changes, timeoutMs).then((end) => (outcome = end))
@@ -85,7 +87,7 @@ function open(options: { readonly isHere?: boolean; readonly alive?: readonly nu
     alive.delete(brokerId(broker))
     router.linksChanged()
   }
-  return { clock, router, asked, reactions, send, run, setLeader, miss }
+  return { clock, router, registry, asked, reactions, send, run, setLeader, miss }
 }
 
 const error = (code: ErrorCode, facts = {}) => new SynodError(code, `It is ${code}.`, { facts })
@@ -127,7 +129,7 @@ test('who holds no replica asks those who do, follows their hints and remembers 
 })
 
 test('what is harmless to repeat moves on when the broker that was asked is missed', async () => {
-  for (const changes of ['once', 'nothing'] as const) {
+  for (const changes of ['idempotent', 'read-only'] as const) {
     const { clock, asked, reactions, run, setLeader, miss } = open()
     setLeader(2)
     reactions.push({ afterMs: 5_000, answer: 'late' }, 'done')
@@ -146,7 +148,7 @@ test('what would be done twice waits for its answer, however silent the broker t
   reactions.push({ afterMs: 5_000, answer: 'late' })
   clock.later(() => miss(2), 1_000)
   clock.later(() => setLeader(3), 1_100)
-  assert.equal((await run('each-time')).outcome, 'late by 2')
+  assert.equal((await run('not-idempotent')).outcome, 'late by 2')
   assert.equal(asked.length, 1)
 })
 
@@ -222,9 +224,9 @@ test('a leader that has too few in sync for long says so in the end', async () =
 
 test('a change that was lost on the way is never sent twice unless that is harmless', async () => {
   for (const [changes, expected, attempts] of [
-    ['each-time', 'outcome-unknown', 1],
-    ['once', 'done by 2', 2],
-    ['nothing', 'done by 2', 2],
+    ['not-idempotent', 'outcome-unknown', 1],
+    ['idempotent', 'done by 2', 2],
+    ['read-only', 'done by 2', 2],
   ] as const) {
     const { asked, reactions, run, setLeader } = open()
     setLeader(2)
@@ -247,7 +249,7 @@ test('after a lost change no refusal says that nothing was done', async () => {
     setLeader(2)
     reactions.push(new PeerLost('cut'))
     for (let count = 0; count < 100; count++) reactions.push(error(refusal))
-    assert.equal((await run('once')).outcome, 'outcome-unknown', refusal)
+    assert.equal((await run('idempotent')).outcome, 'outcome-unknown', refusal)
   }
 })
 
@@ -256,13 +258,13 @@ test('after a lost change what the log decided of the retry is told, and a lost 
     const { reactions, run, setLeader } = open()
     setLeader(2)
     reactions.push(new PeerLost('cut'), error(decided))
-    assert.equal((await run('once')).outcome, decided)
+    assert.equal((await run('idempotent')).outcome, decided)
   }
   const { reactions, run, setLeader } = open()
   setLeader(2)
   reactions.push(new PeerLost('cut'))
   for (let count = 0; count < 100; count++) reactions.push(error('no-leader'))
-  assert.equal((await run('nothing')).outcome, 'no-leader')
+  assert.equal((await run('read-only')).outcome, 'no-leader')
 })
 
 test('the time that a leader worked on a call does not count as waiting for one', async () => {
@@ -271,7 +273,7 @@ test('the time that a leader worked on a call does not count as waiting for one'
   reactions.push({ afterMs: 6_000, answer: new PeerLost('cut') })
   clock.later(() => setLeader(undefined), 6_000)
   clock.later(() => setLeader(3), 7_000)
-  const { outcome, tookMs } = await run('once')
+  const { outcome, tookMs } = await run('idempotent')
   assert.equal(outcome, 'done by 3')
   assert.ok(tookMs >= 7_000 && tookMs < 7_100, `${tookMs} ms`)
 })
@@ -280,7 +282,7 @@ test('a call that is lost again and again ends: each attempt gets the time that 
   const { asked, reactions, run, setLeader } = open()
   setLeader(2)
   for (let count = 0; count < 10; count++) reactions.push({ afterMs: 4_000, answer: new PeerLost('cut') })
-  const { outcome, tookMs } = await run('once')
+  const { outcome, tookMs } = await run('idempotent')
   assert.equal(outcome, 'outcome-unknown')
   assert.equal(asked.length, 3)
   assert.ok(tookMs <= 12_100, `${tookMs} ms`)
@@ -291,7 +293,7 @@ test("a call's own errors are told as they are", async () => {
     const { asked, reactions, run, setLeader } = open()
     setLeader(2)
     reactions.push(error(own))
-    assert.equal((await run('nothing')).outcome, own)
+    assert.equal((await run('read-only')).outcome, own)
     assert.equal(asked.length, 1)
   }
 })
@@ -307,12 +309,12 @@ test('a broker without a replica asks those who hold one, though they still say 
 })
 
 test('what a broker only heard of a leader it does not tell others', async () => {
-  const { run, router, reactions } = open({ isHere: false })
+  const { run, router, registry, reactions } = open({ isHere: false })
   reactions.push(error('no-leader', { leader: 3 }), 'done')
   assert.equal((await run()).outcome, 'done by 3')
   assert.equal(router.leaderOf(GROUP), 3)
-  assert.equal(router.leaderToTell(GROUP), undefined)
+  assert.throws(() => registry.leader(GROUP), { facts: {} })
   const holder = open()
   holder.setLeader(2)
-  assert.equal(holder.router.leaderToTell(GROUP), 2)
+  assert.throws(() => holder.registry.leader(GROUP), { facts: { leader: 2 } })
 })

@@ -86,7 +86,7 @@ export async function spoil(
   victim.start()
   if (!isSpoiled) return false
   await passage.until(PROGRESS_MAX_MS, () =>
-    disk.storeId !== storeId || victim.process?.composition.engine.vouching.hasLostWrites === true
+    disk.storeId !== storeId || victim.process?.composition.engine.voteEligibility.hasLostWrites === true
       ? undefined
       : 'nobody has noticed',
   )

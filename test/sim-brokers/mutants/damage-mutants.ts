@@ -1,6 +1,6 @@
 import { DamageWatch } from '../../../src/broker/monitors/damage-watch.ts'
 import { VoteEligibility } from '../../../src/broker/membership/vote-eligibility.ts'
-import { Router } from '../../../src/partition/routing/router.ts'
+import { CallTable } from '../../../src/partition/routing/call-table.ts'
 import { JournaledStore } from '../../../src/storage/journaled-store.ts'
 import { PeerUnreachable } from '../../../src/transport/transport.ts'
 import { replaced, type BrokersMutant } from './mutant.ts'
@@ -31,12 +31,13 @@ export const DAMAGE_MUTANTS: readonly BrokersMutant[] = [
     swarm: ROT,
     install: () =>
       replaced(
-        Router.prototype,
+        CallTable.prototype,
         'at',
         (at) =>
-          function (this: Router, broker, group, kind, ...rest) {
-            if (kind === 'read') return Promise.reject(new PeerUnreachable('Nobody is asked.'))
-            return at.call(this, broker, group, kind, ...rest)
+          function (this: CallTable, broker, call, request, context) {
+            if (call.name === 'read' && (request as { isAnyReplica: boolean }).isAnyReplica)
+              return Promise.reject(new PeerUnreachable('Nobody is asked.'))
+            return at.call(this, broker, call, request, context) as never
           },
       ),
   },

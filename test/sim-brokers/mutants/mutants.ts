@@ -7,7 +7,7 @@ import { Heartbeats } from '../../../src/partition/hosting/heartbeats.ts'
 import { Partition } from '../../../src/partition/log/partition.ts'
 import { Proposals } from '../../../src/partition/replica/proposals.ts'
 import { RecordMachine } from '../../../src/partition/records/record-machine.ts'
-import type { AnyReplica } from '../../../src/partition/hosting/registry.ts'
+import type { AnyReplica } from '../../../src/partition/hosting/group-kind.ts'
 import { Replica } from '../../../src/partition/replica/replica.ts'
 import { Router } from '../../../src/partition/routing/router.ts'
 import { Paxos } from '../../../src/paxos/paxos.ts'
@@ -126,7 +126,7 @@ export const MUTANTS: readonly BrokersMutant[] = [
             const wasLeader = this.isLeader
             const next = takeTurn.call(this, moment)
             const { machine, appliedSlot } = this
-            const { nextOffset, lastAppendedAtMs } = machine
+            const { nextOffset = 0, lastAppendedAtMs = 0 } = machine
             if (!wasLeader && this.isLeader && machine instanceof RecordMachine)
               machine.restore([], { slot: appliedSlot, nextOffset, lastAppendedAtMs })
             return next
@@ -192,8 +192,8 @@ export const MUTANTS: readonly BrokersMutant[] = [
         Router.prototype,
         'atLeader',
         (atLeader) =>
-          function (this: Router, routed, call, timeoutMs) {
-            return atLeader.call(this, routed, { ...call, changes: 'once' }, timeoutMs) as never
+          function (this: Router, routed, call, ...rest) {
+            return atLeader.call(this, routed, { ...call, effect: () => 'idempotent' }, ...rest) as never
           },
       ),
   },
@@ -220,7 +220,7 @@ export const MUTANTS: readonly BrokersMutant[] = [
       Object.defineProperty(prototype, 'highWatermark', {
         ...original,
         get(this: Partition) {
-          return this.replica.machine.nextOffset + 1
+          return this.replica.machine.nextOffset! + 1
         },
       })
       return () => Object.defineProperty(prototype, 'highWatermark', original)

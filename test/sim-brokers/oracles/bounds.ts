@@ -1,4 +1,4 @@
-import type { Partition } from '../../../src/partition/log/partition.ts'
+import { Partition } from '../../../src/partition/log/partition.ts'
 import { DEFAULT_STORE_TUNING } from '../../../src/storage/options.ts'
 import type { SimulatedBroker } from '../broker/broker.ts'
 import { replicasOf } from './settled.ts'
@@ -25,8 +25,12 @@ export class Bounds {
     const { process, id } = broker
     if (process === undefined) return
     const { judge } = this.#scene
-    const { host, registry, digests } = process.composition.engine
-    judge.demand(digests.differenceCount === 0, 'replicas', () => `broker ${id} differs from another one`)
+    const { host, registry, consistencyChecks } = process.composition.engine
+    judge.demand(
+      consistencyChecks.differenceCount === 0,
+      'replicas',
+      () => `broker ${id} differs from another one`,
+    )
     const { bytes, bytesMax } = host.queued
     judge.demand(bytes >= 0 && bytes <= bytesMax, 'bounds', () => `broker ${id} queues ${bytes} bytes`)
     const { pendingBytes } = process.store.usage()
@@ -42,7 +46,7 @@ export class Bounds {
         () => `group ${group} of broker ${id} holds ${paxos.memoryBytes} bytes`,
       )
     for (const partition of registry.partitions())
-      this.#rise(partition, `group ${partition.group} of broker ${id}`)
+      if (partition instanceof Partition) this.#rise(partition, `group ${partition.group} of broker ${id}`)
   }
 
   #rise(partition: Partition, where: string): void {

@@ -1,4 +1,4 @@
-import type { AnyReplica } from '../../../src/partition/hosting/registry.ts'
+import type { AnyReplica } from '../../../src/partition/hosting/group-kind.ts'
 import type { Configuration } from '../../../src/paxos/state.ts'
 import { CONTROLLER_GROUP, type BrokerId, type GroupId } from '../../../src/types/ids.ts'
 import type { Topic } from '../../../src/types/topic.ts'

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { replayUnapplied } from '../../../src/partition/hosting/replay-unapplied.ts'
+import { loadGroup } from '../../../src/partition/hosting/stored-group.ts'
+import { RecordMachine } from '../../../src/partition/records/record-machine.ts'
 import { MemoryKeyValue } from '../../../src/storage/memory-key-value.ts'
 import { memoryDisk, openMemoryStore } from '../../../src/storage/memory-log-store.ts'
 import { DEFAULT_TOPIC_CONFIG } from '../../../src/types/topic-settings.ts'
@@ -57,9 +58,9 @@ test('of small records, too, few are in memory at once', async (t) => {
     new TestHost().options({ unappliedBytesMax: 0 }),
   )
   const [found] = await store.recover()
-  const start = { windowOf: () => DEFAULT_TOPIC_CONFIG, isStopped: () => false }
-  const { applied, tail } = await replayUnapplied(store, found!, start)
-  assert.deepEqual([applied.slot, tail.length], [count - 1, 1])
+  const start = { machine: () => new RecordMachine(DEFAULT_TOPIC_CONFIG), isStopped: () => false }
+  const { applied, recovered } = await loadGroup(store, found!, start)
+  assert.deepEqual([applied.slot, recovered.tail.length], [count - 1, 1])
   const most = Math.max(...read.mock.calls.map(({ arguments: [keys] }) => keys.length))
   assert.ok(most <= 8_192, `${most} at once`)
   await store.close()
@@ -76,8 +77,8 @@ test('a broker that is stopped while it applies its log leaves its closed store 
   const store = await openMemoryStore(again, new TestHost().options({ unappliedBytesMax: 0 }))
   const [found] = await store.recover()
   let isStopped = false
-  const applying = replayUnapplied(store, found!, {
-    windowOf: () => DEFAULT_TOPIC_CONFIG,
+  const applying = loadGroup(store, found!, {
+    machine: () => new RecordMachine(DEFAULT_TOPIC_CONFIG),
     isStopped: () => isStopped,
   })
   isStopped = true

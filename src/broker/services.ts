@@ -1,0 +1,56 @@
+import { ClusterStatus } from '../controller/cluster-status.ts'
+import { ControllerCalls } from '../controller/controller-calls.ts'
+import { Controller } from '../controller/controller.ts'
+import { Leaderships } from '../controller/leaderships.ts'
+import type { MetadataGroup } from '../controller/metadata/metadata-group.ts'
+import { Operations } from '../controller/operations/operations.ts'
+import { TopicDirectory } from '../controller/topics.ts'
+import { OwnWritesLog } from '../partition/log/own-writes.ts'
+import { PartitionLog } from '../partition/log/partition-log.ts'
+import { GroupAdmin } from '../partition/routing/group-admin.ts'
+import { Inspector } from '../partition/routing/inspect.ts'
+import { storeId, type BrokerId } from '../types/ids.ts'
+import type { Engine } from './engine.ts'
+import type { Watches } from './monitors/watches.ts'
+
+export type Services = Readonly<ReturnType<typeof buildServices>>
+
+/** The services of a broker that belongs to a cluster. Each one adds its own calls to `router.calls`. */
+export function buildServices(engine: Engine, group: MetadataGroup, { disk, fullDisk }: Watches) {
+  const { self, config, metadata, heartbeats, store, router } = engine
+  const health = {
+    /** A broker counts only if it runs on its registered store. */
+    isAlive(broker: BrokerId) {
+      const member = metadata.broker(broker)
+      return broker === self.broker || heartbeats.isVoting(broker, member && storeId(member.store))
+    },
+    isFull: (broker: BrokerId) => heartbeats.isFull(broker),
+  }
+  const controller = new Controller({
+    ...health,
+    group,
+    clusterId: () => store.identity.clusterId,
+    wallMs: () => engine.time.nowMs(),
+    random: () => engine.clock.random(),
+  })
+  const calls = new ControllerCalls(group, controller, router)
+  const log = new PartitionLog(engine, fullDisk, config.produceTimeoutMs)
+  const leaderships = new Leaderships(engine)
+  return {
+    log,
+    clientLog: new OwnWritesLog(log),
+    directory: new TopicDirectory({ group, calls, drawRequestId: engine.newId }),
+    operations: new Operations({ ...health, group, calls, drawRequestId: engine.newId }),
+    admin: new GroupAdmin(engine),
+    inspector: new Inspector(engine),
+    leaderships,
+    status: new ClusterStatus({
+      ...engine,
+      self: self.broker,
+      group,
+      leaderships,
+      diskFreeBytes: () => disk.freeBytes,
+      fencedReason: () => engine.voteEligibility.reason,
+    }),
+  }
+}

@@ -1,0 +1,43 @@
+import { SynodError } from '../errors.ts'
+import type { BrokerId } from '../types/ids.ts'
+
+/** The router follows the `leader` hint. */
+export function notLeader(leader: BrokerId | undefined): SynodError {
+  return new SynodError('no-leader', 'This broker does not lead the partition.', {
+    facts: leader === undefined ? {} : { leader },
+    retryAfterMs: 500,
+  })
+}
+
+export function topicDeleted(name: string): SynodError {
+  return new SynodError('topic-deleted', `Topic '${name}' was deleted.`, {
+    hint: 'Create it again if it is still needed.',
+  })
+}
+
+/** `what` is the start of a sentence, such as 'The offset cannot be found'. */
+export function replicaDamaged(what: string, cause: unknown): SynodError {
+  return new SynodError('replica-damaged', `${what} on this broker: its disk is damaged.`, {
+    hint: 'Retry in a moment, or ask another broker. The broker repairs the damage when it reaches another replica.',
+    retryAfterMs: 1_000,
+    cause,
+  })
+}
+
+export function offsetTrimmed(from: number, logStart: number): SynodError {
+  return new SynodError(
+    'offset-trimmed',
+    `Offset ${from} is no longer held; the log starts at ${logStart}.`,
+    {
+      hint: `Read from ${logStart}, or from=earliest.`,
+      facts: { logStart },
+    },
+  )
+}
+
+export function outOfRange(from: number, highWatermark: number): SynodError {
+  return new SynodError('offset-out-of-range', `Offset ${from} is beyond the end ${highWatermark}.`, {
+    hint: `Take ${highWatermark} or below, or latest.`,
+    facts: { highWatermark },
+  })
+}

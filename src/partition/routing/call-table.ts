@@ -1,0 +1,82 @@
+import { SynodError } from '../../errors.ts'
+import { PeerLost, type PeerRequest, type Transport } from '../../transport/transport.ts'
+import type { BrokerId, GroupId } from '../../types/ids.ts'
+import { invariant } from '../../types/invariant.ts'
+import type { Placements } from '../hosting/group-kind.ts'
+import { decodeBody, encodeBody, type Call, type CallContext } from './call.ts'
+
+/** All calls that this broker can make and serve. It runs a call at a given broker; `Router` chooses the broker. */
+export class CallTable {
+  readonly self: BrokerId
+  readonly #transport: Pick<Transport, 'request'>
+  readonly #metadata: Pick<Placements, 'partition'>
+  readonly #calls = new Map<string, Call<unknown, unknown>>()
+
+  constructor(
+    self: BrokerId,
+    transport: Pick<Transport, 'request'>,
+    metadata: Pick<Placements, 'partition'>,
+  ) {
+    this.self = self
+    this.#transport = transport
+    this.#metadata = metadata
+  }
+
+  /** Serves the call to other brokers from now on, and returns it for use with `at` and `Router.atLeader`. */
+  define<Request, Reply>(call: Call<Request, Reply>): Call<Request, Reply> {
+    invariant(!this.#calls.has(call.name), 'Each call has a name of its own.', call.name)
+    this.#calls.set(call.name, call)
+    return call
+  }
+
+  /** Errors: PeerUnreachable (the call did not run), PeerLost (it may have run), and the call's own. */
+  async at<Request, Reply>(
+    broker: BrokerId,
+    call: Call<Request, Reply>,
+    request: Request,
+    context: CallContext,
+  ): Promise<Reply> {
+    if (broker === this.self) return call.run(request, context)
+    const { group } = context
+    const body = encodeBody(call.request, request, this.#topicOf(group))
+    const reply = await this.#transport.request(broker, { kind: call.name, group, body }, context)
+    try {
+      return decodeBody(call.reply, reply).value
+    } catch (cause) {
+      // The call did run, so an unreadable reply must not look like a rejection.
+      throw new PeerLost(`The reply of broker ${broker} is malformed.`, { cause })
+    }
+  }
+
+  /** Runs a call that another broker sent. */
+  async serve(
+    { kind, group, body }: PeerRequest,
+    timeoutMs: number,
+    signal?: AbortSignal,
+  ): Promise<Uint8Array> {
+    const call = this.#calls.get(kind)
+    if (call === undefined) {
+      throw new SynodError('malformed-request', `Broker ${this.self} does not know the request '${kind}'.`, {
+        hint: 'Upgrade all brokers of the cluster to the same version.',
+      })
+    }
+    const { value, topic } = decodeBody(call.request, body)
+    const ownTopic = this.#topicOf(group)
+    if (topic !== undefined && ownTopic !== undefined && topic !== ownTopic) {
+      throw new SynodError(
+        'internal',
+        `Broker ${this.self} rejected a request for topic ${topic}, because group ${group} belongs to topic ${ownTopic} there.`,
+        {
+          hint: 'The brokers disagree about the metadata. Compare GET /v1/topics on all of them, and report this as a bug.',
+        },
+      )
+    }
+    return encodeBody(call.reply, await call.run(value, { group, timeoutMs, signal }))
+  }
+
+  /** Includes the name, because a broker that skipped a command would give the next topic the same id and the same group. */
+  #topicOf(group: GroupId): string | undefined {
+    const topic = this.#metadata.partition(group)?.topic
+    return topic === undefined ? undefined : `'${topic.name}' (${topic.id})`
+  }
+}
