@@ -7,7 +7,7 @@ import type { ClientOptions } from './client-options.ts'
 import { waitFor } from './operation.ts'
 import type { OperationJson, WaitOptions } from './operation.ts'
 
-interface BrokerAnswer {
+interface BrokerJson {
   readonly id: string
   readonly url: string
   readonly state: string
@@ -44,7 +44,7 @@ export function addCommand(program: Command, output: Output): void {
 }
 
 async function list(options: ClientOptions, output: Output): Promise<void> {
-  const { items } = await callJson<{ items: readonly BrokerAnswer[] }>(options.url, 'v1/brokers')
+  const { items } = await callJson<{ items: readonly BrokerJson[] }>(options.url, 'v1/brokers')
   if (options.json === true) return output.line(JSON.stringify(items))
   const rows = items.map((broker) => [
     broker.id,
@@ -57,7 +57,7 @@ async function list(options: ClientOptions, output: Output): Promise<void> {
     broker.diskFreeBytes === undefined ? '' : bytesText(broker.diskFreeBytes),
     broker.lag === undefined ? '' : String(broker.lag.slots),
   ])
-  const header = ['broker', 'url', 'state', 'membership', 'domain', 'leaders', 'replicas', 'free', 'lag']
+  const header = ['broker', 'url', 'state', 'membership', 'domain', 'leads', 'replicas', 'free', 'lag']
   output.line(table(header, rows))
 }
 

@@ -6,7 +6,7 @@ import type { Output } from '../output.ts'
 import { withClientOptions } from './client-options.ts'
 import type { ClientOptions } from './client-options.ts'
 
-interface BrokerAnswer {
+interface BrokerJson {
   readonly id: string
   readonly url: string
   readonly state: string
@@ -16,18 +16,18 @@ interface BrokerAnswer {
 }
 
 /** A cluster as one of its brokers sees it. */
-export interface ClusterAnswer {
+export interface ClusterJson {
   readonly id: string
   readonly controller: string | undefined
   readonly featureLevel?: number | undefined
-  readonly brokers: readonly BrokerAnswer[]
+  readonly brokers: readonly BrokerJson[]
 }
 
 export function addCommand(program: Command, output: Output): void {
   const command = withClientOptions(
     program.command('cluster').description('show the brokers and the controller'),
   )
-  const show = async (text: (cluster: ClusterAnswer) => string) => {
+  const show = async (text: (cluster: ClusterJson) => string) => {
     const { url, json } = command.opts<ClientOptions>()
     const cluster = await readCluster(url)
     output.line(json === true ? JSON.stringify(cluster) : text(cluster))
@@ -43,16 +43,16 @@ export function addCommand(program: Command, output: Output): void {
     })
 }
 
-function upgradeText({ featureLevel, brokers }: ClusterAnswer): string {
+function upgradeText({ featureLevel, brokers }: ClusterJson): string {
   const rows = brokers.map(({ id, version = '', featureLevelMax }) => [id, version, String(featureLevelMax)])
   return `feature level ${featureLevel}\n${table(['broker', 'version', 'highest level'], rows)}`
 }
 
-/** Both answers come from the same broker, but from two moments. */
-export async function readCluster(url: string, options: CallOptions = {}): Promise<ClusterAnswer> {
+/** Sends two requests to the same broker, so the result is not an atomic snapshot. */
+export async function readCluster(url: string, options: CallOptions = {}): Promise<ClusterJson> {
   const [cluster, brokers] = await Promise.all([
     callJson<{ id: string; controller?: string | null; featureLevel?: number }>(url, 'v1/cluster', options),
-    callJson<{ items: readonly BrokerAnswer[] }>(url, 'v1/brokers', options),
+    callJson<{ items: readonly BrokerJson[] }>(url, 'v1/brokers', options),
   ])
   return {
     id: cluster.id,
@@ -62,7 +62,7 @@ export async function readCluster(url: string, options: CallOptions = {}): Promi
   }
 }
 
-function clusterText(cluster: ClusterAnswer): string {
+function clusterText(cluster: ClusterJson): string {
   const rows = cluster.brokers.map((broker) => [
     broker.id,
     broker.url,

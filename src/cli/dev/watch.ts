@@ -1,8 +1,8 @@
 import { readCluster } from '../commands/cluster.ts'
-import type { ClusterAnswer } from '../commands/cluster.ts'
+import type { ClusterJson } from '../commands/cluster.ts'
 
 /** Describes each difference between two views of the cluster. */
-export function changesBetween(before: ClusterAnswer, after: ClusterAnswer): string[] {
+export function changesBetween(before: ClusterJson, after: ClusterJson): string[] {
   const changes: string[] = []
   for (const broker of after.brokers) {
     const earlier = before.brokers.find((each) => each.id === broker.id)
@@ -20,7 +20,7 @@ export function changesBetween(before: ClusterAnswer, after: ClusterAnswer): str
   return changes
 }
 
-function leaderText(cluster: ClusterAnswer): string {
+function leaderText(cluster: ClusterJson): string {
   return cluster.brokers.map(({ id, leaderCount }) => `broker ${id}: ${leaderCount}`).join(', ')
 }
 
@@ -35,7 +35,7 @@ export function watchCluster(
   urls: () => readonly string[],
   options: { readonly everyMs: number; readonly onChange: (change: string) => void },
 ): Watch {
-  let before: ClusterAnswer | undefined
+  let before: ClusterJson | undefined
   const probe = () => readFromAny(urls())
   return poll({ afterMs: 0, everyMs: options.everyMs }, probe, (after) => {
     if (after === undefined) return
@@ -66,7 +66,7 @@ export function poll<Result>(
   }
 }
 
-async function readFromAny(urls: readonly string[]): Promise<ClusterAnswer | undefined> {
+async function readFromAny(urls: readonly string[]): Promise<ClusterJson | undefined> {
   for (const url of urls) {
     try {
       return await readCluster(url, { timeoutMs: POLL_TIMEOUT_MS })

@@ -3,7 +3,7 @@ import { describe, test } from 'node:test'
 import { recordText } from '../../../src/cli/commands/record-text.ts'
 
 describe('recordText', () => {
-  test('shows place, key and value', () => {
+  test('shows position, key and value', () => {
     assert.equal(
       recordText('{"topic":"t","partition":2,"offset":17,"key":"k","text":"hello"}'),
       '2@17 k hello',
@@ -20,7 +20,7 @@ describe('recordText', () => {
     assert.equal(recordText('{"partition":0,"offset":1,"value":"a,}"}'), '0@1 "a,}"')
   })
 
-  test('a record cannot give orders to the terminal', () => {
+  test('escapes terminal control characters', () => {
     const text = 'a\u001b]0;title\u0007\tb\r\nc\u009b2J\u007f'
     const line = JSON.stringify({ partition: 0, offset: 1, key: '\u001bk', text })
     assert.equal(recordText(line), '0@1 \\x1bk a\\x1b]0;title\\x07\tb\\x0d\nc\\x9b2J\\x7f')

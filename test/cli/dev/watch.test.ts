@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import type { ClusterAnswer } from '../../../src/cli/commands/cluster.ts'
+import type { ClusterJson } from '../../../src/cli/commands/cluster.ts'
 import { changesBetween, watchCluster } from '../../../src/cli/dev/watch.ts'
 import { eventually } from '../../support/eventually.ts'
 import { sendJson, startFakeCluster } from '../fake-cluster.ts'
@@ -8,7 +8,7 @@ import { sendJson, startFakeCluster } from '../fake-cluster.ts'
 function look(
   controller: string | undefined,
   ...brokers: (readonly [state: string, leaderCount: number])[]
-): ClusterAnswer {
+): ClusterJson {
   const items = brokers.map(([state, leaderCount], index) => ({
     id: String(index + 1),
     url: 'http://x',
