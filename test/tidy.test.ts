@@ -19,12 +19,39 @@ const sources = filesBelow('src', '.ts')
 const modules = [...sources, ...filesBelow('test', '.ts'), ...filesBelow('bench', '.ts')]
 const pages = ['README.md', 'CONTRIBUTING.md', 'CHANGELOG.md'].concat(
   ['docs', 'src', 'test', 'bench', 'openapi'].flatMap((folder) => filesBelow(folder, '.md')),
+  ['', ...readdirSync('clients')]
+    .map((name) => join('clients', name, 'README.md'))
+    .filter((path) => existsSync(path)),
+  'clients/CONFORMANCE.md',
 )
 const text = (path: string): string => readFileSync(path, 'utf8')
 
 /** Source without comments and texts, so that words in them count for nothing. */
 function bare(path: string): string {
   return text(path).replaceAll(/\/\*[^]*?\*\/|\/\/.*|'(?:[^'\\\n]|\\.)*'|`(?:[^`\\]|\\.)*`/g, ' ')
+}
+
+const prose = (page: string): string => text(page).replaceAll(/^ *```[^]*?^ *```/gm, '')
+
+/** The targets of a page's links, except those to other sites. */
+function linksOf(page: string): string[] {
+  const targets = [...text(page).matchAll(/\]\(([^)\s]+)\)/g)].map(([, target = '']) => target)
+  return targets.filter((target) => !/^[a-z]+:/.test(target))
+}
+
+/** Whether the target exists and has the anchor, which is derived from a heading as GitHub does it. */
+function resolves(page: string, target: string): boolean {
+  const [file = '', anchor] = target.split('#')
+  const path = file === '' ? page : resolve(dirname(page), file)
+  if (!existsSync(path)) return false
+  if (anchor === undefined || !path.endsWith('.md')) return true
+  return [...prose(path).matchAll(/^#+ (.*)/gm)].some(
+    ([, heading = '']) =>
+      heading
+        .toLowerCase()
+        .replaceAll(/[^\p{L}\d _-]/gu, '')
+        .replaceAll(' ', '-') === anchor,
+  )
 }
 
 describe('the house', () => {
@@ -88,18 +115,45 @@ describe('the house', () => {
   })
 
   test('has no broken link between its pages and files', () => {
-    let count = 0
-    for (const page of pages) {
-      for (const [, target = ''] of text(page).matchAll(/\]\(([^)\s]+)\)/g)) {
-        if (/^[a-z]+:|^#/.test(target)) continue
-        count++
-        assert.ok(
-          existsSync(resolve(dirname(page), target.replace(/#.*/, ''))),
-          `${page} links to ${target}, which is not there.`,
-        )
-      }
-    }
-    assert.ok(count > 20, `Only ${count} links were found.`)
+    const links = pages.flatMap((page) => linksOf(page).map((target) => ({ page, target })))
+    assert.ok(links.length > 20, `Only ${links.length} links were found.`)
+    assert.deepEqual(
+      links.filter(({ page, target }) => !resolves(page, target)),
+      [],
+    )
+  })
+
+  test('cites only pages and sections that exist', () => {
+    const citations = [...modules, ...pages, ...filesBelow('test', '.txt')].flatMap((path) =>
+      [...text(path).matchAll(/(?<![\w/])docs\/[\w/-]+\.md(?:#[\w-]+)?/g)].map(([target]) => ({
+        path,
+        target,
+      })),
+    )
+    assert.ok(citations.length > 20, `Only ${citations.length} citations were found.`)
+    assert.deepEqual(
+      citations.filter(({ target }) => !resolves('README.md', target)),
+      [],
+    )
+  })
+
+  test('notices a link to a missing file or section', () => {
+    const page = 'docs/protocol.md'
+    assert.ok(resolves(page, '#may-this-replica-vote'))
+    for (const target of ['#missing', 'glossary.md#prepare', 'missing.md'])
+      assert.ok(!resolves(page, target), target)
+  })
+
+  test('explains every rule of the core, and names only rules and mutants that exist', () => {
+    const named = (pattern: RegExp, source: string) =>
+      new Set([...source.matchAll(pattern)].map(([, name]) => name))
+    const protocol = text('docs/protocol.md')
+    assert.deepEqual(named(/`rules\.(\w+)`/g, protocol), named(/^ {2}(\w+)\(/gm, text('src/paxos/rules.ts')))
+    const mutants = filesBelow('test/sim/mutants', '.ts').map(text).join('\n')
+    assert.deepEqual(
+      [...named(/\bmutant\s([\w-]+)/g, protocol)].filter((name) => !mutants.includes(`'${name}'`)),
+      [],
+    )
   })
 
   test('stands alone', () => {

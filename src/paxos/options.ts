@@ -1,7 +1,7 @@
 import type { BrokerId, Replica } from '../types/ids.ts'
 import type { Checksum } from './state.ts'
 
-/** Times in milliseconds of the host's monotonic clock. Defaults: docs/protocol.md#prepare-1.10. */
+/** Times in milliseconds of the host's monotonic clock. */
 export interface PaxosTuning {
   readonly maxLagMs: number
   readonly maxLagSlots: number

@@ -91,7 +91,10 @@ export class StepOracle {
     assert.ok(compareBallots(now.promised, before.promised) >= 0, 'I1: the promise never falls.')
     assert.ok(compareBallots(now.acceptedBallot, now.promised) <= 0, 'I1: accepted is not above promised.')
     assert.ok(sameBallot(this.state.promised, now.promised), 'A promise is written when it is made.')
-    assert.ok(sameBallot(this.state.acceptedBallot, now.acceptedBallot), 'D2: the ballot comes with its log.')
+    assert.ok(
+      sameBallot(this.state.acceptedBallot, now.acceptedBallot),
+      'A ballot is adopted together with its log.',
+    )
   }
 
   /** I5: a log is replaced by AcceptSync at the promised ballot, or by leading; chosen entries that come raise nothing. */
