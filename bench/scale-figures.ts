@@ -1,7 +1,7 @@
 import type { Heartbeat } from '../src/detector/heartbeat.ts'
 import { brokerId, type BrokerId, type StoreId } from '../src/types/ids.ts'
 import { STARTS_MAX } from '../src/detector/starts.ts'
-import { TOLD_MAX } from '../src/detector/seen-stores.ts'
+import { GOSSIP_MAX } from '../src/detector/seen-stores.ts'
 import { place, type BrokerLoad } from '../src/controller/placement/placement.ts'
 import { ByteWriter } from '../src/transport/codec/byte-writer.ts'
 import { encodeHeartbeat } from '../src/transport/codec/heartbeat-codec.ts'
@@ -93,7 +93,7 @@ export function encodedHeartbeat(brokerCount: number): Buffer {
       durableLsn: walSeq,
       isFenced: false,
       view: { bootId, lost: 0 },
-      seen: Array.from({ length: TOLD_MAX }, () => ({ storeId, bootId, walSeq })),
+      seen: Array.from({ length: GOSSIP_MAX }, () => ({ storeId, bootId, walSeq })),
     },
   }
   const writer = new ByteWriter()

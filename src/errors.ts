@@ -1,7 +1,4 @@
-/**
- * Every error that Synod tells anybody, by name. There is no HTTP here: `gateway/problem.ts` translates.
- * The table stands in docs as `/problems/{code}`.
- */
+/** All error codes. `gateway/problem.ts` maps them to HTTP, and `/problems/{code}` documents each. */
 export const ERROR_CODES = [
   'malformed-request',
   'malformed-json',
@@ -56,12 +53,12 @@ export const ERROR_CODES = [
 
 export type ErrorCode = (typeof ERROR_CODES)[number]
 
-/** Facts for the reader of an error: the offending value, the actual offset, … Never secrets or internals. */
+/** Details for the client, such as the offending value or the actual offset. Never secrets or internals. */
 export type ErrorFacts = Readonly<Record<string, unknown>>
 
 /**
- * An expected error. `detail` is one sentence that names the offending value; `hint` is what to try next.
- * Inner code throws it, the gateway shapes it; `retryAfterMs` is when trying again may help.
+ * An expected error, which the gateway turns into a response. `detail` is one sentence that names the offending value.
+ * `hint` says what to try next, and `retryAfterMs` when a retry may succeed.
  */
 export class SynodError extends Error {
   override readonly name = 'SynodError'

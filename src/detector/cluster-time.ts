@@ -6,14 +6,13 @@ import { CLOCK_SETTLE_MS, CLOCK_TOLERANCE_MS, SteadyClock, type Clocks } from '.
 const STEP_MS_MIN = 5 * CLOCK_TOLERANCE_MS
 
 /**
- * The time that records are stamped with, and by which they and what is known of retries grow old. It is that of the own
- * clock, unless most clocks of the cluster contradict it: one that is wrong must not delete what is new. As long as most clocks
- * are right the bounds hold the right time between them, so a correction never makes it worse, whoever was heard.
+ * The time used to stamp records and to expire records and idempotency keys. It follows the local clock unless a
+ * majority of the cluster's clocks contradicts it, so that one wrong clock cannot delete new data.
  */
 export class ClusterTime {
   readonly own: SteadyClock
   readonly #options: Clocks
-  /** Epoch milliseconds of each peer's clock at monotonic 0, as it was last heard; undefined: never. */
+  /** Each peer's wall time minus the local monotonic time. Undefined until the peer's first heartbeat. */
   readonly #peers = new Map<BrokerId, number | undefined>()
   #earliest = -Infinity
   #latest = Infinity
@@ -28,14 +27,14 @@ export class ClusterTime {
     this.#offsetMs = this.ownMs - this.#steadySinceMs
   }
 
-  /** Without the own one. A broker that is not heard counts as well: it may be one of the right ones. */
+  /** Excludes this broker. Silent peers count towards the size of the majority, because their clocks may be right. */
   setPeers(peers: readonly BrokerId[]): void {
     for (const known of this.#peers.keys()) if (!peers.includes(known)) this.#peers.delete(known)
     for (const peer of peers) if (!this.#peers.has(peer)) this.#peers.set(peer, undefined)
     this.#setBounds()
   }
 
-  /** What a peer's own clock showed, epoch milliseconds. */
+  /** Records a peer's clock reading, in epoch milliseconds. */
   heard(peer: BrokerId, wallMs: number): void {
     if (!this.#peers.has(peer)) return
     this.#peers.set(peer, wallMs - this.#options.nowMs())
@@ -51,7 +50,7 @@ export class ClusterTime {
     return this.own.nowMs()
   }
 
-  /** What the others add to the own clock, milliseconds; 0 unless most of them contradict it. */
+  /** The correction applied to the local clock; 0 unless a majority contradicts it. */
   get correctionMs(): number {
     const { ownMs } = this
     return this.#within(ownMs) - ownMs
@@ -79,7 +78,9 @@ export class ClusterTime {
     return Math.round(Math.min(Math.max(ownMs, earliestMs), latestMs))
   }
 
-  /** Of any majority of the clocks one is right: it is not before the earliest of them, nor after the latest. */
+  /**
+   * If most clocks are right, every majority includes a right one, so the true time is within that majority's range.
+   */
   #setBounds(): void {
     const heard = [...this.#peers.values()].filter((start) => start !== undefined).sort((a, b) => a - b)
     const quorum = majority(this.#peers.size + 1)

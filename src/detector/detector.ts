@@ -6,31 +6,29 @@ import type { Pulse } from './heartbeat.ts'
 /** Milliseconds of the host's monotonic clock (docs/protocol.md#leader-election). */
 export interface DetectorTuning {
   readonly heartbeatMs: number
-  /** Silence after which a broker is not alive. */
+  /** A broker that is silent for this long counts as dead. */
   readonly suspectMs: number
-  /** Age of the oldest unfinished write from which the own disk counts as stalled. */
+  /** The local disk counts as stalled when a write has been pending for this long. */
   readonly stalledMs: number
 }
 
 export const DEFAULT_DETECTOR_TUNING: DetectorTuning = { heartbeatMs: 100, suspectMs: 1000, stalledMs: 2000 }
 
-/** A link is down when so many heartbeats in a row are missing in either direction; a short pause is no partition. */
+/** A link is down after this many missing heartbeats in either direction, so that a short pause does not count. */
 const LINK_HEARTBEATS = 5
 
-/** What is known of one peer. */
-interface PeerBook {
+interface PeerState {
   bootId: string
-  /** Anything at all; -Infinity when never. */
+  /** When any message last arrived; -Infinity if none has. */
   heardAtMs: number
-  /** Two connections were refused with nothing heard since before the first: the process is gone. */
+  /** Two connections in a row were refused with nothing received in between, so the process is gone. */
   isRefused: boolean
-  /** Of the last heartbeat to it, and the highest one it acknowledged, with the time when that rose. */
+  /** The last heartbeat sent to the peer, the highest one that it acknowledged, and when it did so. */
   sentSequence: number
   acknowledged: number
   acknowledgedAtMs: number
-  /** When the first heartbeat left after all were acknowledged; Infinity while all are, -Infinity before the first time. */
+  /** Since when heartbeats have been outstanding. Infinity if none is; -Infinity until that first happens. */
   unansweredSinceMs: number
-  /** Of the last heartbeat from it. */
   receivedSequence: number
   report: Report
 }
@@ -42,15 +40,15 @@ type Report = Pick<Pulse, 'heard' | 'stalled' | 'draining' | 'full'> & {
 const NO_REPORT: Report = { heard: [], stalled: false, draining: false, full: false }
 
 /**
- * The failure detector of one broker, over all groups (D4): who is alive, and which pairs hear each other both ways. As
- * pure as the core: the host sends the heartbeats and tells the time. Times are monotonic milliseconds.
+ * A broker's failure detector, shared by all groups. It tracks which peers are alive and which links work in both
+ * directions. It does no I/O: the host sends the heartbeats and passes the time, in monotonic milliseconds.
  */
 export class Detector {
   readonly #self: BrokerId
   readonly #bootId: string
   readonly #tuning: DetectorTuning
-  /** Bounded by `setPeers`: heartbeats of others are ignored. */
-  readonly #peers = new Map<BrokerId, PeerBook>()
+  /** Heartbeats from other brokers are ignored. */
+  readonly #peers = new Map<BrokerId, PeerState>()
   #oldestPendingMs = 0
   #isDraining = false
   #isFull = false
@@ -65,13 +63,13 @@ export class Detector {
   }) {
     const { heartbeatMs, suspectMs, stalledMs } = options.tuning
     invariant(heartbeatMs > 0 && suspectMs > 2 * heartbeatMs, 'Suspicion takes longer than two heartbeats.')
-    invariant(stalledMs > 0, 'A disk is not stalled at once.')
+    invariant(stalledMs > 0, 'The stall threshold is positive.')
     this.#self = options.self
     this.#bootId = options.bootId
     this.#tuning = options.tuning
   }
 
-  /** The brokers to watch, without the own one. Books of those that stay are kept. */
+  /** Sets the brokers to watch, keeping the state of those that remain. */
   setPeers(peers: readonly BrokerId[], nowMs: number): void {
     this.#nowMs = nowMs
     const wanted = new Set(peers)
@@ -98,7 +96,7 @@ export class Detector {
     }
   }
 
-  /** What the own heartbeats tell. */
+  /** Sets the local status that heartbeats report. */
   setSelf(self: {
     readonly oldestPendingMs: number
     readonly draining: boolean
@@ -110,54 +108,54 @@ export class Detector {
   }
 
   onHeartbeat(from: BrokerId, heartbeat: Pulse & Pick<Report, 'store'>, nowMs: number): void {
-    const book = this.#peers.get(from)
-    if (book === undefined) return
-    this.#hear(book, nowMs)
-    if (book.bootId !== heartbeat.bootId) {
-      book.bootId = heartbeat.bootId
-      book.receivedSequence = 0
+    const state = this.#peers.get(from)
+    if (state === undefined) return
+    this.#hear(state, nowMs)
+    if (state.bootId !== heartbeat.bootId) {
+      state.bootId = heartbeat.bootId
+      state.receivedSequence = 0
     }
-    // A heartbeat that was overtaken tells nothing new.
-    if (heartbeat.sequence <= book.receivedSequence) return
-    book.receivedSequence = heartbeat.sequence
-    book.report = heartbeat
-    // A peer may still acknowledge what an earlier process of this broker sent; only own sequences count.
-    if (heartbeat.acknowledged <= book.acknowledged || heartbeat.acknowledged > book.sentSequence) return
-    book.acknowledged = heartbeat.acknowledged
-    book.acknowledgedAtMs = nowMs
-    if (book.acknowledged === book.sentSequence) book.unansweredSinceMs = Infinity
+    // Ignore reordered heartbeats.
+    if (heartbeat.sequence <= state.receivedSequence) return
+    state.receivedSequence = heartbeat.sequence
+    state.report = heartbeat
+    // The peer may still acknowledge sequences from before this broker's restart.
+    if (heartbeat.acknowledged <= state.acknowledged || heartbeat.acknowledged > state.sentSequence) return
+    state.acknowledged = heartbeat.acknowledged
+    state.acknowledgedAtMs = nowMs
+    if (state.acknowledged === state.sentSequence) state.unansweredSinceMs = Infinity
   }
 
-  /** Anything at all came in from the peer. */
+  /** Any message counts as a sign of life. */
   onHeard(peer: BrokerId, nowMs: number): void {
-    const book = this.#peers.get(peer)
-    if (book !== undefined) this.#hear(book, nowMs)
+    const state = this.#peers.get(peer)
+    if (state !== undefined) this.#hear(state, nowMs)
   }
 
-  #hear(book: PeerBook, nowMs: number): void {
+  #hear(state: PeerState, nowMs: number): void {
     this.#nowMs = nowMs
-    book.heardAtMs = nowMs
-    book.isRefused = false
+    state.heardAtMs = nowMs
+    state.isRefused = false
   }
 
-  /** Two refusals in a row with nothing heard since before the first: suspects the peer at once, until it is heard. */
+  /** Call after two refused connections in a row. The peer is suspected until it is heard from again. */
   onRefused(peer: BrokerId, nowMs: number): void {
     this.#nowMs = nowMs
-    const book = this.#peers.get(peer)
-    if (book !== undefined) book.isRefused = true
+    const state = this.#peers.get(peer)
+    if (state !== undefined) state.isRefused = true
   }
 
-  /** The part of the heartbeat to send now that is about being alive. Counts the sequence of this peer, so each one made is to be sent. */
+  /** The liveness part of the next heartbeat. It consumes a sequence number, so the caller must send it. */
   heartbeat(to: BrokerId, nowMs: number): Pulse {
-    const book = this.#peers.get(to)
-    if (book !== undefined) {
-      book.sentSequence++
-      book.unansweredSinceMs = Math.min(book.unansweredSinceMs, nowMs)
+    const state = this.#peers.get(to)
+    if (state !== undefined) {
+      state.sentSequence++
+      state.unansweredSinceMs = Math.min(state.unansweredSinceMs, nowMs)
     }
     return {
       bootId: this.#bootId,
-      sequence: book?.sentSequence ?? 0,
-      acknowledged: book?.receivedSequence ?? 0,
+      sequence: state?.sentSequence ?? 0,
+      acknowledged: state?.receivedSequence ?? 0,
       heard: [...this.#peers.keys()].filter((peer) => this.#isLinked(peer)),
       stalled: this.#isStalled,
       draining: this.#isDraining,
@@ -169,20 +167,20 @@ export class Detector {
     return this.#oldestPendingMs > this.#tuning.stalledMs
   }
 
-  #isAlive(book: PeerBook): boolean {
-    return !book.isRefused && this.#nowMs - book.heardAtMs <= this.#tuning.suspectMs
+  #isAlive(state: PeerState): boolean {
+    return !state.isRefused && this.#nowMs - state.heardAtMs <= this.#tuning.suspectMs
   }
 
-  /** Both ways: it is heard, and what is sent to it arrives, since it acknowledges that. */
+  /** The peer's messages arrive, and it acknowledges this broker's heartbeats. */
   #isLinked(peer: BrokerId): boolean {
-    const book = this.#peers.get(peer)
-    if (book === undefined || !this.#isAlive(book)) return false
+    const state = this.#peers.get(peer)
+    if (state === undefined || !this.#isAlive(state)) return false
     const oldestMs = this.#nowMs - this.#tuning.heartbeatMs * LINK_HEARTBEATS
-    const acknowledges = Math.max(book.acknowledgedAtMs, book.unansweredSinceMs) >= oldestMs
-    return book.heardAtMs >= oldestMs && acknowledges
+    const acknowledges = Math.max(state.acknowledgedAtMs, state.unansweredSinceMs) >= oldestMs
+    return state.heardAtMs >= oldestMs && acknowledges
   }
 
-  /** Recomputes; true when the view changed since the last call. Call it every heartbeatMs and after onRefused and onHeartbeat. */
+  /** Updates the view and returns whether it changed. Call every heartbeatMs, and after onRefused and onHeartbeat. */
   tick(nowMs: number): boolean {
     this.#nowMs = Math.max(this.#nowMs, nowMs)
     const isSame = !this.#hasMembersChanged && this.#isViewCurrent()
@@ -207,21 +205,21 @@ export class Detector {
   }
 
   /**
-   * Links of a peer come from its own report, which lists two-way links only; the one with this broker is judged here,
-   * where it is known sooner. A peer that is not alive has no links that anybody could rely on.
+   * A peer's links come from its own report, which is ignored once the peer is dead. Its link to this broker is judged
+   * locally, where changes show sooner.
    */
   #describe(peer: BrokerId): PeerView {
-    const book = this.#peers.get(peer)
-    invariant(book !== undefined, 'Only watched peers are described.')
-    const alive = this.#isAlive(book)
+    const state = this.#peers.get(peer)
+    invariant(state !== undefined, 'Only watched peers are described.')
+    const alive = this.#isAlive(state)
     const links = new Set<BrokerId>([peer])
-    if (alive) for (const other of book.report.heard) if (other !== this.#self) links.add(other)
+    if (alive) for (const other of state.report.heard) if (other !== this.#self) links.add(other)
     if (this.#isLinked(peer)) links.add(this.#self)
-    const { stalled, draining, full, store } = book.report
-    return { alive, bootId: book.bootId, stalled, draining, full, links, store }
+    const { stalled, draining, full, store } = state.report
+    return { alive, bootId: state.bootId, stalled, draining, full, links, store }
   }
 
-  /** Never changed, only replaced. */
+  /** An immutable snapshot. */
   get view(): LinkView {
     return this.#view
   }

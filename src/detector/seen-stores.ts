@@ -1,24 +1,24 @@
 import type { StoreId } from '../types/ids.ts'
 import type { SeenStore, StoreStart } from './heartbeat.ts'
 
-/** Stores that are remembered; beyond it the one first heard of is forgotten. */
+/** Beyond this, the store that was seen first is forgotten. */
 export const STORES_MAX = 1_024
-/** Of what is known, so much goes into one heartbeat; the next one goes on behind it. */
-export const TOLD_MAX = 8
-/** Starts of one store of which is kept how far they came, those that came furthest. */
+/** Sightings per heartbeat. The next heartbeat continues with the following ones. */
+export const GOSSIP_MAX = 8
+/** Sightings kept per store: those with the highest LSNs. */
 export const SIGHTINGS_MAX = 4
-/** Stands for a store that was found to have forgotten: no start of it ever reaches this. */
+/** The LSN recorded for a fenced store. No start can ever recover that much. */
 export const FENCED = Number.MAX_SAFE_INTEGER
 
 /**
- * The highest durable journal numbers seen of each store, by its starts. What was seen in one start is held against what every
- * *later* start of that store found: the last of them may stand on what was written since, which hides what was lost before.
+ * The highest durable LSN seen for each start of each store. A sighting is compared with what *every* later start
+ * recovered, because writes made after a loss can hide it from the latest start.
  */
 export class SeenStores {
   readonly #sightings = new Map<StoreId, readonly SeenStore[]>()
-  /** All sightings in a row, made when they are asked for first after a change. */
+  /** Cached list of all sightings. */
   #list: readonly SeenStore[] | undefined
-  #told = 0
+  #gossipIndex = 0
   #isChanged = false
   #isUrgent = false
 
@@ -33,7 +33,7 @@ export class SeenStores {
     this.#put(storeId, highest)
   }
 
-  /** The store was found to have forgotten. It grows again, so what was seen would not tell for long. */
+  /** Marks a store permanently. Ordinary sightings would stop proving the loss once its journal grows again. */
   fence(storeId: StoreId): void {
     if (this.#sightings.get(storeId)?.[0]?.walSeq === FENCED) return
     this.#put(storeId, [{ storeId, bootId: '', walSeq: FENCED }])
@@ -41,8 +41,8 @@ export class SeenStores {
   }
 
   /**
-   * The highest number seen that the journal has lost since, by what its newest starts found; 0 when there is none. A start that
-   * is not among them is older than all of them, or was never noted: either way all of them tell.
+   * The highest sighted LSN that a later start did not recover, or 0. A sighting from a start that is not in `starts`
+   * is compared with all of them.
    */
   lost(storeId: StoreId, starts: readonly StoreStart[]): number {
     let lost = 0
@@ -53,12 +53,15 @@ export class SeenStores {
     return lost
   }
 
-  /** The next part of what is known of others than `storeId`. */
+  /** The next sightings to gossip, in rotation. */
   some(exceptStore: StoreId): readonly SeenStore[] {
     const all = this.#all().filter((seen) => seen.storeId !== exceptStore)
-    if (all.length <= TOLD_MAX) return all
-    const part = Array.from({ length: TOLD_MAX }, (_, place) => all[(this.#told + place) % all.length]!)
-    this.#told = (this.#told + TOLD_MAX) % all.length
+    if (all.length <= GOSSIP_MAX) return all
+    const part = Array.from(
+      { length: GOSSIP_MAX },
+      (_, index) => all[(this.#gossipIndex + index) % all.length]!,
+    )
+    this.#gossipIndex = (this.#gossipIndex + GOSSIP_MAX) % all.length
     return part
   }
 
@@ -66,7 +69,7 @@ export class SeenStores {
     return this.#isUrgent
   }
 
-  /** All that is known, when it has changed since the last call. */
+  /** All sightings, or undefined if nothing has changed since the last call. */
   takeNews(): readonly SeenStore[] | undefined {
     if (!this.#isChanged) return undefined
     this.#isChanged = false

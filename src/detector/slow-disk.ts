@@ -1,16 +1,16 @@
-/** A write that waits for so long makes every record of a leader wait: far above what a busy disk takes, far below a stalled one. */
+/** Well above the latency of a busy disk, and well below the stall threshold. */
 const SLOW_MS = 500
-/** Looks in which a write has waited for long count for so many in which none has: one short standstill makes no slow disk. */
-const SLOW_LOOK = 5
+/** One slow sample cancels out this many fast ones. A single short stall does not reach the threshold. */
+const SLOW_SAMPLE_WEIGHT = 5
 const SLOW_FROM = 60
 const SLOW_MAX = 2 * SLOW_FROM
 
-/** Whether the disk answers slowly again and again, from looks at the oldest write that waits, one each heartbeat. */
+/** Detects a disk that is slow repeatedly. Takes one sample of the oldest pending write per heartbeat. */
 export class SlowDisk {
   #score = 0
 
   look(oldestPendingMs: number): boolean {
-    const change = oldestPendingMs > SLOW_MS ? SLOW_LOOK : -1
+    const change = oldestPendingMs > SLOW_MS ? SLOW_SAMPLE_WEIGHT : -1
     this.#score = Math.min(Math.max(this.#score + change, 0), SLOW_MAX)
     return this.#score >= SLOW_FROM
   }

@@ -1,18 +1,18 @@
 import type { StoreId } from '../types/ids.ts'
 import type { StoreStart } from './heartbeat.ts'
 
-/** Starts of a store that are noted and told, the newest ones. */
+/** How many of a store's latest starts are saved and reported. */
 export const STARTS_MAX = 8
 
-/** What a broker notes of the starts of its store (`starts.json`). */
+/** The contents of `starts.json`. */
 export interface NotedStarts {
   readonly storeId: StoreId
   readonly starts: readonly StoreStart[]
 }
 
 /**
- * The starts to note before this one is told to anybody: those noted before, and this one. A note of another store, or one
- * that is not as it should be, is none: then this start stands alone, and is held against everything that was ever seen.
+ * Adds this start to the saved ones. The result must be durable before the first heartbeat. A malformed note, or one
+ * from another store, is ignored; peers then compare this start with all their sightings.
  */
 export function withStart(noted: unknown, storeId: StoreId, start: StoreStart): NotedStarts {
   const { storeId: owner, starts: list } = (noted ?? {}) as Record<string, unknown>
@@ -20,7 +20,7 @@ export function withStart(noted: unknown, storeId: StoreId, start: StoreStart): 
   return { storeId, starts: [...before, start].slice(-STARTS_MAX) }
 }
 
-/** Whether an earlier start found more than the last one: what a start finds is durable before it is noted. */
+/** Whether an earlier start recovered more than the latest. That proves a loss: recovered data is synced first. */
 export function hasShrunk(starts: readonly StoreStart[]): boolean {
   const last = starts.at(-1)
   return last !== undefined && starts.some(({ recovered }) => recovered > last.recovered)

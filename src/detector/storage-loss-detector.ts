@@ -4,13 +4,13 @@ import type { StoreStatus } from '../paxos/may-vote.ts'
 import type { Heartbeat, SeenStore, StoreReport, StoreStart } from './heartbeat.ts'
 import { SeenStores } from './seen-stores.ts'
 
-export interface StorageLossDetectorOptions {
+interface LocalStore {
   readonly storeId: StoreId
   readonly bootId: string
 }
 
-/** What is known of a peer by its last heartbeat. */
-export interface PeerStore {
+/** From the peer's latest heartbeat. */
+export interface ReportedStore {
   readonly storeId: StoreId
   readonly bootId: string
   readonly starts: readonly StoreStart[]
@@ -18,27 +18,23 @@ export interface PeerStore {
 }
 
 /**
- * Sees to it that a disk which lost what it had confirmed does not vote (docs/protocol.md#lost-writes, 'Silent loss of the newest writes').
- * Such a disk looks like one after a clean crash; but other brokers were told how far it had come. So each start is told to
- * all, with what it found, and each answers with what it saw in earlier starts. As pure as the failure detector.
+ * Keeps a store that has lost durable writes from voting (docs/protocol.md#lost-writes). Each broker reports what its
+ * starts recovered, and its peers compare that with what it reported earlier. Does no I/O.
  */
 export class StorageLossDetector {
-  readonly #options: StorageLossDetectorOptions
+  readonly #options: LocalStore
   readonly #seen = new SeenStores()
-  readonly #peers = new Map<BrokerId, PeerStore>()
+  readonly #peers = new Map<BrokerId, ReportedStore>()
   #starts: readonly StoreStart[] | undefined
   #storeStatus: StoreStatus = { isFenced: false, answers: new Set() }
   #lost: number | undefined
 
-  constructor(options: StorageLossDetectorOptions) {
+  constructor(options: LocalStore) {
     invariant(options.bootId !== '', 'A start has an id.')
     this.#options = options
   }
 
-  /**
-   * The newest starts of this store, the last of which is this one, and what earlier ones knew of other stores. Nothing is told
-   * and no answer counts before.
-   */
+  /** Call after recovery, with the store's starts and the saved sightings. Until then no response counts. */
   began(starts: readonly StoreStart[], remembered: readonly SeenStore[]): void {
     invariant(this.#starts === undefined, 'A store begins once.')
     invariant(starts.at(-1)?.bootId === this.#options.bootId, 'The last start of a store is this one.')
@@ -46,29 +42,29 @@ export class StorageLossDetector {
     this.#starts = starts
   }
 
-  /** Never changed, only replaced. */
+  /** An immutable snapshot. */
   get storeStatus(): StoreStatus {
     return this.#storeStatus
   }
 
-  /** The journal number that somebody saw and this store does not have; undefined while nobody objects. */
+  /** The highest LSN that a peer has reported as lost from this store, if any. */
   get lost(): number | undefined {
     return this.#lost
   }
 
-  /** Of brokers that were heard in this start. */
-  peer(broker: BrokerId): PeerStore | undefined {
+  /** Undefined until the broker's first heartbeat. */
+  peer(broker: BrokerId): ReportedStore | undefined {
     return this.#peers.get(broker)
   }
 
-  /** The own store is known to have forgotten. True when that is news. */
+  /** Fences the local store. Returns false if it was already fenced. */
   exclude(): boolean {
     if (this.#storeStatus.isFenced) return false
     this.#storeStatus = { ...this.#storeStatus, isFenced: true }
     return true
   }
 
-  /** What the next heartbeat to a peer says; undefined before this store was read. */
+  /** The report for the next heartbeat to a peer. Undefined before `began`. */
   report(to: BrokerId, durableLsn: number): StoreReport | undefined {
     if (this.#starts === undefined) return undefined
     const peer = this.#peers.get(to)
@@ -88,28 +84,28 @@ export class StorageLossDetector {
     }
   }
 
-  /** True when the own standing changed. */
+  /** Returns whether the local store's status changed. */
   onHeartbeat(from: BrokerId, { bootId, store }: Heartbeat): boolean {
     const { storeId, durableLsn, isFenced, seen, starts } = store
     this.#peers.set(from, { storeId, bootId, starts, isFenced })
     for (const each of seen) if (each.storeId !== this.#options.storeId) this.#seen.note(each)
-    // Only its own word counts: a heartbeat that comes late is of an earlier start, which had indeed found less.
+    // Fence a peer only on its own report. A delayed heartbeat from an earlier start also looks like a loss.
     if (isFenced) this.#seen.fence(storeId)
     else this.#seen.note({ storeId, bootId, walSeq: durableLsn })
     return this.#onView(store)
   }
 
-  /** What is worth keeping over a restart, when it has changed since the last call. */
+  /** The sightings to save, or undefined if nothing has changed since the last call. */
   takeNews(): readonly SeenStore[] | undefined {
     return this.#seen.takeNews()
   }
 
-  /** Some store was found to have forgotten: that must not wait. */
+  /** Whether a store was fenced, so that the sightings should be saved immediately. */
   get hasUrgentNews(): boolean {
     return this.#seen.hasUrgentNews
   }
 
-  /** The answer to this start: an objection, or one voice more for it. */
+  /** Handles a peer's response to this start: a reported loss or a confirmation. */
   #onView({ storeId, isFenced, view }: StoreReport): boolean {
     if (this.#starts === undefined || view.bootId !== this.#options.bootId) return false
     if (view.lost > 0) {

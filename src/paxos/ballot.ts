@@ -1,21 +1,21 @@
 import type { BrokerId } from '../types/ids.ts'
 
 /**
- * A ballot: configuration number, round, and the broker that campaigns with it.
- * Ordered lexicographically, so two brokers never own the same one (docs/protocol.md#ballots).
+ * One attempt to lead. Ballots are compared field by field, and the broker makes each unique
+ * (docs/protocol.md#ballots).
  */
 export interface Ballot {
-  /** Number of the configuration it is for, u32, from 1. */
+  /** The configuration number: u32, from 1. */
   readonly config: number
   /** u32, from 1. */
   readonly round: number
   readonly broker: BrokerId
 }
 
-/** Lower than every ballot anybody campaigns with. */
+/** Lower than every real ballot. */
 export const NO_BALLOT: Ballot = { config: 0, round: 0, broker: 0 as BrokerId }
 
-/** Below every ballot of a configuration, above every one of those before it. */
+/** Lower than every real ballot of this configuration, and higher than all ballots of earlier ones. */
 export function firstBallotBelow(config: number): Ballot {
   return { config, round: 0, broker: 0 as BrokerId }
 }
@@ -29,7 +29,7 @@ export function sameBallot(a: Ballot, b: Ballot): boolean {
   return a.round === b.round && a.broker === b.broker && a.config === b.config
 }
 
-/** `config.round.broker`, as people and the public API see it; '0' for none. */
+/** `config.round.broker`, as shown in logs and the API; '0' for no ballot. */
 export function formatBallot(ballot: Ballot): string {
   return ballot.round === 0 ? '0' : `${ballot.config}.${ballot.round}.${ballot.broker}`
 }

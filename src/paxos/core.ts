@@ -21,10 +21,10 @@ import {
 } from './state.ts'
 import type {
   Activation,
-  AskedConfiguration,
+  ReconfigureRequest,
   Candidacy,
   PreVoteRound,
-  Gathering,
+  IncomingCheckpoint,
   Leadership,
   Learner,
   OpenMark,
@@ -34,12 +34,12 @@ import type {
 /** A deadline that is not set. */
 export const NEVER = Infinity
 
-/** Learners of one group; more than there are brokers in any cluster that is tested. */
+/** Per group. More than a cluster has brokers. */
 export const LEARNERS_MAX = 1_024
 
 /**
- * All state of one replica (docs/protocol.md#replica-state), and the effects of the step that is running. The rules are plain functions
- * over it, a file for each part a replica plays. Sub-states exist only while they are needed, so an idle follower is small.
+ * The state of one replica (docs/protocol.md#replica-state) and the effects of the current step. The handlers are plain
+ * functions over it. Sub-states exist only while they are needed, which keeps idle followers small.
  */
 export class Core {
   readonly replica: Replica
@@ -48,7 +48,7 @@ export class Core {
   readonly rules: Rules
   tuning: PaxosTuning
 
-  // Durable: this and the log are what `recovered` brought, plus what was persisted since.
+  // Durable state, including writes that are still pending.
   promised: Ballot
   acceptedBallot: Ballot
   configuration: Configuration
@@ -57,55 +57,55 @@ export class Core {
   readonly minConfiguration: number
   readonly log: ReplicaLog
 
-  // Derived of the configuration, in `setConfiguration` alone.
+  // Derived from the configuration, only in `setConfiguration`.
   voters: readonly BrokerId[] = []
-  /** The configuration gives this replica's store a vote; whether it may use it is its standing's to say. */
+  /** The configuration gives this store a vote. `isVoter` says whether it may be used. */
   hasVote = false
   majority = 0
 
   // Volatile.
   role: Role = 'follower'
   status: ReplicaStatus = 'ok'
-  /** Undefined until the host has told it: then nothing is voted on. */
+  /** Undefined until the host reports it. The replica does not vote before that. */
   storeStatus: StoreStatus | undefined
-  /** Of the own candidacy or leadership, or of the leader that is followed. */
+  /** The ballot that this replica campaigns with, leads with or follows. */
   ballot: Ballot = NO_BALLOT
   leader: BrokerId | undefined
-  /** The process under which the leader led; another one of the same broker leads nothing. */
+  /** The leader's process. A broker that restarts is no longer the leader. */
   leaderBootId: string | undefined
   links: LinkView | undefined
-  /** The highest round met in any ballot: the next campaign goes above it. */
+  /** The highest round seen in any ballot. The next campaign goes above it. */
   highestRound: number
-  /** Highest commit heard of, by place in `voters`. */
+  /** The highest commit index reported by each voter, in the order of `voters`. */
   knownCommits: number[] = []
   candidacy: Candidacy | undefined
   leadership: Leadership | undefined
   preVoteRound: PreVoteRound | undefined
-  /** How many starts a pre-vote in a row have failed since a leader was known. */
+  /** Pre-vote attempts since the last working leader. */
   preVoteCount = 0
   pull: Pull | undefined
-  /** Marks that were handed to the state machine and whose checkpoints it has not told yet. */
+  /** Marks that were passed to the state machine and still wait for their checkpoints. */
   readonly openMarks: OpenMark[] = []
-  gathering: Gathering | undefined
+  incoming: IncomingCheckpoint | undefined
 
-  // Deadlines, monotonic milliseconds. Those of the sub-states stand in them.
+  // Deadlines in monotonic milliseconds. The sub-states hold their own.
   preVoteAtMs = NEVER
-  /** A replica that no leader reaches asks others for what is chosen. */
+  /** When to ask other replicas for chosen entries; see `hasToPoll`. */
   pollAtMs = NEVER
-  /** A follower forgets what it holds in memory of chosen slots. */
-  restAtMs = NEVER
-  /** Others are asked for copies of what is damaged here. */
+  /** When an idle follower drops chosen entries from memory. */
+  releaseTailAtMs = NEVER
+  /** When to request copies of damaged entries. */
   repairAtMs = NEVER
   repairSource: BrokerId | undefined
-  /** How often another one was turned to. */
+  /** Round-robin counter that selects the repair source. */
   repairTurn = 0
-  /** Repairs that wait for the disk, and perhaps some that do not any more. */
+  /** Repairs that are being written. Finished ones are removed lazily. */
   repairs: { readonly slot: Slot; readonly persistId: number }[] = []
-  /** The highest slot asked for. */
-  repairThrough = 0
-  /** Who was asked last for what is chosen. */
+  /** The highest slot requested for repair. */
+  lastRepairSlot = 0
+  /** The broker that was last asked for chosen entries. */
   lastPolled: BrokerId | undefined
-  /** Voters that left a request for what is chosen unanswered, and have said nothing since. */
+  /** Voters that let a SyncRequest time out and have been silent since. */
   readonly silent = new Set<BrokerId>()
 
   nowMs = 0
@@ -113,23 +113,24 @@ export class Core {
   lastChosenMs = 0
   readCounter: number
   transferCount = 0
-  /** Who learns without a vote, as the host says; this replica, when it is one of them, is not in it. */
+  /** The learners that the host named, without this replica. */
   learners: readonly Learner[] = []
   isLearner = false
-  #toldLearners: readonly Replica[] = []
+  #hostLearners: readonly Replica[] = []
   #learnersSince = 0
-  /** The change that was ordered here last and is not answered yet. */
-  asked: AskedConfiguration | undefined
-  /** A configuration was taken up in this step. */
+  /** The latest reconfiguration request, until it is answered. */
+  reconfigureRequest: ReconfigureRequest | undefined
+  /** Set if a configuration was activated in this step. */
   activation: Activation | undefined
-  /** Known to be chosen, and not handed to the state machine before the stop. */
+  /** Recovered entries that are chosen but not applied yet. */
   unapplied: readonly Entry[]
 
-  /** The last persist, the last one that is durable, the last one that raised the promise, and the last one that took up a configuration. */
+  /** Persist ids: the latest one issued, and the latest durable one. */
   lastPersist = 0
   durablePersist = 0
-  /** Persists with entries that are under way: from which slot on they write. */
+  /** Pending persists that contain entries, each with its first slot. */
   readonly #writing: { readonly id: number; readonly fromSlot: Slot }[] = []
+  /** The latest persists that raised the promise and that activated a configuration. */
   promisePersist = 0
   configurationPersist = 0
   effects: Effect[] = []
@@ -161,18 +162,18 @@ export class Core {
     const reached = rules.committable(this.log, known)
     this.unapplied = reached > recovered.commit ? this.log.commitTo(reached) : []
     if (this.unapplied.length === 0) return
-    // They are handed over in the first step, and not kept in memory after it. It can be much: nobody gets it in one message.
+    // The first step applies these entries. They may not fit in one message, so they must not stay in the memory tail.
     this.log.dropChosen(0, options.tuning.tailBytesMax)
-    this.restAtMs = 0
+    this.releaseTailAtMs = 0
   }
 
   get self(): BrokerId {
     return this.replica.broker
   }
 
-  /** All that follows from who votes, so that nothing of another configuration is left. */
+  /** Sets the configuration and recomputes everything that depends on it. */
   setConfiguration(configuration: Configuration): void {
-    const known = new Map(this.voters.map((voter, place) => [voter, this.knownCommits[place] ?? 0]))
+    const known = new Map(this.voters.map((voter, index) => [voter, this.knownCommits[index] ?? 0]))
     invariant(configuration.voters.length >= 1, 'A configuration has at least one voter.')
     invariant(configuration.voters.length <= VOTERS_MAX, 'A configuration has at most seven voters.')
     this.configuration = configuration
@@ -184,12 +185,13 @@ export class Core {
     this.knownCommits = this.voters.map((voter) => known.get(voter) ?? 0)
     this.highestRound = 0
     this.silent.clear()
-    this.setLearners(this.#toldLearners, this.#learnersSince)
+    this.setLearners(this.#hostLearners, this.#learnersSince)
   }
 
   /**
-   * As the host says, without those that vote: who became a voter learns no more, also when it is dropped later. Unless that is in
-   * a configuration before `since`: then it is known already that it will be dropped, and is to learn.
+   * Sets the learners, ignoring current voters. A learner that becomes a voter does not become a learner again when it
+   * is removed later. The exception is a vote in a configuration before `since`, which the host has already accounted
+   * for.
    */
   setLearners(replicas: readonly Replica[], since: number): void {
     invariant(replicas.length <= LEARNERS_MAX, 'A group has a bounded number of learners.')
@@ -197,14 +199,16 @@ export class Core {
     const isVoting = (replica: Replica): boolean =>
       voters.some((voter) => sameReplica(voter, replica)) &&
       (this.hasVote || !sameReplica(replica, this.replica))
-    const voteless = replicas.filter((replica) => !isVoting(replica))
-    this.#toldLearners = number < since ? replicas : voteless
+    const nonVoters = replicas.filter((replica) => !isVoting(replica))
+    this.#hostLearners = number < since ? replicas : nonVoters
     this.#learnersSince = since
-    // A store that came in place of a voter's learns without being told to, until the vote is its own.
-    const isInPlace = voters.some(({ broker, store }) => broker === this.self && store !== this.replica.store)
-    this.isLearner = isInPlace || voteless.some((replica) => sameReplica(replica, this.replica))
+    // A store that replaces a voter's store is implicitly a learner until it gets the vote.
+    const isReplacement = voters.some(
+      ({ broker, store }) => broker === this.self && store !== this.replica.store,
+    )
+    this.isLearner = isReplacement || nonVoters.some((replica) => sameReplica(replica, this.replica))
     const before = this.learners
-    this.learners = voteless
+    this.learners = nonVoters
       .filter((replica) => replica.broker !== this.self)
       .map((replica) => {
         const known = before.find((learner) => sameReplica(learner.replica, replica))
@@ -212,12 +216,12 @@ export class Core {
       })
   }
 
-  /** Neither a voter nor a learner: it answers with what it knows until it is deleted. */
+  /** Neither voter nor learner. A retired replica serves what it has until it is deleted. */
   get isRetired(): boolean {
     return !this.hasVote && !this.isLearner
   }
 
-  /** The gate of every promise, acceptance, granted pre-vote and campaign. */
+  /** Guards every promise, acceptance, pre-vote and campaign (docs/protocol.md#may-this-replica-vote). */
   get isVoter(): boolean {
     return (
       this.hasVote &&
@@ -235,7 +239,9 @@ export class Core {
     this.unapplied = []
   }
 
-  /** The state record as of now, with the log cut at `lastSlot`; entries written after it in the same persist follow. */
+  /**
+   * The current state record, which truncates the log to `lastSlot`. Later writes of the same persist append to that.
+   */
   stateRecord(lastSlot: Slot): StateRecord {
     return {
       promised: this.promised,
@@ -248,6 +254,21 @@ export class Core {
     }
   }
 
+  /** Appends the entries to the log in memory, and returns the writes that store them. */
+  append(entries: readonly Entry[]): Write[] {
+    return entries.map((entry) => {
+      this.log.append(entry)
+      return { kind: 'entry', entry }
+    })
+  }
+
+  /** Replaces the log above `keep` and raises the accepted ballot. The writes must go into one persist. */
+  adopt(keep: Slot, entries: readonly Entry[]): Write[] {
+    this.log.truncate(keep)
+    this.acceptedBallot = this.promised
+    return [{ kind: 'state', state: this.stateRecord(keep) }, ...this.append(entries)]
+  }
+
   persist(writes: readonly Write[]): number {
     invariant(writes.length > 0, 'A persist writes something.')
     this.lastPersist++
@@ -257,31 +278,33 @@ export class Core {
     return this.lastPersist
   }
 
-  /** Everything but the log, which stays as it is. */
+  /** Persists the state record without changing the log. */
   persistState(): number {
     return this.persist([{ kind: 'state', state: this.stateRecord(this.log.lastSlot) }])
   }
 
-  /** A stop-sign is stored as chosen by the record that takes it up, or a start would find it so in the old configuration. */
+  /**
+   * Excludes a final stop-sign until it is activated. A restart must not find it chosen under the old configuration.
+   */
   get #storedKnown(): Slot {
     const { known, lastSlot, endsWithStopSign } = this.log
     return endsWithStopSign && known === lastSlot ? ((lastSlot - 1) as Slot) : known
   }
 
-  /** This persist and all before it are durable. */
+  /** Notes that this persist and all earlier ones are durable. */
   persisted(id: number): void {
     this.durablePersist = id
     while (this.#writing[0] !== undefined && this.#writing[0].id <= id) this.#writing.shift()
   }
 
-  /** Whether what stands at the slot on the disk is about to be written over. */
+  /** Whether a pending persist overwrites this slot on disk. */
   isBeingWritten(slot: Slot): boolean {
     return this.#writing.some(({ fromSlot }) => fromSlot <= slot)
   }
 
   /**
-   * `after` 0: nothing needs to be durable first, but the configuration that it is said in. Who voted before takes every word
-   * of a new voter for a sign that this one goes on with it, and stops telling of it.
+   * Sends once the persist `after` (0 for none) and the current configuration are durable. Former voters take a new
+   * voter's messages as proof that it has the configuration, and stop offering the stop-sign.
    */
   send(to: BrokerId, message: Message, after: number): void {
     invariant(to !== this.self, 'A replica sends itself nothing.')
@@ -292,35 +315,35 @@ export class Core {
     for (const voter of this.voters) if (voter !== this.self) this.send(voter, message, after)
   }
 
-  /** What was gathered of a checkpoint stays: the next catch-up from the same replica goes on with it. */
-  breakOffPull(): void {
+  /** Keeps a partly received checkpoint, so that the next pull from the same replica can resume it. */
+  suspendPull(): void {
     this.pull = undefined
   }
 
-  /** It is there, or nobody is left to ask: what was gathered of a checkpoint goes as well. */
+  /** Also discards a partly received checkpoint. */
   endPull(): void {
     this.pull = undefined
-    this.gathering = undefined
+    this.incoming = undefined
   }
 
   noteCommit(from: BrokerId, commit: number): void {
     this.silent.delete(from)
-    const place = this.voters.indexOf(from)
-    if (place >= 0 && commit > (this.knownCommits[place] ?? 0)) this.knownCommits[place] = commit
+    const index = this.voters.indexOf(from)
+    if (index >= 0 && commit > (this.knownCommits[index] ?? 0)) this.knownCommits[index] = commit
   }
 
   knownCommit(of: BrokerId): number {
     return this.knownCommits[this.voters.indexOf(of)] ?? 0
   }
 
-  /** A voter whose store was lost, or has forgotten, is as good as dead: it answers nothing until it is replaced. */
+  /** False if the voter's store is fenced or was replaced. Such a voter counts as dead. */
   isVoterStore(broker: BrokerId, { store }: PeerView): boolean {
     if (store === undefined) return true
     const voter = this.configuration.voters.find((each) => each.broker === broker)
     return !store.isFenced && (voter === undefined || voter.store === store.storeId)
   }
 
-  /** A learner is the store that it was said to be, also while another one of its broker has the vote. */
+  /** Checks the learner's own store, because another store of the same broker may still hold a vote. */
   isLearnerAlive({ broker, store }: Replica): boolean {
     const view = this.links?.peers.get(broker)
     if (view === undefined || !view.alive) return false

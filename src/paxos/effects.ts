@@ -14,13 +14,13 @@ import type {
 import type { LinkView } from './link-view.ts'
 import type { StoreStatus } from './may-vote.ts'
 
-/** Time and chance enter the core only here. `nowMs` is monotonic; `random` is uniform in [0, 1). */
+/** The core's only source of time and randomness. `nowMs` is monotonic; `random` is uniform in [0, 1). */
 export interface Moment {
   readonly nowMs: number
   readonly random: number
 }
 
-/** A value to be chosen. `token` names it in the answer; the host draws it. */
+/** A value to be chosen. The host picks `token` to match the resulting effect. */
 export interface Proposal {
   readonly token: number
   readonly kind: EntryKind
@@ -30,7 +30,7 @@ export interface Proposal {
   readonly crc: number
 }
 
-/** What happens to a replica. The host feeds one at a time; none of them blocks. */
+/** The inputs of a replica. The host passes one at a time. */
 export type PaxosEvent =
   | { readonly kind: 'tick' }
   | { readonly kind: 'message'; readonly from: BrokerId; readonly message: Message }
@@ -40,21 +40,20 @@ export type PaxosEvent =
   | { readonly kind: 'persisted'; readonly id: number }
   /** The failure detector's view changed for some broker of this group. */
   | { readonly kind: 'links'; readonly links: LinkView }
-  /** More brokers have answered this start, or one objects. The first one opens the gate, so nothing is voted before it. */
+  /** Another broker has confirmed this store, or the store was fenced. No vote is cast before the first such event. */
   | { readonly kind: 'storeStatus'; readonly storeStatus: StoreStatus }
   | { readonly kind: 'readIndex'; readonly token: number }
-  /** Another broker says that everything up to `commit` is chosen: a replica that nobody else told of it fetches it. */
+  /** Another broker reports that the log is chosen up to `commit`. An idle replica that is behind pulls the rest. */
   | { readonly kind: 'commitHint'; readonly from: BrokerId; readonly commit: Slot }
-  /** Operator or host wants this replica to give up leadership (disk stalled, draining). */
+  /** Asks the leader to step down, for example because its broker is draining. */
   | { readonly kind: 'resign' }
-  /** Operator or host wants another voter to lead (docs/protocol.md#leader-transfer). `token` names it in the answer. */
+  /** Asks the leader to hand over to another voter (docs/protocol.md#leader-transfer). */
   | { readonly kind: 'transfer'; readonly token: number; readonly to: BrokerId }
-  /** The store cannot read these entries back as they were written, or the newest state record is gone from its journal. */
+  /** The store found these entries corrupt, or has lost the newest state record from its journal. */
   | { readonly kind: 'damaged'; readonly entries: readonly DamagedEntry[]; readonly isStateLost: boolean }
   /**
-   * The next configuration is to have these voters (docs/protocol.md#reconfiguration). `token` names it in the answer. With `after` it is meant for
-   * the end of that configuration and no other, and comes then even when the voters stay: that makes sure that no order of
-   * before can still be carried out.
+   * Requests a configuration with these voters (docs/protocol.md#reconfiguration). With `after`, the request can end
+   * only that configuration, and ends it even if the voters stay the same. This invalidates earlier requests.
    */
   | {
       readonly kind: 'reconfigure'
@@ -63,9 +62,8 @@ export type PaxosEvent =
       readonly after?: number | undefined
     }
   /**
-   * These replicas learn without a vote, perhaps this one: no part of consensus, so the host says it after each start and at
-   * each change. A leader tells them when there is something to pull and keeps how far they are. At most LEARNERS_MAX.
-   * `since`: number of the configuration beside whose voters they are meant; whoever votes in an earlier one only learns after it.
+   * Names the learners, possibly including this replica; at most LEARNERS_MAX. They are not replicated state, so the
+   * host sends this after each start and each change. `since` is the configuration that the list refers to.
    */
   | {
       readonly kind: 'learners'
@@ -73,8 +71,8 @@ export type PaxosEvent =
       readonly since?: number | undefined
     }
   /**
-   * The state machine has applied the TRIM entry at this slot: this is what it was then, its rows in parts (docs/protocol.md#trimming).
-   * To be told for each TRIM entry, soon after; one that is never told only keeps the log longer.
+   * The state of the state machine right after the TRIM entry at `slot` (docs/protocol.md#trimming). The host should
+   * report this for each TRIM entry. Skipping one only keeps the log longer.
    */
   | {
       readonly kind: 'checkpointed'
@@ -83,12 +81,12 @@ export type PaxosEvent =
       readonly parts: readonly Uint8Array[]
     }
 
-/** One durable fact. Inside a persist the state record, if any, comes first. */
+/** One write of a persist. The state record, if any, comes first. */
 export type Write =
   | { readonly kind: 'state'; readonly state: StateRecord }
   /** An entry at its slot; drops every entry above that slot. */
   | { readonly kind: 'entry'; readonly entry: Entry }
-  /** A whole copy of a damaged entry that the log holds: takes its place and cuts nothing. A persist of its own. */
+  /** Replaces a damaged entry with an intact copy, without truncating. Always alone in its persist. */
   | { readonly kind: 'repair'; readonly entry: Entry }
   /** One part of the rows of the checkpoint at `slot`; alone in its persist, before the state record that names it. */
   | RowsWrite
@@ -100,60 +98,55 @@ export interface RowsWrite {
   readonly bytes: Uint8Array
 }
 
-/**
- * `transferring`: another voter is about to lead; the same proposal is welcome there, or here when that fails.
- * `reconfiguring`: another configuration is about to begin; the same proposal is welcome to its leader.
- */
+/** After `transferring` or `reconfiguring`, the proposal can be retried as soon as the next leader is known. */
 export type RefusalReason =
   'not-leader' | 'not-enough-in-sync' | 'full' | 'transferring' | 'reconfiguring' | 'stopping'
 
-/** `target-not-ready`: not in sync, not heard, draining, or its disk is stalled. */
+/** `target-not-ready`: the target is out of sync, unreachable or draining, or its disk is stalled or nearly full. */
 export type TransferRefusal = 'not-leader' | 'under-way' | 'target-not-ready'
 
 /**
- * `outdated`: another configuration is in force than the one that was to end. `under-way`: a transfer or another change is. `learner-behind`: a new voter does not learn, or is more than half of MaxLag
- * behind. `not-enough-in-sync`: the old or the new voters would have no majority in sync. `invalid`: not one to seven
- * different brokers and stores.
+ * - `outdated`: the request names a configuration that is not the current one.
+ * - `under-way`: a transfer or another reconfiguration is in progress.
+ * - `learner-behind`: a new voter is not a learner, or lags by more than half of MaxLag.
+ * - `not-enough-in-sync`: the old or the new voters lack a majority in sync.
+ * - `invalid`: the voters are not one to seven distinct brokers and stores.
  */
 export type ReconfigureRefusal =
   'not-leader' | 'outdated' | 'under-way' | 'learner-behind' | 'not-enough-in-sync' | 'invalid'
 
-/**
- * What the host must do, in order. Duties: (H1) persists of one group become durable in the order of their ids, each as
- * a whole; (H2) a `send` leaves only when every persist with an id <= `after` is durable; (H3) after a crash any suffix
- * of persists may be missing, and no `send` that waited for a lost one has left.
- */
+/** What the host must do, in order. Safety depends on the duties H1 to H5 in docs/protocol.md#effects. */
 export type Effect =
   /**
-   * Ids count up by one per group from 1 after each start. The slots up to `known` are chosen as the log holds them with these
-   * writes: that is stored with them, so that a start need not find it out again.
+   * Ids count from 1 per group after each start. With these writes, the log is chosen up to `known`. The host stores
+   * `known` with them, so that it need not be learned again after a restart.
    */
   | { readonly kind: 'persist'; readonly id: number; readonly writes: readonly Write[]; readonly known: Slot }
   | { readonly kind: 'send'; readonly to: BrokerId; readonly message: Message; readonly after: number }
-  /** Chosen entries, in slot order without gap; each slot once per start. */
+  /** Chosen entries in slot order, without gaps. Each slot is applied once per start. */
   | { readonly kind: 'apply'; readonly entries: readonly Entry[] }
-  /** The proposal stands at this slot of this ballot's log. It is chosen once an entry of that origin is applied there. */
+  /** The proposal is at this slot. It is chosen if the entry that is applied there has the current ballot as origin. */
   | { readonly kind: 'appended'; readonly token: number; readonly slot: Slot }
-  /** Nothing was appended, for certain. */
+  /** The proposal was definitely not appended. */
   | { readonly kind: 'refused'; readonly token: number; readonly reason: RefusalReason }
   /** Everything up to `slot` was chosen before the read arrived; answer when it is applied. */
   | { readonly kind: 'readReady'; readonly token: number; readonly slot: Slot }
   | { readonly kind: 'readRefused'; readonly token: number }
-  /** Nothing is admitted until the target leads or `transferMs` have passed. */
+  /** Proposals are rejected until the transfer ends, for at most `transferMs`. */
   | { readonly kind: 'transferStarted'; readonly token: number }
   | { readonly kind: 'transferRefused'; readonly token: number; readonly reason: TransferRefusal }
   /**
-   * The configuration with these voters is in force: its stop-sign is chosen. Comes later than the event, from whoever was
-   * asked; not at all when another leader's log without the stop-sign prevailed, so the host waits for a time only.
+   * The requested voters are in force. If a leader without the stop-sign takes over, the request may get no response at
+   * all, so the host needs a timeout.
    */
   | { readonly kind: 'reconfigured'; readonly token: number; readonly number: number }
-  /** The log has no stop-sign by this order, for certain. */
+  /** The request has no effect. */
   | { readonly kind: 'reconfigureRefused'; readonly token: number; readonly reason: ReconfigureRefusal }
-  /** This replica has taken up a configuration; its voters may be other brokers than those it knew links of. */
+  /** A configuration was activated. The replica may now need the links of different brokers. */
   | { readonly kind: 'configured'; readonly configuration: Configuration }
   /**
-   * Read chosen entries (fromSlot .. at most `commit`) from the store and send them as a SyncChunk. Like a `send` it waits for
-   * every persist with an id <= `after`: until then the store may still hold what they replace, which was never chosen.
+   * Read chosen entries from `fromSlot` to at most `commit`, and send them as a SyncChunk. Wait until the persist
+   * `after` is durable: before that, the store may still hold unchosen entries in these slots.
    */
   | {
       readonly kind: 'serve'
@@ -162,7 +155,7 @@ export type Effect =
       readonly commit: Slot
       readonly after: number
     }
-  /** Read this entry from the store and send it as a RepairResponse, if origin and chain value are these. */
+  /** Read this entry from the store and send it as a RepairResponse, if its origin and chain value match. */
   | {
       readonly kind: 'serveRepair'
       readonly to: BrokerId
@@ -170,7 +163,10 @@ export type Effect =
       readonly origin: Ballot
       readonly chain: number
     }
-  /** As `serve`, for one part of the checkpoint's rows, sent as a SyncReset. Without parts: one message without rows. */
+  /**
+   * Like `serve`, but sends one part of a checkpoint as a SyncReset. A checkpoint without parts needs one empty
+   * message.
+   */
   | {
       readonly kind: 'serveReset'
       readonly to: BrokerId
@@ -178,7 +174,7 @@ export type Effect =
       readonly part: number
       readonly after: number
     }
-  /** The log goes on from this checkpoint: the state machine becomes what it was then. Entries from its slot on follow. */
+  /** Restore the state machine from this checkpoint. Applying continues at its slot. */
   | { readonly kind: 'reset'; readonly checkpoint: Checkpoint; readonly parts: readonly Uint8Array[] }
   | {
       readonly kind: 'role'

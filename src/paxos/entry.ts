@@ -5,7 +5,7 @@ import type { Checksum, Entry, EntryKind } from './state.ts'
 /** The chain value before slot 1. */
 export const FIRST_CHAIN = 0
 
-/** What the chain covers besides the chain before it. */
+/** The fields of an entry that its chain value covers. */
 export interface ChainedFacts {
   readonly slot: Slot
   readonly origin: Ballot
@@ -41,7 +41,7 @@ export function chainEntry(
   return { slot, origin, kind, recordCount, crc, body, chain: chainOf(chainBefore, facts, checksum) }
 }
 
-/** Whether `entry` may stand behind `before`: its chain value covers it, and its origin is not lower (I8). */
+/** Whether `entry` may follow `before`: the chain matches, and the origin does not decrease (I8). */
 export function continues(before: Entry, entry: Entry, checksum: Checksum): boolean {
   return (
     entry.slot === before.slot + 1 &&

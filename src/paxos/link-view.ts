@@ -1,40 +1,36 @@
 import type { BrokerId, StoreId } from '../types/ids.ts'
 
-/**
- * What the failure detector tells a group about brokers (docs/protocol.md#leader-election). Brokers that are not listed are unknown: dead.
- * The core never sees heartbeats.
- */
+/** The failure detector's view of the brokers (docs/protocol.md#leader-election). Unlisted brokers count as dead. */
 export interface LinkView {
-  /** Own disk answers in time; a stalled replica neither campaigns nor keeps leading. */
+  /** The local disk is stalled, so this replica neither campaigns nor keeps leading. */
   readonly selfStalled: boolean
   readonly selfDraining: boolean
-  /** Own disk is nearly full: this replica goes on voting, and leads only as long as nobody else can. */
+  /** The local disk is nearly full. This replica still votes, but is the last choice as leader. */
   readonly selfFull: boolean
   readonly peers: ReadonlyMap<BrokerId, PeerView>
 }
 
 export interface PeerView {
-  /** Heard within the suspicion time and not refused. */
+  /** Heard from within `suspectMs`, and not refusing connections. */
   readonly alive: boolean
-  /** Differs after each start of that broker's process; empty while no heartbeat has told it. */
+  /** Changes whenever the peer restarts. Empty until its first heartbeat. */
   readonly bootId: string
   readonly stalled: boolean
   readonly draining: boolean
   /** Its disk is nearly full. */
   readonly full: boolean
-  /** Brokers this peer has two-way links with, by its own report and ours; itself included. */
+  /** The brokers that this peer has two-way links with, including itself. */
   readonly links: ReadonlySet<BrokerId>
-  /** The store that it runs on, left out while no heartbeat has told it. */
+  /** Undefined until the peer's first heartbeat. */
   readonly store?: PeerStore | undefined
 }
 
 export interface PeerStore {
   readonly storeId: StoreId
-  /** It has forgotten what it had confirmed, and votes in nothing. */
+  /** The store has lost durable writes and does not vote. */
   readonly isFenced: boolean
 }
 
-/** Whether a broker is heard, and neither about to stop nor short of its disk's time or room: then it may lead. */
 export function isFitToLead(view: PeerView | undefined): boolean {
   return view !== undefined && view.alive && !view.stalled && !view.draining && !view.full
 }
@@ -43,7 +39,6 @@ function isSameStore(a: PeerStore | undefined, b: PeerStore | undefined): boolea
   return a?.storeId === b?.storeId && a?.isFenced === b?.isFenced
 }
 
-/** Whether two views say the same of the broker that has them. */
 export function isSameSelf(a: Omit<LinkView, 'peers'>, b: Omit<LinkView, 'peers'>): boolean {
   return a.selfStalled === b.selfStalled && a.selfDraining === b.selfDraining && a.selfFull === b.selfFull
 }

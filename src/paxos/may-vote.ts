@@ -2,22 +2,18 @@ import type { BrokerId, StoreId } from '../types/ids.ts'
 import { majority } from '../types/majority.ts'
 import type { Configuration } from './state.ts'
 
-/**
- * What is known of the own store since this start (docs/protocol.md#lost-writes, 'Silent loss of the newest writes'). A disk that lost
- * what it had confirmed looks like one after a clean crash: only others can tell. So a replica votes in nothing before
- * enough of them were asked.
- */
+/** What this process knows about the integrity of its store (docs/protocol.md#lost-writes). */
 export interface StoreStatus {
-  /** The store forgot something that it had confirmed: it never votes again. */
+  /** The store has lost durable writes and never votes again. */
   readonly isFenced: boolean
-  /** Stores of the brokers that answered this start and saw no more of the own store than was recovered. Only grows. */
+  /** The peer stores that have reported no loss since this process started. Only grows. */
   readonly answers: ReadonlySet<StoreId>
 }
 
 /**
- * Whether a replica may promise, accept, endorse and campaign: it holds a vote that nobody objects to, and half of the
- * *other* voters have answered. So one dead broker does not block the others, and a lone voter asks nobody. Who answers has
- * to be the store that has the vote: one that came later remembers nothing of the own one.
+ * Whether enough other voters have confirmed this store to form a majority with it. A dead minority therefore blocks
+ * nothing. Only stores that hold a vote count, because a replacement store may know nothing of earlier writes. See
+ * docs/protocol.md#may-this-replica-vote for the other conditions.
  */
 export function mayVote(self: BrokerId, configuration: Configuration, storeStatus: StoreStatus): boolean {
   if (storeStatus.isFenced) return false

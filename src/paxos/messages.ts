@@ -3,8 +3,8 @@ import type { Ballot } from './ballot.ts'
 import type { Checkpoint, Entry } from './state.ts'
 
 /**
- * What replicas of one group say to each other (docs/protocol.md#messages). Sender, receiver and group travel in the envelope.
- * `commit` is always the sender's highest slot known to be chosen.
+ * The messages between the replicas of a group (docs/protocol.md#messages). The envelope carries sender, receiver and
+ * group. `commit` is always the sender's commit index.
  */
 export type Message =
   | PreVote
@@ -32,14 +32,14 @@ export type Message =
 
 export type MessageKind = Message['kind']
 
-/** Pre-vote: would you support me? Promises nothing. */
+/** Asks whether the receiver would support a campaign. The response is not binding. */
 export interface PreVote {
   readonly kind: 'preVote'
   readonly configNumber: number
   readonly commit: Slot
   readonly accepted: Ballot
   readonly lastSlot: Slot
-  /** 1, 2, … of this candidacy; the MaxLag condition is waived from the third. */
+  /** Counts from 1. From the third attempt on, voters ignore the sender's lag. */
   readonly attempt: number
 }
 export interface PreVoteGranted {
@@ -64,28 +64,30 @@ export interface Prepare {
   readonly lastSlot: Slot
   readonly commit: Slot
 }
-/** Phase 1b (the name Promise belongs to the language). */
+/** Phase 1b. The natural name is taken by JavaScript. */
 export interface Promised {
   readonly kind: 'promise'
   readonly ballot: Ballot
   readonly accepted: Ballot
   readonly lastSlot: Slot
   readonly commit: Slot
-  /** The suffix holds the slots (base, through] when the candidate lacks them, else it is empty. */
+  /** `suffix` holds the slots (base, lastSlot] if the candidate lacks them, and is empty otherwise. */
   readonly base: Slot
   readonly suffix: readonly Entry[]
-  /** Its log is damaged or does not fit: do not count it, start it at its commit. */
+  /**
+   * Do not count this promise, and synchronize the sender from its commit index. Its log is damaged or does not match.
+   */
   readonly nonVoting: boolean
   /** The candidate is too far behind for a suffix: it has to pull first. */
   readonly tooFar: boolean
 }
-/** "I hold a promise for your ballot but not your log": the leader prepares the sender again. */
+/** Asks the leader for a Prepare, because the sender does not hold the log of this ballot yet. */
 export interface PrepareRequest {
   readonly kind: 'prepareRequest'
   readonly ballot: Ballot
 }
 
-/** Brings a promiser to the leader's log: all of (base, leader's through], adopted as one (D2). */
+/** The leader's whole log above `base`. The receiver adopts it atomically. */
 export interface AcceptSync {
   readonly kind: 'acceptSync'
   readonly ballot: Ballot
@@ -102,7 +104,7 @@ export interface Accept {
   readonly entries: readonly Entry[]
   readonly commit: Slot
 }
-/** Phase 2b: everything up to `lastSlot` is durable here at this ballot. */
+/** Phase 2b: the sender has durably accepted all slots up to `lastSlot` at this ballot. */
 export interface Accepted {
   readonly kind: 'accepted'
   readonly ballot: Ballot
@@ -114,21 +116,21 @@ export interface Nack {
   readonly promised: Ballot
 }
 
-/** Commit only: what the receiver holds at this ballot is chosen up to `commit`. */
+/** The log of this ballot is chosen up to `commit`. */
 export interface Learn {
   readonly kind: 'learn'
   readonly ballot: Ballot
   readonly commit: Slot
 }
-/** Leader to a follower beyond MaxLag: I stop pushing, pull from anybody. */
+/** The follower is too far behind for the leader to push entries, and must pull them. */
 export interface SyncRequired {
   readonly kind: 'syncRequired'
   readonly ballot: Ballot
   readonly commit: Slot
 }
 /**
- * Pull: send me what is chosen from this slot on. `resetSlot` and `part`: should that be trimmed, I have the parts below
- * `part` of the checkpoint at this slot already; 0 and 0: none.
+ * Requests chosen entries. In case `fromSlot` is trimmed, `resetSlot` and `part` name the checkpoint that the sender is
+ * receiving and the next part that it needs. Both are 0 if there is none.
  */
 export interface SyncRequest {
   readonly kind: 'syncRequest'
@@ -136,14 +138,14 @@ export interface SyncRequest {
   readonly resetSlot: Slot
   readonly part: number
 }
-/** Chosen entries only, gapless, from the slot asked for. Empty: nothing newer is chosen here. */
+/** Consecutive chosen entries from the requested slot. Empty if the sender knows of none. */
 export interface SyncChunk {
   readonly kind: 'syncChunk'
   readonly fromSlot: Slot
   readonly entries: readonly Entry[]
   readonly commit: Slot
 }
-/** The slot asked for is trimmed: go on from this checkpoint. Carries one part of its rows; the next one is asked for. */
+/** The requested slot is trimmed, so continue from this checkpoint. Each message carries one part of its rows. */
 export interface SyncReset {
   readonly kind: 'syncReset'
   readonly checkpoint: Checkpoint
@@ -153,12 +155,12 @@ export interface SyncReset {
   readonly crc: number
 }
 
-/** The leader of this ballot gives up, best effort. */
+/** The leader of this ballot has stepped down. Best effort. */
 export interface Resign {
   readonly kind: 'resign'
   readonly ballot: Ballot
 }
-/** Linearizable read: do you still support this ballot? A readId is never used twice within (boot, ballot). */
+/** Asks whether the receiver still supports this ballot. A `readId` is never reused within one process and ballot. */
 export interface ReadProbe {
   readonly kind: 'readProbe'
   readonly ballot: Ballot
@@ -170,26 +172,26 @@ export interface ReadAck {
   readonly readId: number
 }
 
-/** Leader to a follower that holds all of its log: campaign now (docs/protocol.md#leader-transfer). */
+/** Asks a follower that holds the leader's whole log to campaign now (docs/protocol.md#leader-transfer). */
 export interface TransferNow {
   readonly kind: 'transferNow'
   readonly ballot: Ballot
   readonly lastSlot: Slot
   readonly transferId: number
 }
-/** My copy of this entry is damaged: send me yours if it is the same, chosen or not (docs/protocol.md#lost-writes). */
+/** Requests a copy of exactly this entry, chosen or not (docs/protocol.md#repair). */
 export interface RepairRequest {
   readonly kind: 'repairRequest'
   readonly slot: Slot
   readonly origin: Ballot
   readonly chain: number
 }
-/** The entry that was asked for is trimmed here, by a mark of the log: the log begins at `logStart`. */
+/** The sender has trimmed the requested entry. */
 export interface RepairTrimmed {
   readonly kind: 'repairTrimmed'
   readonly logStart: Slot
 }
-/** Verified by who asked: it is nobody's word, only a copy. */
+/** The receiver verifies the copy, so the sender need not be a voter. */
 export interface RepairResponse {
   readonly kind: 'repairResponse'
   readonly entry: Entry

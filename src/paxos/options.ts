@@ -7,30 +7,30 @@ export interface PaxosTuning {
   readonly maxLagSlots: number
   /** In-sync voters needed to admit a proposal; undefined: a majority. */
   readonly minInSync: number | undefined
-  /** Spread of the delay before a pre-vote, and the extra delay per rank in the voters' list. */
+  /** The delay before a pre-vote: a random part, plus a fixed part per position in the list of voters. */
   readonly preVoteJitterMs: number
   readonly preVoteRankMs: number
-  /** A candidacy or pre-vote without an answer is given up after this. */
+  /** The timeout of a pre-vote. A candidacy gets a multiple of it. */
   readonly electionTimeoutMs: number
   readonly retransmitMs: number
   /**
-   * Commit is told by itself when no Accept carries it within this time, and once more when the group goes idle. So much later do
-   * followers show a record that nothing follows: with 5 ms it took 6.8 ms from a produce to a reader there, with 1 ms 2.3 ms.
+   * The leader sends a Learn if no Accept carries the new commit index within this time. It delays readers on
+   * followers: from produce to read took 6.8 ms with a value of 5 ms, and 2.3 ms with 1 ms.
    */
   readonly learnDelayMs: number
   readonly idleLearnMs: number
-  /** A leader that is not quorum-connected, or whose proposal stays undecided, for so long resigns. */
+  /** A leader resigns after this long without a quorum, or without progress on pending entries. */
   readonly quorumLossMs: number
   readonly undecidedMs: number
-  /** A transfer of leadership that has not come off within this is given up (docs/protocol.md#leader-transfer). */
+  /** The timeout of a leader transfer. */
   readonly transferMs: number
-  /** Per follower: messages and bytes under way. */
+  /** Limits on the Accepts in flight to one follower. */
   readonly windowMessagesMax: number
   readonly windowBytesMax: number
-  /** Not yet chosen entries of the group. */
+  /** Limits on the entries that are not chosen yet. */
   readonly uncommittedSlotsMax: number
   readonly uncommittedBytesMax: number
-  /** Chosen entries kept in memory for followers that are a little behind; up to `windowBytesMax` while one is being synced. */
+  /** Chosen entries kept in memory for lagging followers. Raised to `windowBytesMax` while a follower rejoins. */
   readonly tailBytesMax: number
 }
 
@@ -58,11 +58,11 @@ export interface PaxosOptions {
   readonly self: Replica
   readonly tuning: PaxosTuning
   readonly checksum: Checksum
-  /** Differs at each start (drawn by the host), so that read ids are never used twice. */
+  /** Must differ at each start, so that read ids are never reused. */
   readonly bootNumber: number
 }
 
-/** A leader's view of one voter or learner, for people and metrics. A learner is in sync when it could become a voter. */
+/** The progress of a voter or learner, for the API and metrics. A learner is in sync when it could become a voter. */
 export interface VoterProgress {
   readonly broker: BrokerId
   readonly acceptedSlot: number

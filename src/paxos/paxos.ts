@@ -16,7 +16,7 @@ import {
   onResign,
 } from './election/election.ts'
 import { assertStepInvariants } from './invariants.ts'
-import { restTick, serveChosen } from './log/learner.ts'
+import { releaseTailTick, serveChosen } from './log/learner.ts'
 import type { Message, MessageKind } from './messages.ts'
 import type { PaxosOptions, PaxosTuning, VoterProgress } from './options.ts'
 import { countInSync, describeProgress } from './log/progress.ts'
@@ -38,8 +38,8 @@ import { onSyncChunk, onSyncRequired, onSyncReset, onCommitHint, pullTick } from
 import { advanceTransfer, onTransfer, onTransferNow, watchTransfer } from './election/transfer.ts'
 import { noteMarks, onCheckpointed } from './trim/trim.ts'
 
-/** About what is chosen, or a copy that its chain value proves: no vote rests on the answer. */
-const HARMLESS: ReadonlySet<MessageKind> = new Set([
+/** Messages that a silenced replica still handles, because they involve no vote. */
+const NON_VOTING_MESSAGES: ReadonlySet<MessageKind> = new Set([
   'syncRequest',
   'repairRequest',
   'repairResponse',
@@ -47,8 +47,8 @@ const HARMLESS: ReadonlySet<MessageKind> = new Set([
 ])
 
 /**
- * One replica of one group: a value machine without I/O, clock or chance (docs/protocol.md#effects). The same state and the same
- * events give the same effects. The host feeds events one at a time and carries the effects out in order.
+ * One replica of one group, as a deterministic state machine without I/O (docs/protocol.md#effects). The host passes
+ * one event at a time and performs the effects in order.
  */
 export class Paxos {
   readonly #core: Core
@@ -63,12 +63,12 @@ export class Paxos {
     this.#announcedRole = this.role
   }
 
-  /** The rules of this replica. Called once, by the constructor; only a proof that the simulator can fail overrides it. */
+  /** Called once, by the constructor. Only tests override it, to inject a wrong rule. */
   protected rules(): Rules {
     return new Rules()
   }
 
-  /** Takes one event. Throws InvariantError when the replica contradicts itself; it must not be used after that. */
+  /** Throws InvariantError if the state is inconsistent. The replica must not be used after that. */
   step(event: PaxosEvent, moment: Moment): readonly Effect[] {
     const core = this.#core
     const promisedBefore = core.promised
@@ -102,7 +102,7 @@ export class Paxos {
       case 'propose':
         return onPropose(core, event.proposals)
       case 'persisted':
-        invariant(event.id <= core.lastPersist, 'Only a persist that was asked for becomes durable.')
+        invariant(event.id <= core.lastPersist, 'Only a requested persist becomes durable.')
         core.persisted(event.id)
         onOwnPromiseDurable(core, event.id)
         onOwnDurable(core, event.id)
@@ -144,13 +144,12 @@ export class Paxos {
     watchTransfer(core)
     pullTick(core)
     repairTick(core)
-    restTick(core)
+    releaseTailTick(core)
   }
 
-  /** The only switch on a message's kind. */
   #receive(from: BrokerId, message: Message): void {
     const core = this.#core
-    if (from === core.self || (isSilenced(core) && !HARMLESS.has(message.kind))) return
+    if (from === core.self || (isSilenced(core) && !NON_VOTING_MESSAGES.has(message.kind))) return
     switch (message.kind) {
       case 'preVote':
         return onPreVote(core, from, message)
@@ -218,14 +217,14 @@ export class Paxos {
     effects.push({ kind: 'role', role, ballot, leader })
   }
 
-  /** When it wants a tick, monotonic milliseconds, perhaps in the past; undefined while it is idle. */
+  /** When the next tick is due, in monotonic milliseconds; possibly in the past. Undefined while idle. */
   get deadlineMs(): number | undefined {
     const core = this.#core
     const { candidacy, leadership } = core
     let at = Math.min(
       core.preVoteAtMs,
       core.pollAtMs,
-      core.restAtMs,
+      core.releaseTailAtMs,
       core.repairAtMs,
       core.preVoteRound?.deadlineMs ?? NEVER,
       core.pull?.retryAtMs ?? NEVER,
@@ -235,12 +234,12 @@ export class Paxos {
       const { learnAtMs, idleAtMs, retransmitAtMs, quorumLossAtMs, undecidedAtMs, reads, transfer } =
         leadership
       at = Math.min(at, learnAtMs, idleAtMs, retransmitAtMs, quorumLossAtMs, undecidedAtMs, reads.retryAtMs)
-      at = Math.min(at, transfer?.deadlineMs ?? NEVER, transfer?.patienceEndMs ?? NEVER)
+      at = Math.min(at, transfer?.deadlineMs ?? NEVER, transfer?.waitForAllUntilMs ?? NEVER)
     }
     return at === NEVER ? undefined : at
   }
 
-  /** Takes other bounds from the next event on. */
+  /** Takes effect with the next event. */
   configure(tuning: PaxosTuning): void {
     this.#core.tuning = tuning
   }
@@ -253,12 +252,12 @@ export class Paxos {
     return statusOf(this.#core)
   }
 
-  /** Entries that the store cannot read back, as far as they are known. */
+  /** The number of entries known to be corrupt. */
   get damagedCount(): number {
     return this.#core.log.damage.count
   }
 
-  /** Of its candidacy or leadership, or of the leader it follows; NO_BALLOT when there is none. */
+  /** The ballot that this replica campaigns with, leads with or follows; otherwise NO_BALLOT. */
   get ballot(): Ballot {
     return this.#core.ballot
   }
@@ -267,7 +266,7 @@ export class Paxos {
     return this.#core.leader
   }
 
-  /** It may promise and accept now; who may not is told of no leader. */
+  /** Whether this replica may promise and accept now. If not, it does not track the leader either. */
   get isVoter(): boolean {
     return this.#core.isVoter
   }
@@ -284,7 +283,7 @@ export class Paxos {
     return this.#core.configuration
   }
 
-  /** Whether the broker votes, or learns as far as this replica was told: its links matter here. */
+  /** Whether the broker is a voter or learner of this group, so that its links matter. */
   concerns(broker: BrokerId): boolean {
     const { voters, learners } = this.#core
     return voters.includes(broker) || learners.some(({ replica }) => replica.broker === broker)
@@ -294,7 +293,7 @@ export class Paxos {
     return this.#core.log.commit
   }
 
-  /** The chain value at a chosen slot that is still in memory, commit always among them; undefined for any other slot. */
+  /** The chain value of a chosen slot in memory, which always includes `commit`. Undefined for other slots. */
   chainAt(slot: Slot): number | undefined {
     const { log } = this.#core
     return slot >= log.start && slot <= log.commit ? log.chainAt(slot) : undefined
@@ -308,22 +307,22 @@ export class Paxos {
     return this.#core.logStart
   }
 
-  /** Of marks above the log's start, ascending. */
+  /** The checkpoints above the log start, in ascending order. */
   get checkpoints(): readonly Checkpoint[] {
     return this.#core.checkpoints
   }
 
-  /** It leads and knows everything chosen before it did (read barrier of docs/protocol.md#reads). */
+  /** Whether this replica leads and has passed the read barrier (docs/protocol.md#reads). */
   get canServeReads(): boolean {
     return hasPassedBarrier(this.#core)
   }
 
-  /** The voter that this leader is about to hand over to; nothing is admitted meanwhile. */
+  /** Set during a leader transfer, while proposals are rejected. */
   get transferTarget(): BrokerId | undefined {
     return this.#core.leadership?.transfer?.to
   }
 
-  /** It leads, and another configuration is about to begin; nothing is admitted meanwhile. */
+  /** Whether this leader has a pending stop-sign and therefore rejects proposals. */
   get isReconfiguring(): boolean {
     return this.#core.leadership !== undefined && this.#core.log.endsWithStopSign
   }
@@ -333,13 +332,13 @@ export class Paxos {
     return this.#core.leadership === undefined ? 0 : countInSync(this.#core, this.#core.leadership)
   }
 
-  /** All voters and learners when it leads, else only itself. */
+  /** A leader reports all voters and learners. Other replicas report only themselves. */
   progress(moment: Moment): readonly VoterProgress[] {
     this.#core.nowMs = moment.nowMs
     return describeProgress(this.#core)
   }
 
-  /** Bytes of the entries it holds in memory, about. */
+  /** The approximate size of the entries in memory. */
   get memoryBytes(): number {
     return this.#core.log.bytes
   }

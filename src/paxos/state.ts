@@ -1,32 +1,31 @@
 import type { Replica, Slot } from '../types/ids.ts'
 import { NO_BALLOT, type Ballot } from './ballot.ts'
 
-/** What an entry is to the protocol. The body of DATA is opaque to the core. Numbers are stored: keep them stable. */
+/** These numbers are stored, so they must not change. The body of DATA is opaque to the core. */
 export const ENTRY_KIND = { DATA: 1, NOOP: 2, TRIM: 3, STOPSIGN: 5 } as const
 export type EntryKind = (typeof ENTRY_KIND)[keyof typeof ENTRY_KIND]
 
-/** One slot of the log (docs/protocol.md#ballots). Never changed after it was made. */
+/** The immutable value of one slot (docs/protocol.md#ballots). */
 export interface Entry {
   readonly slot: Slot
   readonly kind: EntryKind
   /** The ballot that first proposed it. */
   readonly origin: Ballot
-  /** How many records the body offers; 0 for control entries. The state machine may accept fewer (duplicates). */
+  /** Records in the body; 0 for control entries. The state machine may drop some as duplicates. */
   readonly recordCount: number
   readonly body: Uint8Array
   /** crc32 of `body`. */
   readonly crc: number
-  /** crc32 over (chain of slot-1, slot, origin, kind, recordCount, crc): equal chains mean equal logs up to here. */
+  /** A checksum of this entry and all earlier ones; see `chainOf`. */
   readonly chain: number
 }
 
-/** A configuration has one to so many voters. */
 export const VOTERS_MAX = 7
 
 /**
- * Who votes. `number` counts up from 1; `fromSlot` is the slot of the stop-sign that made it (0 for the first).
- * Number 0 is that of a replica that was made to learn: nobody votes in it, its voters are those that it asks at first.
- * That a replica is in a configuration says that it knows the slots up to `fromSlot` to be chosen.
+ * The voters of a group. `number` counts from 1. `fromSlot` is the slot of the chosen stop-sign that created the
+ * configuration, or 0 for the first. A replica that is created as a learner starts in configuration 0, where `voters`
+ * only lists the replicas to pull from.
  */
 export interface Configuration {
   readonly number: number
@@ -35,19 +34,19 @@ export interface Configuration {
   readonly fromSlot: Slot
 }
 
-/** What the state machine says of itself beside its rows; the core keeps it and does not look at it. */
+/** The state machine's part of a checkpoint, besides its rows. */
 export interface MachineFacts {
   /** Offset of the next record. */
   readonly offset: number
   /** Epoch milliseconds of the newest batch. */
   readonly lastAppendedAtMs: number
-  /** Bytes of all bodies of the log so far, those that are trimmed included. */
+  /** The total size of all entry bodies so far, including trimmed ones. */
   readonly logBytes: number
 }
 
 /**
- * All that is known of the slots below `slot`, so that they may go (docs/protocol.md#trimming). Made by applying a mark, a TRIM entry,
- * at slot-1. The rows of the state machine as of then are kept beside it, opaque, in `partCount` parts.
+ * Replaces the log below `slot` (docs/protocol.md#trimming). It is created by applying the TRIM entry at slot-1. The
+ * state machine's rows are stored separately, in `partCount` opaque parts.
  */
 export interface Checkpoint extends MachineFacts {
   readonly slot: Slot
@@ -59,24 +58,24 @@ export interface Checkpoint extends MachineFacts {
 }
 
 /**
- * All of a replica's durable state but its entries; written whole at every change (docs/protocol.md#replica-state).
- * At replay it cuts the log to [logStart.slot, through].
+ * A replica's durable state except its entries, always written whole (docs/protocol.md#replica-state). At replay it
+ * truncates the log to [logStart.slot, lastSlot].
  */
 export interface StateRecord {
   readonly promised: Ballot
   /** The ballot whose log this replica holds; never above `promised`. */
   readonly acceptedBallot: Ballot
   readonly configuration: Configuration
-  /** Below its slot nothing is held. */
+  /** The log is trimmed below this checkpoint's slot. */
   readonly logStart: Checkpoint
-  /** Of some marks above logStart, ascending: where the log may begin next. At most CHECKPOINTS_MAX. */
+  /** Possible future log starts, in ascending order. At most CHECKPOINTS_MAX. */
   readonly checkpoints: readonly Checkpoint[]
-  /** Votes only in configurations above this number (tombstone of a deleted replica); 0 is none. */
+  /** The replica votes only in configurations above this number. Left behind by a deleted replica; otherwise 0. */
   readonly minConfiguration: number
   readonly lastSlot: Slot
 }
 
-/** What is still known of an entry whose stored copy is damaged: enough to recognise another copy (docs/protocol.md#lost-writes). */
+/** Identifies a corrupt entry well enough to verify a copy of it (docs/protocol.md#repair). */
 export interface DamagedEntry {
   readonly slot: Slot
   readonly origin: Ballot
@@ -85,29 +84,28 @@ export interface DamagedEntry {
   readonly chainBefore: number
 }
 
-/** What the core needs to start: the latest state record, and the entries above what is known to be chosen. */
+/** What the core needs from the store at startup. */
 export interface RecoveredState {
   readonly state: StateRecord
-  /** Highest slot known to be chosen and applied; its chain value; entries (commit, through] follow it. */
+  /** The highest applied slot. */
   readonly commit: Slot
   readonly chainAtCommit: number
-  /** As of the newest persist, highest slot known to be chosen; at most the log's end. Left out: no more than commit. */
+  /** The `known` slot of the newest persist, at most the end of the log. Defaults to `commit`. */
   readonly known?: Slot
-  /** Without those that are damaged. */
+  /** The entries above `commit`, except damaged ones. */
   readonly tail: readonly Entry[]
-  /** In slot order: those above commit are missing in the tail, others are damaged in the store. Left out: none. */
+  /** In slot order. May include slots at or below `commit`. */
   readonly damaged?: readonly DamagedEntry[]
 }
 
 export type Role = 'follower' | 'candidate' | 'leader' | 'retired'
 export type ReplicaStatus = 'ok' | 'syncing' | 'repairing' | 'abstaining'
 
-/** checksum(data, seed): zlib's crc32. An argument, so that the core stays free of Node. */
+/** zlib's crc32. It is injected so that the core does not depend on Node. */
 export type Checksum = (data: Uint8Array, seed: number) => number
 
 /**
- * The state a replica is created with: nothing promised, an empty log. `minConfiguration` is that of the replica that was
- * deleted here before, 0 when there was none.
+ * The state of a new replica. `minConfiguration` comes from a replica of this group that was deleted from this store.
  */
 export function initialState(configuration: Configuration, minConfiguration = 0): StateRecord {
   return {

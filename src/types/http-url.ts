@@ -1,4 +1,4 @@
-/** The URL of what listens there: an IPv6 address stands in brackets (RFC 3986 section 3.2.2). */
+/** Puts an IPv6 address in brackets (RFC 3986 section 3.2.2). */
 export function httpUrl({ host, port }: { readonly host: string; readonly port: number }): string {
   return `http://${host.includes(':') ? `[${host}]` : host}:${port}`
 }

@@ -3,19 +3,19 @@ import { invariant } from './invariant.ts'
 declare const brand: unique symbol
 type Brand<T, Name extends string> = T & { readonly [brand]: Name }
 
-/** A broker of the cluster, 1..65535. Its address may change, its id never. */
+/** 1..65535. A broker keeps its id when its address changes. */
 export type BrokerId = Brand<number, 'BrokerId'>
-/** A data directory's identity: 32 hex digits, drawn when the directory was formatted. */
+/** 32 random hex digits, generated when a data folder is formatted. */
 export type StoreId = Brand<string, 'StoreId'>
-/** A Paxos group: 0 is the controller's, each partition has one of its own. u32, of which the upper byte stays free. */
+/** A Paxos group: 0 for the metadata, and one per partition. A u32 whose upper byte is reserved. */
 export type GroupId = Brand<number, 'GroupId'>
 /** Index in a group's Paxos log, from 1. Holds one RecordBatch or one control entry. */
 export type Slot = Brand<number, 'Slot'>
-/** A topic's identity; a topic that was deleted and made anew has another one. */
+/** A topic that is deleted and created again gets a new id. */
 export type TopicId = Brand<string, 'TopicId'>
 
 export const BROKERS_PER_CLUSTER_MAX = 1_000
-/** The highest id of a group. Ids are never used again, so a cluster can make this many partitions in its life. */
+/** Group ids are never reused, so this limits how many partitions a cluster can ever create. */
 export const GROUP_ID_MAX = 0xffffff
 
 export const CONTROLLER_GROUP = 0 as GroupId
@@ -36,7 +36,7 @@ export function groupId(value: number): GroupId {
   return value as GroupId
 }
 
-/** Slot 0 stands before the first entry. */
+/** Slot 0 is the position before the first entry. */
 export function slot(value: number): Slot {
   invariant(Number.isSafeInteger(value) && value >= 0, 'A slot is a whole number from 0.', value)
   return value as Slot
@@ -47,7 +47,7 @@ export function topicId(value: string): TopicId {
   return value as TopicId
 }
 
-/** One copy of a group: a broker together with the store it had when it was made a member. */
+/** A member of a group: a broker, and the store that it had when it was added. */
 export interface Replica {
   readonly broker: BrokerId
   readonly store: StoreId

@@ -1,11 +1,11 @@
-/** Thrown when the program contradicts itself. A broker that meets one stops: a wrong replica is worse than a dead one. */
+/** Thrown on an internal inconsistency. The broker then stops, because a wrong replica is worse than a dead one. */
 export class InvariantError extends Error {
   override readonly name = 'InvariantError'
 }
 
 /**
- * States what must be true here. `rule` is one sentence that names what is broken, `found` the value that breaks it. They stand
- * apart, because a text with the value in it would be built at each call, also while all is well.
+ * Asserts a condition. `rule` is a constant sentence that says what must hold, and `found` is the offending value. They
+ * are separate so that no string is built while the condition holds.
  */
 export function invariant(condition: unknown, rule: string, found?: string | number): asserts condition {
   if (!condition) throw new InvariantError(found === undefined ? rule : `${rule} Found: ${found}.`)

@@ -1,6 +1,6 @@
 import type { BrokerId, GroupId, StoreId, TopicId } from './ids.ts'
 
-/** What a long change is about. */
+/** What a long-running operation does. */
 export type OperationSubject =
   | {
       readonly kind: 'move-replicas'
@@ -12,18 +12,20 @@ export type OperationSubject =
     }
   /** All replicas leave the broker, which stays a member. */
   | { readonly kind: 'drain-broker'; readonly broker: BrokerId }
-  /** The same, and then the broker leaves the cluster. `isForced`: it is gone for good, and partitions may keep fewer replicas. */
+  /**
+   * Drains the broker, then removes it. `isForced`: it is permanently lost, and partitions may end with fewer replicas.
+   */
   | { readonly kind: 'remove-broker'; readonly broker: BrokerId; readonly isForced: boolean }
-  /** Replicas of a broker that is gone are rebuilt on others; the broker may come back. */
+  /** Rebuilds the replicas of a dead broker on other brokers. The broker may return. */
   | { readonly kind: 'repair-broker'; readonly broker: BrokerId }
-  /** The broker came back with another store: that gets the votes of the registered one, group by group. */
+  /** Gives a broker's new store the votes of its registered store, group by group. */
   | { readonly kind: 'replace-store'; readonly broker: BrokerId; readonly store: StoreId }
-  /** An operator made the broker go on alone, offline: over when it is told here. */
+  /** Records an offline `synod unsafe-recover`, which has already finished. */
   | { readonly kind: 'unsafe-recover'; readonly broker: BrokerId; readonly store: StoreId }
 
 export type OperationState = 'running' | 'done' | 'failed' | 'cancelled'
 
-/** A long change as the metadata holds it. Steps of an operation on a broker are its replicas (and the metadata's group), of a move its phases. */
+/** A long-running operation in the metadata. Its steps are a broker's replicas, or the phases of a move. */
 export interface Operation {
   readonly id: string
   readonly subject: OperationSubject
@@ -32,6 +34,6 @@ export interface Operation {
   readonly stepsTotal: number
   readonly startedAtMs: number
   readonly endedAtMs: number | undefined
-  /** Why it failed, was cancelled or waits; of a recovery by force what may be lost by it, and who did it. */
+  /** Why it failed, was cancelled or is waiting. For an unsafe recovery: the operator, and what may be lost. */
   readonly problem: string | undefined
 }

@@ -7,42 +7,41 @@ export const TOPIC_NAME = /^[A-Za-z0-9][A-Za-z0-9._-]{0,248}$/
 export interface PartitionPlacement {
   readonly partition: number
   readonly group: GroupId
-  /** The voters of the newest configuration on record. The first is the preferred leader. */
+  /** The voters of the latest recorded configuration. The first is the preferred leader. */
   readonly replicas: readonly BrokerId[]
-  /** Number of the configuration whose voters `replicas` are, as last recorded; 1 when the partition is made. */
+  /** The number of that configuration; 1 for a new partition. */
   readonly configuration: number
-  /** The same voters with their stores. Undefined: the stores that the brokers are registered with. */
+  /** The same voters with their stores. If undefined, the brokers' registered stores apply. */
   readonly voters?: readonly Replica[] | undefined
   /**
-   * Brokers that pull the log without a vote, usually none: replicas to be. One that was ordered to vote stays here until a
-   * later configuration is on record: the order may yet prevail.
+   * Future replicas, which pull the log without voting. After its promotion was requested, a learner stays listed until
+   * a later configuration is recorded, because the request may still succeed.
    */
   readonly learners: readonly BrokerId[]
-  /** Undefined: the replicas stay where they are. */
+  /** Set while replicas are being moved. */
   readonly change?: PlacementChange | undefined
 }
 
-/** Replicas on their way. While one is `learning` it can be called off; once `switching`, only turned round. */
+/** A replica move. While `learning` it can be cancelled. Once `switching`, it can only be reverted. */
 export interface PlacementChange {
-  /** The operation that wants it. */
+  /** The id of the operation that requested it. */
   readonly operation: string
-  /** The replicas that the partition is to have, the preferred leader first. */
+  /** The desired replicas, with the preferred leader first. */
   readonly target: readonly BrokerId[]
   readonly phase: 'learning' | 'switching'
 }
 
-/** A topic as the metadata holds it. */
 export interface Topic {
   readonly id: TopicId
   readonly name: string
   readonly config: TopicConfig
   readonly partitions: readonly PartitionPlacement[]
   readonly createdAtMs: number
-  /** Counts up at every change; the public ETag. */
+  /** Incremented by every change. Used as the ETag. */
   readonly revision: number
 }
 
-/** What a broker says of itself when it registers. */
+/** What a broker reports when it registers. */
 export interface BrokerInfo {
   readonly id: BrokerId
   readonly store: string
@@ -54,11 +53,11 @@ export interface BrokerInfo {
   readonly version: string
   /** The feature levels that it supports. Absent if it registered before levels existed, which means level 1. */
   readonly levels?: LevelRange | undefined
-  /** It runs on this store now, which waits to be given the votes of the registered one. */
+  /** The broker's new store, which is waiting for the votes of the registered one. */
   readonly pendingStore?: string | undefined
 }
 
-/** A broker as the metadata holds it. A 'draining' one gets no new replicas; a 'removed' one is only remembered. */
+/** A broker in the metadata. A 'draining' broker gets no new replicas. A 'removed' one is kept only as a record. */
 export interface Member extends BrokerInfo {
   readonly membership: 'active' | 'draining' | 'removed'
 }

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { FENCED, SeenStores, SIGHTINGS_MAX, STORES_MAX, TOLD_MAX } from '../../src/detector/seen-stores.ts'
+import { FENCED, SeenStores, SIGHTINGS_MAX, STORES_MAX, GOSSIP_MAX } from '../../src/detector/seen-stores.ts'
 import { storeId, type StoreId } from '../../src/types/ids.ts'
 
 function store(number: number): StoreId {
@@ -94,14 +94,14 @@ test(`beyond ${STORES_MAX} stores the one first heard of is forgotten`, () => {
 
 test('a heartbeat tells a part of what is known, the next ones the rest, and never of the own store', () => {
   const seen = new SeenStores()
-  for (let number = 1; number <= 2 * TOLD_MAX + 1; number++)
+  for (let number = 1; number <= 2 * GOSSIP_MAX + 1; number++)
     seen.note({ storeId: store(number), bootId: 'first', walSeq: number })
   const told = new Set<StoreId>()
   for (let turn = 0; turn < 2; turn++) {
     const some = seen.some(A)
-    assert.equal(some.length, TOLD_MAX)
+    assert.equal(some.length, GOSSIP_MAX)
     for (const each of some) told.add(each.storeId)
   }
-  assert.equal(told.size, 2 * TOLD_MAX)
+  assert.equal(told.size, 2 * GOSSIP_MAX)
   assert.ok(!told.has(A))
 })

@@ -22,11 +22,11 @@ import type { FuzzTarget } from './target.ts'
 const STOPS: ReadonlySet<string> = new Set([
   // Two replicas hold different values for one chosen slot: one of both disks or programs is wrong.
   'I4: a slot that is chosen in two places has one chain value.',
-  'I4: what is chosen elsewhere continues what is chosen here.',
+  'I4: entries chosen elsewhere continue the locally chosen log.',
   // As above, or two replicas hold different values that one ballot accepted at a slot.
-  'P2c: the fullest log of a quorum continues what is kept of the own one.',
+  'P2c: the best log of a quorum continues the kept part of the local log.',
   // The own ballot was accepted further than this leader sent: it led before and has forgotten it.
-  'Nobody accepts at a ballot what its leader did not send.',
+  'A follower accepts only entries that its leader sent.',
 ])
 
 type Event = Parameters<LoneReplica['step']>[0]

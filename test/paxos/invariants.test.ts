@@ -44,7 +44,7 @@ test('I5: a replica that would forget what it accepted above a chunk stops', () 
   honest.receive(3, chunkOf(LOG.slice(0, 1)))
   assert.deepEqual([honest.paxos.commit, honest.paxos.lastSlot], [1, 3])
   const broken = new LoneReplica({ state, log: LOG, rules: new ForgetsTail() })
-  assert.throws(() => broken.receive(3, chunkOf(LOG.slice(0, 1))), /I5: what stands above/)
+  assert.throws(() => broken.receive(3, chunkOf(LOG.slice(0, 1))), /I5: entries above learned/)
 })
 
 test('I5: what stood on an entry that another one was chosen over is dropped without a complaint', () => {

@@ -30,7 +30,7 @@ test('a chosen entry that does not continue what is chosen here stops the replic
   const [, other] = logOf(['x', A], ['b', A])
   const replica = new LoneReplica({ state: { promised: A, acceptedBallot: A }, log, commit: 1 })
   const chunk = { fromSlot: slot(2), entries: [other!], commit: slot(2) }
-  assert.throws(() => replica.receive(3, { kind: 'syncChunk', ...chunk }), /I4: what is chosen elsewhere/)
+  assert.throws(() => replica.receive(3, { kind: 'syncChunk', ...chunk }), /I4: entries chosen elsewhere/)
 })
 
 test('a chosen entry that differs from the newest one that is chosen here stops the replica as well', () => {

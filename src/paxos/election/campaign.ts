@@ -3,7 +3,6 @@ import { invariant } from '../../types/invariant.ts'
 import { sameBallot, type Ballot } from '../ballot.ts'
 import { isQuorumConnected } from './connectivity.ts'
 import { NEVER, type Core } from '../core.ts'
-import type { Write } from '../effects.ts'
 import { areLinked } from '../log/learner.ts'
 import type { Prepare, Promised } from '../messages.ts'
 import { newPeer } from '../log/progress.ts'
@@ -15,16 +14,17 @@ import { pullFrom } from '../log/synchronize.ts'
 import type { Candidacy } from '../volatile.ts'
 
 /**
- * It takes two syncs and four turns of event loops, which are seconds on busy processors: given up too early it is begun anew for ever.
- * Nobody is held up by a slow one, because others pre-vote half a timeout after they have promised.
+ * Election timeouts per candidacy. Phase 1 needs two fsyncs and four event loop turns, which can take seconds on busy
+ * CPUs. With a short timeout it would restart forever. A slow candidate blocks no other voter: they start their own
+ * pre-votes half a timeout after promising.
  */
 const CANDIDACY_TIMEOUTS = 4
 
-/** Begins phase 1 with a ballot of its own, above every one met (docs/protocol.md#prepare). */
+/** Starts phase 1 with a ballot above all known ones (docs/protocol.md#prepare). */
 export function campaign(core: Core): void {
-  invariant(core.role === 'follower' && core.isVoter, 'A voter that follows begins a campaign.')
+  invariant(core.role === 'follower' && core.isVoter, 'Only a follower with a vote starts a campaign.')
   const { log, tuning, nowMs } = core
-  invariant(!log.isAbstaining, 'Who cannot read its own log does not campaign with it.')
+  invariant(!log.isAbstaining, 'A replica with damaged uncommitted entries does not campaign.')
   const ballot: Ballot = {
     config: core.configuration.number,
     round: Math.max(core.promised.round, core.highestRound) + 1,
@@ -45,7 +45,7 @@ export function campaign(core: Core): void {
     commit: log.commit,
     isOwnPromiseDurable: false,
     promises: new Map(),
-    spare: new Map(),
+    uncounted: new Map(),
     retransmitAtMs: nowMs + tuning.retransmitMs,
     deadlineMs: nowMs + CANDIDACY_TIMEOUTS * tuning.electionTimeoutMs,
   }
@@ -57,11 +57,11 @@ function sendPrepares(core: Core, candidacy: Candidacy): void {
 }
 
 /**
- * Unless it has answered. One whose log was damaged may have mended it, and answers then with a promise that counts. It
- * leaves once the own promise is durable, or a restart would use the ballot again.
+ * Sends a Prepare unless the voter has responded. A voter that abstained is asked again, because it may have repaired
+ * its log. The Prepare waits for the candidate's own promise, so that a restart cannot reuse the ballot.
  */
 export function prepare(core: Core, candidacy: Candidacy, voter: BrokerId): void {
-  if (candidacy.promises.has(voter) || candidacy.spare.get(voter)?.tooFar === true) return
+  if (candidacy.promises.has(voter) || candidacy.uncounted.get(voter)?.tooFar === true) return
   const { ballot, accepted, lastSlot, commit } = candidacy
   const message: Prepare = { kind: 'prepare', ballot, accepted, lastSlot, commit }
   core.send(voter, message, core.rules.sendAfter('prepare', candidacy.persistId))
@@ -82,62 +82,53 @@ export function onPromise(core: Core, from: BrokerId, promise: Promised): void {
   const { candidacy } = core
   if (candidacy === undefined) return
   if (promise.nonVoting || promise.tooFar) {
-    candidacy.spare.set(from, promise)
-    if (promise.tooFar && core.voters.length - candidacy.spare.size < core.majority) giveUp(core, candidacy)
+    candidacy.uncounted.set(from, promise)
+    if (promise.tooFar && core.voters.length - candidacy.uncounted.size < core.majority)
+      giveUp(core, candidacy)
     return
   }
-  candidacy.spare.delete(from)
+  candidacy.uncounted.delete(from)
   candidacy.promises.set(from, promise)
   leadWithQuorum(core, candidacy)
 }
 
-/** With a quorum of durable promises, the own one among them, the fullest log of them all becomes this ballot's. */
+/** Adopts the best log once a majority, including the candidate, has durably promised. */
 function leadWithQuorum(core: Core, candidacy: Candidacy): void {
   if (!candidacy.isOwnPromiseDurable || candidacy.promises.size + 1 < core.majority) return
   let best: LogExtent = { accepted: candidacy.accepted, lastSlot: candidacy.lastSlot }
-  let chosen: Promised | undefined
+  let bestPromise: Promised | undefined
   for (const promise of candidacy.promises.values()) {
     if (!core.rules.holdsMore(promise, best)) continue
     best = promise
-    chosen = promise
+    bestPromise = promise
   }
   let keep = core.log.lastSlot
   let adopted: readonly Entry[] = []
-  if (chosen !== undefined) {
-    keep = sameBallot(chosen.accepted, core.acceptedBallot) ? core.log.lastSlot : core.log.commit
-    // Commit never falls while a candidacy lasts, so a suffix from the commit of the Prepare reaches down to it.
-    if (keep < chosen.base) return giveUp(core, candidacy)
-    adopted = chosen.suffix.slice(keep - chosen.base)
+  if (bestPromise !== undefined) {
+    keep = sameBallot(bestPromise.accepted, core.acceptedBallot) ? core.log.lastSlot : core.log.commit
+    // The commit index never decreases, so a suffix that starts at the Prepare's commit index leaves no gap.
+    if (keep < bestPromise.base) return giveUp(core, candidacy)
+    adopted = bestPromise.suffix.slice(keep - bestPromise.base)
     const first = adopted[0]
     invariant(
       first === undefined || core.log.linksAt(keep, first),
-      'P2c: the fullest log of a quorum continues what is kept of the own one.',
+      'P2c: the best log of a quorum continues the kept part of the local log.',
     )
   }
-  lead(core, candidacy, { keep, adopted, best })
+  lead(core, candidacy, keep, adopted, best)
 }
 
-interface Adoption {
-  readonly keep: Slot
-  readonly adopted: readonly Entry[]
-  readonly best: LogExtent
-}
-
-/** The log is adopted and the accepted ballot raised in one persist (D2); then every promiser is brought to it. */
-function lead(core: Core, candidacy: Candidacy, { keep, adopted, best }: Adoption): void {
+/** Writes the adopted log and the accepted ballot in one persist, then synchronizes every voter that promised. */
+function lead(
+  core: Core,
+  candidacy: Candidacy,
+  keep: Slot,
+  adopted: readonly Entry[],
+  best: LogExtent,
+): void {
   const { log, nowMs, tuning } = core
-  invariant(
-    sameBallot(core.promised, candidacy.ballot),
-    'A candidate that promised a higher ballot is none any more.',
-  )
-  log.truncate(keep)
-  core.acceptedBallot = candidacy.ballot
-  const writes: Write[] = [{ kind: 'state', state: core.stateRecord(keep) }]
-  for (const entry of adopted) {
-    log.append(entry)
-    writes.push({ kind: 'entry', entry })
-  }
-  const persistId = core.persist(writes)
+  invariant(sameBallot(core.promised, candidacy.ballot), 'A candidate has promised no ballot above its own.')
+  const persistId = core.persist(core.adopt(keep, adopted))
   core.role = 'leader'
   core.leader = core.self
   core.candidacy = undefined
@@ -160,33 +151,33 @@ function lead(core: Core, candidacy: Candidacy, { keep, adopted, best }: Adoptio
     quorumLossAtMs: isQuorumConnected(core) ? NEVER : nowMs + tuning.quorumLossMs,
     undecidedAtMs: isOpen ? nowMs + tuning.undecidedMs : NEVER,
   }
-  for (const [from, promise] of candidacy.spare) onPromiseToLeader(core, core.leadership, from, promise)
+  for (const [from, promise] of candidacy.uncounted) onPromiseToLeader(core, core.leadership, from, promise)
   for (const [from, promise] of candidacy.promises) onPromiseToLeader(core, core.leadership, from, promise)
   countAccepted(core, core.leadership)
 }
 
-/** Follows again. Who was too far behind pulls what a suffix could not bring, and campaigns once more after it. */
+/** Returns to follower. A candidate that was too far behind pulls the missing entries before it tries again. */
 function giveUp(core: Core, candidacy: Candidacy): void {
   stepDown(core)
   let ahead: BrokerId | undefined
   let commit = core.log.commit
-  for (const [from, promise] of candidacy.spare) {
+  for (const [from, promise] of candidacy.uncounted) {
     if (!promise.tooFar || promise.commit <= commit) continue
     ahead = from
     commit = promise.commit
   }
   reconsider(core)
-  if (ahead !== undefined) pullFrom(core, ahead, { target: commit, isRequired: false })
+  if (ahead !== undefined) pullFrom(core, ahead, commit)
 }
 
 /**
- * Who is too far behind for one voter waits for the others until it would ask again, no longer: two such candidates ended each
- * other's candidacies before either had pulled, for ever, while a voter was down (core seed 251599).
+ * After a `tooFar` promise, the candidate waits for the other voters only until the next retransmission. Otherwise two
+ * such candidates could preempt each other forever before either one pulls (core seed 251599).
  */
 export function candidateTick(core: Core, candidacy: Candidacy): void {
   if (core.nowMs >= candidacy.deadlineMs) return giveUp(core, candidacy)
   if (core.nowMs < candidacy.retransmitAtMs) return
-  for (const { tooFar } of candidacy.spare.values()) if (tooFar) return giveUp(core, candidacy)
+  for (const { tooFar } of candidacy.uncounted.values()) if (tooFar) return giveUp(core, candidacy)
   candidacy.retransmitAtMs = core.nowMs + core.tuning.retransmitMs
   sendPrepares(core, candidacy)
 }

@@ -14,17 +14,16 @@ import { passesConfigGate } from '../membership/config-gate.ts'
 import { NEVER, type Core } from '../core.ts'
 import type { LinkView } from '../link-view.ts'
 import type { PreVote, PreVoteGranted, Nack, PreVoteRejected } from '../messages.ts'
-import { greet, resign, tellCommit, tellLearners } from '../log/replication.ts'
+import { contactPeer, resign, sendLearn, notifyLearners } from '../log/replication.ts'
 import { findPeer } from '../log/progress.ts'
 import { preVoteDelayMs, forgetLeader, postponePreVote, reconsider, stepDown } from './role.ts'
 import { pullFrom } from '../log/synchronize.ts'
 import type { Learner } from '../volatile.ts'
 import { noteRound } from './rounds.ts'
 
-/** From this attempt on a pre-candidate is endorsed however far behind it is: a live majority never stays leaderless. */
-const WAIVING_ATTEMPT = 3
+/** From this attempt on, a pre-vote is granted regardless of lag, so that a live majority always gets a leader. */
+const IGNORE_LAG_FROM_ATTEMPT = 3
 
-/** The detector sees the brokers of this group otherwise than before. */
 export function onLinks(core: Core, links: LinkView): void {
   const before = core.links
   core.links = links
@@ -33,23 +32,23 @@ export function onLinks(core: Core, links: LinkView): void {
   if (core.leader !== undefined) core.leaderBootId ??= bootIdOf(core, core.leader)
   reconsider(core)
   if (!isFresh(core) || core.preVoteAtMs === NEVER) return
-  // A group that nobody has led yet begins without asking: its first voter campaigns at once. The others wait for it, or of a
-  // thousand that are made together most would be led by the broker that heard of them first.
+  // The first voter of a new group campaigns immediately, and the others wait for it. Otherwise the first broker to
+  // hear of a thousand new groups would lead most of them.
   if (beginsFresh(core)) core.preVoteAtMs = core.nowMs
   else if (mayLead(core, core.voters[0]!)) postponePreVote(core, core.tuning.electionTimeoutMs / 2)
 }
 
-/** Nobody has led the group yet, as far as this replica knows. */
+/** The group has never had a leader, as far as this replica knows. */
 function isFresh(core: Core): boolean {
   return sameBallot(core.promised, NO_BALLOT) && core.log.lastSlot === 0
 }
 
-/** The group is new, and this is the replica that was chosen to begin it. */
+/** Whether this replica should be the first leader of a new group. */
 function beginsFresh(core: Core): boolean {
   return isFresh(core) && core.voters[0] === core.self && !isLastChoice(core)
 }
 
-/** A leader resigns with a stalled disk at once, without a quorum after a while; it greets who came back. */
+/** Resigns if the disk is stalled, starts the timer if the quorum is lost, and contacts peers that have returned. */
 function leaderLinks(core: Core, before: LinkView | undefined): void {
   const { leadership, links } = core
   if (leadership === undefined || links === undefined) return
@@ -62,14 +61,13 @@ function leaderLinks(core: Core, before: LinkView | undefined): void {
     const was = before?.peers.get(broker)
     const cameBack = was === undefined || !was.alive || was.bootId !== links.peers.get(broker)?.bootId
     if (cameBack || (isLinked(core, broker) && !isLinked(core, broker, before)))
-      greet(core, leadership, broker)
+      contactPeer(core, leadership, broker)
   }
   const isBack = ({ replica }: Learner): boolean =>
     core.isLearnerAlive(replica) && before?.peers.get(replica.broker)?.alive !== true
-  if (core.learners.some(isBack)) tellLearners(core, leadership)
+  if (core.learners.some(isBack)) notifyLearners(core, leadership)
 }
 
-/** The election's deadlines of a follower. */
 export function electionTick(core: Core): void {
   const { preVoteRound } = core
   if (preVoteRound !== undefined && core.nowMs >= preVoteRound.deadlineMs) failPreVote(core)
@@ -80,24 +78,16 @@ export function electionTick(core: Core): void {
   preVote(core)
 }
 
-/** Asks all voters whether they would support a campaign; raises no ballot, so a replica cut off disturbs nobody. */
+/** Asks the voters whether they would support a campaign. No ballot is raised, so a healthy leader is not disturbed. */
 function preVote(core: Core): void {
   core.preVoteCount++
   const attempt = core.preVoteCount
   const deadlineMs = core.nowMs + core.tuning.electionTimeoutMs
   core.preVoteRound = { attempt, granted: new Set([core.self]), rejected: new Set(), deadlineMs }
-  const { log, acceptedBallot, configuration } = core
-  core.sendToVoters(
-    {
-      kind: 'preVote',
-      configNumber: configuration.number,
-      commit: log.commit,
-      accepted: acceptedBallot,
-      lastSlot: log.lastSlot,
-      attempt,
-    },
-    0,
-  )
+  const { commit, lastSlot } = core.log
+  const accepted = core.acceptedBallot
+  const configNumber = core.configuration.number
+  core.sendToVoters({ kind: 'preVote', configNumber, commit, accepted, lastSlot, attempt }, 0)
   campaignIfGranted(core)
 }
 
@@ -110,37 +100,27 @@ function failPreVote(core: Core): void {
   core.preVoteAtMs = core.nowMs + preVoteDelayMs(core)
 }
 
-/** A voter endorses when it misses its leader as well; endorsing promises nothing. */
+/** Grants the pre-vote if this voter has no working leader either. That promises nothing. */
 export function onPreVote(core: Core, from: BrokerId, message: PreVote): void {
-  const { log, configuration } = core
+  const { log } = core
   core.noteCommit(from, message.commit)
   if (!passesConfigGate(core, from, message.configNumber, message.commit)) return
-  // Who starts a pre-vote does not lead.
+  // A replica that starts a pre-vote is no longer the leader.
   if (core.leader === from) forgetLeader(core)
   const { attempt } = message
-  const isBehind = message.commit < log.commit - core.tuning.maxLagSlots && attempt < WAIVING_ATTEMPT
+  const isBehind = message.commit < log.commit - core.tuning.maxLagSlots && attempt < IGNORE_LAG_FROM_ATTEMPT
+  const response = { configNumber: core.configuration.number, attempt, commit: log.commit }
   if (!isLeaderQuorumConnected(core) && !isBehind) {
-    core.send(
-      from,
-      { kind: 'preVoteGranted', configNumber: configuration.number, attempt, commit: log.commit },
-      0,
-    )
-    // Only for a first attempt: one that goes on failing must not keep the one who could succeed from trying.
+    core.send(from, { kind: 'preVoteGranted', ...response }, 0)
+    // Yield only to a first attempt. A replica that keeps failing must not block one that could win.
     if (core.preVoteRound === undefined && attempt === 1)
       postponePreVote(core, core.tuning.electionTimeoutMs / 2)
     return
   }
   const peer = core.leadership === undefined ? undefined : findPeer(core.leadership, from)
-  // Its word as the leader is all that is needed; a refusal that overtook it would look as if it led no more (seed 249352).
-  if (core.leadership !== undefined && peer !== undefined) return tellCommit(core, core.leadership, peer)
-  const rejection: PreVoteRejected = {
-    kind: 'preVoteRejected',
-    configNumber: configuration.number,
-    attempt,
-    commit: log.commit,
-    promised: core.promised,
-  }
-  core.send(from, rejection, core.promisePersist)
+  // A leader responds with Learn only. A rejection would make the sender think that it no longer leads (seed 249352).
+  if (core.leadership !== undefined && peer !== undefined) return sendLearn(core, core.leadership, peer)
+  core.send(from, { kind: 'preVoteRejected', ...response, promised: core.promised }, core.promisePersist)
 }
 
 export function onPreVoteGranted(core: Core, from: BrokerId, message: PreVoteGranted): void {
@@ -160,11 +140,11 @@ export function onPreVoteRejected(core: Core, from: BrokerId, message: PreVoteRe
   const { preVoteRound } = core
   if (preVoteRound === undefined || !isAnswer(core, from, message)) return
   preVoteRound.rejected.add(from)
-  // Others are led while no leader reaches this replica: it catches up from whom it can reach.
+  // The others have a leader that does not reach this replica, so it catches up from this voter.
   const isBehind = message.commit > core.log.commit && preVoteRound.attempt > 1
   if (core.voters.length - preVoteRound.rejected.size < core.majority) failPreVote(core)
   if (isBehind && core.pull === undefined) {
-    pullFrom(core, from, { target: message.commit, isRequired: false })
+    pullFrom(core, from, message.commit)
   }
 }
 
@@ -176,7 +156,7 @@ function isAnswer(core: Core, from: BrokerId, message: PreVoteGranted | PreVoteR
   )
 }
 
-/** Somebody promised a higher ballot: what this replica leads or tries is over (docs/protocol.md#accept). */
+/** A higher promise ends this replica's candidacy or leadership. */
 export function onNack(core: Core, from: BrokerId, message: Nack): void {
   if (message.promised.config !== core.configuration.number || !core.voters.includes(from)) return
   noteRound(core, message.promised)

@@ -4,19 +4,16 @@ import { bootIdOf, hasToPoll, isEligible, isLeaderQuorumConnected, rank } from '
 import { NEVER, type Core } from '../core.ts'
 import { noteRound } from './rounds.ts'
 
-/** How much the wait before a pre-vote grows with each one that failed, at most. */
+/** The largest factor by which failed pre-votes increase the jitter. */
 const BACKOFF_MAX = 4
 
-/** A random wait, so that voters which miss their leader at the same moment do not all pre-vote at the same moment. */
+/** Randomized, so that voters that lose their leader together do not all start a pre-vote together. */
 export function preVoteDelayMs(core: Core): number {
   const spread = core.random * core.tuning.preVoteJitterMs * Math.min(core.preVoteCount + 1, BACKOFF_MAX)
   return spread + rank(core) * core.tuning.preVoteRankMs
 }
 
-/**
- * Looks again whether a leader is there. A happy replica has no deadline; an unhappy one that could lead starts a pre-vote
- * after a wait, at least `graceMs` long.
- */
+/** Updates a follower's timers. Without a working leader, it schedules a pre-vote at least `graceMs` from now. */
 export function reconsider(core: Core, graceMs = 0): void {
   if (core.role !== 'follower') return
   if (isLeaderQuorumConnected(core)) {
@@ -33,13 +30,13 @@ export function reconsider(core: Core, graceMs = 0): void {
   else if (core.pollAtMs === NEVER) core.pollAtMs = core.nowMs
 }
 
-/** Gives a candidate that was promised or endorsed time before the own pre-vote. */
+/** Gives another candidate time to win before this replica starts its own pre-vote. */
 export function postponePreVote(core: Core, graceMs: number): void {
   if (core.preVoteAtMs === NEVER) return
   core.preVoteAtMs = Math.max(core.preVoteAtMs, core.nowMs + graceMs + preVoteDelayMs(core))
 }
 
-/** Leaves candidacy or leadership. Reads that wait are refused; the fate of open proposals shows when their slots are chosen. */
+/** Returns to follower and rejects waiting reads. Pending proposals are resolved when their slots are chosen. */
 export function stepDown(core: Core): void {
   if (core.role === 'follower') return
   const reads = core.leadership?.reads
@@ -53,34 +50,34 @@ export function stepDown(core: Core): void {
   core.leader = undefined
   core.ballot = NO_BALLOT
   core.preVoteAtMs = NEVER
-  core.restAtMs = core.nowMs + core.tuning.retransmitMs
+  core.releaseTailAtMs = core.nowMs + core.tuning.retransmitMs
 }
 
-/** No leader is known from here on; who knows none is unhappy (docs/protocol.md#leader-election: no leaderless group may look led). */
+/** An idle leader is silent, so call this on any sign that it no longer leads (docs/protocol.md#leader-election). */
 export function forgetLeader(core: Core, graceMs = 0): void {
   invariant(core.role === 'follower', 'Only a follower forgets its leader.')
   core.leader = undefined
   core.leaderBootId = undefined
   core.ballot = NO_BALLOT
-  // A catch-up that the forgotten leader asked for is not owed to anybody any more. A checkpoint may need longer than a leader
-  // without a majority lasts, though: begun anew with each leader it would never be whole (seed 333605).
+  // End the catch-up that this leader required, but keep a partly received checkpoint. The transfer may outlast several
+  // leaders, and would never finish if each one restarted it (seed 333605).
   if (core.status === 'syncing') {
     core.status = 'ok'
-    core.breakOffPull()
+    core.suspendPull()
   }
   reconsider(core, graceMs)
 }
 
 /**
- * The broker of the promised ballot has spoken as its leader. When it restarted, its first word may have come before the detector
- * knew of that: then it is another process that is missed than the one that speaks (seed 473981).
+ * Follows the owner of the promised ballot. The boot id is refreshed on every message, because the first message of a
+ * restarted leader may arrive before the detector notices the restart (seed 473981).
  */
 export function followLeader(core: Core, ballot: Ballot): void {
   const isFollowed = core.leader === ballot.broker && sameBallot(core.ballot, ballot)
   const bootId = bootIdOf(core, ballot.broker)
   if (isFollowed && (bootId === undefined || bootId === core.leaderBootId)) return
   invariant(sameBallot(ballot, core.promised), 'A leader is followed at the promised ballot only.')
-  invariant(core.role === 'follower', 'A candidate that hears a leader of its own ballot hears itself.')
+  invariant(core.role === 'follower', 'Only a follower receives leader messages at its promised ballot.')
   core.leader = ballot.broker
   core.ballot = core.promised
   core.leaderBootId = bootId
@@ -90,7 +87,7 @@ export function followLeader(core: Core, ballot: Ballot): void {
   reconsider(core)
 }
 
-/** Raises the promise and becomes a follower without a leader; returns the persist that makes it durable. */
+/** Returns the id of the persist that makes the promise durable. */
 export function raisePromise(core: Core, ballot: Ballot): number {
   invariant(compareBallots(ballot, core.promised) > 0, 'A promise is only ever raised.')
   core.promised = ballot

@@ -2,19 +2,19 @@ import type { Ballot } from '../ballot.ts'
 import type { Core } from '../core.ts'
 
 /**
- * So far above the highest known round one message may lead. Campaigns raise rounds by one, so a ballot beyond it comes of a
- * broken message, and a few such would use the rounds of a configuration up. A replica that was away for so many campaigns
- * gets there by as many messages as it takes.
+ * How far one message may raise the highest known round. A campaign adds only one, so a larger jump suggests a corrupt
+ * message, and a few of those could exhaust the rounds. A replica that really missed this many campaigns catches up
+ * over several messages.
  */
 export const ROUND_JUMP_MAX = 2 ** 20
 
-/** Of a ballot that somebody tells of: the next campaign goes above it, or as far towards it as one message may lead. */
+/** Records a round for the next campaign to exceed, within the limit of ROUND_JUMP_MAX. */
 export function noteRound(core: Core, { config, round }: Ballot): void {
   if (config === core.configuration.number && round > core.highestRound)
     core.highestRound = Math.min(round, farthestRound(core))
 }
 
-/** Whether a ballot of this configuration is so far above all known ones that it is not promised yet. */
+/** Whether the ballot is too far ahead to be promised yet. */
 export function isFar(core: Core, { round }: Ballot): boolean {
   return round > farthestRound(core)
 }

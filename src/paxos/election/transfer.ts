@@ -9,12 +9,12 @@ import { countInSync, findPeer } from '../log/progress.ts'
 import { proposeNoop } from '../log/proposer.ts'
 import type { Leadership } from '../volatile.ts'
 
-/** Part of the time in which a transfer waits for the other replicas too, for those who wait for all of them (acks=all). */
-const PATIENCE = 0.2
+/** The share of `transferMs` spent waiting for all in-sync replicas, so that `acks=all` requests can complete. */
+const WAIT_FOR_ALL_SHARE = 0.2
 
 /**
- * Begins to hand this leadership to another voter (docs/protocol.md#leader-transfer). From here on nothing is admitted, so that the target can
- * get hold of everything. Answers the token with `transferStarted` or `transferRefused` at once.
+ * Starts a leader transfer (docs/protocol.md#leader-transfer). Proposals are rejected from now on, so that the target
+ * can catch up. Emits `transferStarted` or `transferRefused` immediately.
  */
 export function onTransfer(core: Core, token: number, to: BrokerId): void {
   const { leadership } = core
@@ -26,10 +26,9 @@ export function onTransfer(core: Core, token: number, to: BrokerId): void {
   core.transferCount++
   leadership.transfer = {
     to,
-    // As read ids: never used twice, not even after a start.
     id: (core.bootNumber % 2 ** 32) * 2 ** 20 + core.transferCount,
     deadlineMs: core.nowMs + core.tuning.transferMs,
-    patienceEndMs: core.nowMs + core.tuning.transferMs * PATIENCE,
+    waitForAllUntilMs: core.nowMs + core.tuning.transferMs * WAIT_FOR_ALL_SHARE,
     sentLastSlot: undefined,
   }
   core.effects.push({ kind: 'transferStarted', token })
@@ -43,26 +42,26 @@ function refusalOf(core: Core, to: BrokerId): TransferRefusal | undefined {
   return isReady(core, leadership, to) ? undefined : 'target-not-ready'
 }
 
-/** In sync, and a broker that may lead: one that drains, or waits for its disk or for room, would only have to give up again. */
+/** A target that is draining, or whose disk is stalled or nearly full, would soon have to hand over again. */
 function isReady(core: Core, leadership: Leadership, to: BrokerId): boolean {
   countInSync(core, leadership)
   return findPeer(leadership, to)?.isInSync === true && mayLead(core, to)
 }
 
-/** Tells the target once it holds everything; a target that learns of it earlier would begin without the last entries. */
+/** Sends TransferNow once the target holds the whole log. */
 export function advanceTransfer(core: Core): void {
   const { leadership, log } = core
   const transfer = leadership?.transfer
   if (leadership === undefined || transfer === undefined || transfer.sentLastSlot !== undefined) return
   if (findPeer(leadership, transfer.to)?.accepted !== log.lastSlot) return
-  if (transfer.patienceEndMs !== NEVER && !isOnAll(core, leadership)) return
-  transfer.patienceEndMs = NEVER
+  if (transfer.waitForAllUntilMs !== NEVER && !isOnAll(core, leadership)) return
+  transfer.waitForAllUntilMs = NEVER
   transfer.sentLastSlot = log.lastSlot
   const { ballot } = leadership
   core.send(transfer.to, { kind: 'transferNow', ballot, lastSlot: log.lastSlot, transferId: transfer.id }, 0)
 }
 
-/** Every replica in sync has everything on disk, the own one included: nobody waits for an answer only this leader can give. */
+/** Whether the leader and all in-sync followers have the whole log on disk, so that no `acks=all` request waits. */
 function isOnAll(core: Core, leadership: Leadership): boolean {
   const { lastSlot } = core.log
   countInSync(core, leadership)
@@ -72,18 +71,18 @@ function isOnAll(core: Core, leadership: Leadership): boolean {
   )
 }
 
-/** Gives up when the time is over, or when the target cannot take over any more: then this replica leads on. */
+/** Aborts the transfer when it times out or the target becomes unfit to lead. */
 export function watchTransfer(core: Core): void {
   const { leadership } = core
   const transfer = leadership?.transfer
   if (leadership === undefined || transfer === undefined) return
   if (core.nowMs >= transfer.deadlineMs || !mayLead(core, transfer.to)) return resume(core, leadership)
-  if (core.nowMs < transfer.patienceEndMs) return
-  transfer.patienceEndMs = NEVER
+  if (core.nowMs < transfer.waitForAllUntilMs) return
+  transfer.waitForAllUntilMs = NEVER
   advanceTransfer(core)
 }
 
-/** A TransferNow may still be on its way. With one more entry in the log it matches nothing any more (raft-rs #234). */
+/** A TransferNow may still be in flight. Appending an entry invalidates it (raft-rs #234). */
 function resume(core: Core, leadership: Leadership): void {
   const sentLastSlot = leadership.transfer?.sentLastSlot
   leadership.transfer = undefined
@@ -91,8 +90,8 @@ function resume(core: Core, leadership: Leadership): void {
 }
 
 /**
- * Campaigns without asking first, because the leader itself wants it: only with the leader's very log, all of it on disk,
- * and with nothing promised since. Everything else is left to the leader, which resumes after a while.
+ * Campaigns without a pre-vote if this replica has exactly the leader's log on disk and has promised nothing since.
+ * Otherwise it ignores the message, and the transfer times out.
  */
 export function onTransferNow(core: Core, from: BrokerId, { ballot, lastSlot }: TransferNow): void {
   if (core.role !== 'follower' || core.status !== 'ok' || from !== ballot.broker) return

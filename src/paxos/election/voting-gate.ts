@@ -3,14 +3,14 @@ import { forgetLeader, reconsider, stepDown } from './role.ts'
 import type { StoreStatus } from '../may-vote.ts'
 
 /**
- * Whether a vote may not be used. Then nothing is learned either: the journal stays as this start found it, which is the proof
- * of what it has lost. What is known to be chosen is served.
+ * Whether this replica holds a vote but may not use it (docs/protocol.md#may-this-replica-vote). It then learns no
+ * entries either, so that its journal remains evidence of any loss. It still serves chosen entries.
  */
 export function isSilenced(core: Core): boolean {
   return core.hasVote && !core.isVoter
 }
 
-/** The gate opens, or closes for good. */
+/** Starts voting, or stops permanently if the store was fenced. */
 export function onStoreStatus(core: Core, storeStatus: StoreStatus): void {
   const wasVoter = core.isVoter
   core.storeStatus = storeStatus
@@ -21,7 +21,7 @@ export function onStoreStatus(core: Core, storeStatus: StoreStatus): void {
   askToBePrepared(core)
 }
 
-/** What it led or tried is for those to take over whose memory is whole. */
+/** Steps down so that a voter with an intact store can take over. */
 function leaveVoters(core: Core): void {
   stepDown(core)
   core.preVoteRound = undefined
@@ -29,7 +29,7 @@ function leaveVoters(core: Core): void {
   forgetLeader(core)
 }
 
-/** Whatever the leader said before the gate was open is lost: it is asked for it, and not waited for. */
+/** The leader's messages were dropped while this replica was silenced, so ask for a Prepare instead of waiting. */
 function askToBePrepared(core: Core): void {
   const { promised } = core
   const { broker } = promised

@@ -2,30 +2,32 @@ import type { BrokerId, Slot } from '../../types/ids.ts'
 import { compareBallots, sameBallot, type Ballot } from '../ballot.ts'
 import { passesConfigGate } from '../membership/config-gate.ts'
 import type { Core } from '../core.ts'
-import type { Write } from '../effects.ts'
 import { areLinked, learnChosen } from './learner.ts'
 import { repairFrom } from '../repair/apply-repair.ts'
-import type { Accept, AcceptSync, Learn, Prepare } from '../messages.ts'
+import type { Accept, AcceptSync, Learn, Prepare, Promised } from '../messages.ts'
 import { followLeader, forgetLeader, postponePreVote, raisePromise, stepDown } from '../election/role.ts'
 import { isFar, noteRound } from '../election/rounds.ts'
 import type { Entry } from '../state.ts'
 import { pullMore } from './synchronize.ts'
 
-/** Phase 1b: promises never to accept below this ballot, and sends what the candidate's log lacks (docs/protocol.md#prepare). */
+/**
+ * Phase 1b: promises to reject lower ballots, and sends the entries that the candidate lacks
+ * (docs/protocol.md#prepare).
+ */
 export function onPrepare(core: Core, from: BrokerId, message: Prepare): void {
   core.noteCommit(from, message.commit)
   if (!isOurs(core, from, message.ballot, message.commit)) return
   const order = compareBallots(message.ballot, core.promised)
   if (order < 0) return nack(core, from)
-  // Not durable, and forgotten at the next start: only who repeats it leads this replica there.
+  // Noted in memory only. A far-ahead ballot is promised only if the sender keeps repeating it.
   if (isFar(core, message.ballot)) return noteRound(core, message.ballot)
   if (order > 0) {
     const former = core.promised.broker
     stepDown(core)
     raisePromise(core, message.ballot)
-    // An idle leader hears nothing of its group, and the new one may have no link to it: it is told that it leads no more.
+    // Notify the previous leader, which may be idle and have no link to the new one.
     if (former !== from && former !== core.self && core.voters.includes(former)) nack(core, former)
-    // The candidate gets time to lead before this replica tries itself.
+    // Give the candidate time to win before this replica starts a pre-vote.
     const graceMs = core.tuning.electionTimeoutMs / 2
     core.preVoteRound = undefined
     forgetLeader(core, graceMs)
@@ -34,12 +36,12 @@ export function onPrepare(core: Core, from: BrokerId, message: Prepare): void {
   sendPromise(core, from, message)
 }
 
-/** Of a broker that votes in the same configuration, about its own ballot. */
+/** Whether the sender owns the ballot, and both replicas vote in its configuration. */
 function isOurs(core: Core, from: BrokerId, ballot: Ballot, commit: number): boolean {
   return passesConfigGate(core, from, ballot.config, commit) && from === ballot.broker
 }
 
-/** A Nack tells a promise, so that promise has to be durable. */
+/** A Nack reveals a promise, so it waits until that promise is durable. */
 function nack(core: Core, to: BrokerId): void {
   core.send(to, { kind: 'nack', promised: core.promised }, core.promisePersist)
 }
@@ -52,46 +54,27 @@ function sendPromise(core: Core, to: BrokerId, candidate: Prepare): void {
   if (core.rules.holdsMore({ accepted: core.acceptedBallot, lastSlot }, candidate)) {
     base = sameBallot(core.acceptedBallot, candidate.accepted) ? candidate.lastSlot : candidate.commit
   }
-  // What lies above the own commit is always in memory, so only a candidate that lacks chosen entries is too far.
+  // Uncommitted entries are always in memory, so only a candidate that lacks chosen entries can be too far behind.
   const tooFar = base < log.start
-  core.send(
-    to,
-    {
-      kind: 'promise',
-      ballot: candidate.ballot,
-      accepted: core.acceptedBallot,
-      lastSlot,
-      commit: log.commit,
-      base,
-      suffix: tooFar ? [] : log.slice(base, lastSlot),
-      nonVoting: tooFar,
-      tooFar,
-    },
-    core.rules.sendAfter('promise', core.lastPersist),
-  )
+  const suffix = tooFar ? [] : log.slice(base, lastSlot)
+  emitPromise(core, to, { ballot: candidate.ballot, lastSlot, base, suffix, nonVoting: tooFar, tooFar })
 }
 
-/** Does not count, but tells the leader to start at the own commit. */
+/** This promise does not count. It makes the leader synchronize this replica from its commit index. */
 function sendNonVotingPromise(core: Core, to: BrokerId, ballot: Ballot): void {
-  const { commit, lastSlot } = core.log
-  core.send(
-    to,
-    {
-      kind: 'promise',
-      ballot,
-      accepted: core.acceptedBallot,
-      lastSlot,
-      commit,
-      base: lastSlot,
-      suffix: [],
-      nonVoting: true,
-      tooFar: false,
-    },
-    core.rules.sendAfter('promise', core.lastPersist),
-  )
+  const { lastSlot } = core.log
+  emitPromise(core, to, { ballot, lastSlot, base: lastSlot, suffix: [], nonVoting: true, tooFar: false })
 }
 
-/** P1a and its reverse: below the promise is refused, above it asks for a Prepare. Who passes has spoken as the leader. */
+function emitPromise(core: Core, to: BrokerId, fields: Omit<Promised, 'kind' | 'accepted' | 'commit'>): void {
+  const after = core.rules.sendAfter('promise', core.lastPersist)
+  core.send(to, { kind: 'promise', accepted: core.acceptedBallot, commit: core.log.commit, ...fields }, after)
+}
+
+/**
+ * P1a: rejects a ballot below the promise, and asks the sender of a higher one for a Prepare. An equal ballot passes,
+ * and its sender is the current leader.
+ */
 export function passesGate(core: Core, from: BrokerId, ballot: Ballot, commit: number): boolean {
   if (!isOurs(core, from, ballot, commit)) return false
   const order = compareBallots(ballot, core.promised)
@@ -101,20 +84,17 @@ export function passesGate(core: Core, from: BrokerId, ballot: Ballot, commit: n
   return order === 0
 }
 
-/** Adopts the leader's log as a whole: its entries and its ballot become durable in one persist (D2, docs/protocol.md#accept). */
+/** Adopts the leader's log. The entries and the ballot become durable in one persist (docs/protocol.md#accept). */
 export function onAcceptSync(core: Core, from: BrokerId, message: AcceptSync): void {
-  if (
-    !passesGate(core, from, message.ballot, message.commit) ||
-    !areLinked(core, message.entries, message.base + 1)
-  )
-    return
+  if (!passesGate(core, from, message.ballot, message.commit)) return
+  if (!areLinked(core, message.entries, message.base + 1)) return
   if (sameBallot(core.acceptedBallot, message.ballot)) {
     return acceptPart(core, from, { ...message, previous: message.base })
   }
   const { log } = core
   const { base, chainAtBase, entries } = message
   const end = (base + entries.length) as Slot
-  // Chosen slots are compared, never replaced; a difference means that the ballot is dead, and its sender will be told.
+  // Chosen slots are compared, never replaced. A difference means that the sender's ballot is superseded.
   if (core.rules.contradictsChosen(log, { base, chainAtBase, entries })) return
   const differsAbove = base > log.commit && base <= log.lastSlot && log.chainAt(base) !== chainAtBase
   if (base > log.lastSlot || end < log.start || differsAbove)
@@ -122,29 +102,20 @@ export function onAcceptSync(core: Core, from: BrokerId, message: AcceptSync): v
   const start = core.rules.adoptionStart(log, base)
   const added = entries.slice(Math.max(0, start - base))
   if (!linkUp(core, start, added)) return
-  log.truncate(start)
-  core.acceptedBallot = core.promised
-  const writes: Write[] = [{ kind: 'state', state: core.stateRecord(start) }]
-  for (const entry of added) {
-    log.append(entry)
-    writes.push({ kind: 'entry', entry })
-  }
+  const writes = core.adopt(start, added)
   log.noteKnown(Math.min(message.commit, end))
   core.persist(writes)
-  // The whole log came at once: a catch-up that the leader had asked for is over.
+  // The log is complete now, which ends any catch-up that the leader required.
   core.status = 'ok'
   if (core.pull?.isRequired === true) core.endPull()
   learnChosen(core, Math.min(message.commit, end), message.ballot)
   sendAccepted(core, from, message.ballot, end)
 }
 
-/** Phase 2b for the next part of a log that this replica holds already. */
+/** Phase 2b: extends a log that this replica has already adopted. */
 export function onAccept(core: Core, from: BrokerId, message: Accept): void {
-  if (
-    !passesGate(core, from, message.ballot, message.commit) ||
-    !areLinked(core, message.entries, message.previous + 1)
-  )
-    return
+  if (!passesGate(core, from, message.ballot, message.commit)) return
+  if (!areLinked(core, message.entries, message.previous + 1)) return
   if (!sameBallot(core.acceptedBallot, message.ballot)) {
     return core.send(from, { kind: 'prepareRequest', ballot: message.ballot }, 0)
   }
@@ -154,29 +125,24 @@ export function onAccept(core: Core, from: BrokerId, message: Accept): void {
 type Part = Pick<Accept, 'ballot' | 'previous' | 'entries' | 'commit'>
 
 /**
- * In-order acceptance (D1): a part that leaves a gap is answered with where this log ends. An overlap was accepted
- * before; only its chosen slots are compared. A part that ends below the memory tail cannot be compared any more; it is
- * acknowledged all the same: no majority can be counted for an entry that differs from a chosen one while this replica
- * has promised no higher ballot, since every ballot in between was promised by a majority without it.
+ * Accepts entries in order. If they leave a gap, responds with the end of the local log. Overlapping entries were
+ * accepted earlier, so only chosen slots are compared. Entries below the memory tail are acknowledged without a
+ * comparison; src/paxos/DESIGN.md explains why that is safe.
  */
 function acceptPart(core: Core, from: BrokerId, { ballot, previous, entries, commit }: Part): void {
   const { log } = core
   if (previous > log.lastSlot) return sendAccepted(core, from, ballot, log.lastSlot)
   const end = (previous + entries.length) as Slot
   if (core.rules.contradictsChosen(log, { base: previous, chainAtBase: undefined, entries })) return
-  // One ballot has one value a slot, so these are copies of what stands here.
+  // A ballot proposes one value per slot (I2), so these entries can repair damaged local ones.
   if (repairFrom(core, entries)) learnChosen(core, log.known, 'held')
-  // What went on may have been the stop-sign.
+  // The repair may have committed a stop-sign and ended this configuration.
   if (!sameBallot(core.acceptedBallot, ballot)) return
   if (end > log.lastSlot) {
     const added = previous === log.lastSlot ? entries : entries.slice(log.lastSlot - previous)
     if (!linkUp(core, log.lastSlot, added)) return
-    const writes: Write[] = []
-    for (const entry of added) {
-      log.append(entry)
-      writes.push({ kind: 'entry', entry })
-    }
-    // Before it is written, so that what a start finds above it is never more than a leader may have undecided.
+    const writes = core.append(added)
+    // Store the commit index with the entries. A restart then finds no more undecided entries than a leader allows.
     log.noteKnown(Math.min(commit, end))
     core.persist(writes)
   }
@@ -185,8 +151,8 @@ function acceptPart(core: Core, from: BrokerId, { ballot, previous, entries, com
 }
 
 /**
- * Whether the first entry continues the own log. It does unless chosen entries of a higher ballot were learned meanwhile:
- * then the sender's ballot is dead, and what it sends is dropped.
+ * Whether the entries continue the local log. If not, this replica has learned chosen entries of a higher ballot, and
+ * the sender's ballot is superseded.
  */
 function linkUp(core: Core, before: Slot, added: readonly Entry[]): boolean {
   const first = added[0]
@@ -194,9 +160,9 @@ function linkUp(core: Core, before: Slot, added: readonly Entry[]): boolean {
 }
 
 /**
- * Never beyond the end of the message answered: what lies above it may have been learned, not accepted. Who learned by it that
- * the configuration has ended has nothing to say to its leader any more. With a damaged slot above commit the leader is asked to
- * begin at the own commit instead, which mends it (docs/protocol.md#lost-writes).
+ * `lastSlot` must not exceed the end of the message being answered: entries above it may have been learned instead of
+ * accepted. Sends nothing if that message ended the configuration. An abstaining replica asks the leader to resend from
+ * its commit index instead, which repairs the damage (docs/protocol.md#repair).
  */
 function sendAccepted(core: Core, to: BrokerId, ballot: Ballot, lastSlot: Slot): void {
   if (!sameBallot(core.acceptedBallot, ballot)) return
@@ -206,7 +172,7 @@ function sendAccepted(core: Core, to: BrokerId, ballot: Ballot, lastSlot: Slot):
   core.send(to, { kind: 'accepted', ballot, lastSlot, commit }, after)
 }
 
-/** Commit only. It holds for what was accepted at this ballot; who lacks part of it says where it stands, and a learner pulls. */
+/** Advances the commit index. A voter that lacks entries reports the end of its log, and a learner pulls them. */
 export function onLearn(core: Core, from: BrokerId, message: Learn): void {
   core.noteCommit(from, message.commit)
   if (core.isLearner) {

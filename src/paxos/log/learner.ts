@@ -5,7 +5,7 @@ import type { Ballot } from '../ballot.ts'
 import { NEVER, type Core } from '../core.ts'
 import type { Write } from '../effects.ts'
 import { continues } from '../entry.ts'
-import { assertApplyOrder, assertCommitGround, assertLearned, assertSameChosen } from '../invariants.ts'
+import { assertApplyOrder, assertCommitBallot, assertLearned, assertSameChosen } from '../invariants.ts'
 import { repairFrom } from '../repair/apply-repair.ts'
 import type { SyncChunk, SyncRequest } from '../messages.ts'
 import { reconsider, stepDown } from '../election/role.ts'
@@ -13,19 +13,20 @@ import { ENTRY_KIND, type Entry } from '../state.ts'
 import { configurationOf, decodeStopSign } from '../membership/stop-sign.ts'
 import { noteMarks } from '../trim/trim.ts'
 
-/** Chosen entries that an active replica keeps in memory, for those that are or come back a little behind. */
+/** How many chosen entries an active replica keeps in memory for replicas that are slightly behind. */
 export const TAIL_SLOTS = 64
 
 /**
- * Everything up to `upTo` is chosen: hands what is newly so to the state machine. `ground` is how that is known (I6): the
- * ballot at which it was counted or whose leader said so, 'chunk' for chosen entries that were sent and compared, or 'held'
- * for what was known before. Commit stops below a damaged slot and goes on once that is mended. A stop-sign among it is the
- * last of it: then the step goes on in another configuration, without leadership.
+ * Commits and applies the entries up to `upTo`, stopping below a damaged slot. Returns whether the commit index moved.
+ * If the last entry is a stop-sign, the replica is a follower in the new configuration afterwards.
+ *
+ * `evidence` says why they are chosen (I6): the ballot that counted them, 'chunk' if they came in a SyncChunk, or
+ * 'held' if it was known already.
  */
-export function learnChosen(core: Core, upTo: number, ground: Ballot | 'chunk' | 'held'): boolean {
+export function learnChosen(core: Core, upTo: number, evidence: Ballot | 'chunk' | 'held'): boolean {
   const { log } = core
   if (upTo <= log.commit) return false
-  if (ground !== 'chunk' && ground !== 'held') assertCommitGround(core.acceptedBallot, ground)
+  if (evidence !== 'chunk' && evidence !== 'held') assertCommitBallot(core.acceptedBallot, evidence)
   log.noteKnown(upTo)
   const reached = core.rules.committable(log, upTo as Slot)
   if (reached <= log.commit) return false
@@ -33,56 +34,55 @@ export function learnChosen(core: Core, upTo: number, ground: Ballot | 'chunk' |
   const entries = log.commitTo(reached)
   assertApplyOrder(before, entries)
   noteMarks(core, entries)
-  takeUpConfiguration(core, entries)
+  activateIfStopSign(core, entries)
   core.effects.push({ kind: 'apply', entries })
   core.lastChosenMs = core.nowMs
   if (core.role !== 'leader') {
     log.dropChosen(log.commit - TAIL_SLOTS, core.tuning.tailBytesMax)
-    awaitRest(core)
+    scheduleTailRelease(core)
   }
   return true
 }
 
 /**
- * Its record is written before the entry is applied: what a start finds applied is known to be chosen, so it must not find the
- * stop-sign applied and the old configuration in force.
+ * Must run before the entries are applied, so that no restart finds a stop-sign applied under the old configuration.
  */
-function takeUpConfiguration(core: Core, chosen: readonly Entry[]): void {
+function activateIfStopSign(core: Core, chosen: readonly Entry[]): void {
   const last = chosen[chosen.length - 1]
   const next = last === undefined ? undefined : configurationOf(last)
   if (next !== undefined && next.number > core.configuration.number) activate(core, next)
 }
 
 /**
- * Whether entries are numbered without gap from `first`, and each continues the one before it. What is not so is no message
- * of a replica: it is ignored, because what is wrong with its sender must not stop this one.
+ * Whether the entries are well-formed and form a chain that starts at slot `first`. Callers ignore a message that fails
+ * this check, because a faulty sender must not stop this replica.
  */
 export function areLinked(core: Core, entries: readonly Entry[], first: number): boolean {
-  return entries.every((entry, place) => {
-    const before = entries[place - 1]
-    const isSound = entry.kind !== ENTRY_KIND.STOPSIGN || decodeStopSign(entry.body) !== undefined
+  return entries.every((entry, index) => {
+    const before = entries[index - 1]
+    const isWellFormed = entry.kind !== ENTRY_KIND.STOPSIGN || decodeStopSign(entry.body) !== undefined
     return (
-      isSound &&
-      entry.slot === first + place &&
+      isWellFormed &&
+      entry.slot === first + index &&
       (before === undefined || continues(before, entry, core.checksum))
     )
   })
 }
 
 /**
- * Writes chosen entries that another replica sent (I5): the accepted ballot stays, and so does the tail above while it
- * links. Returns whether commit moved. The chunk has to begin at or below commit + 1.
+ * Stores chosen entries from another replica. Keeps the accepted ballot, and the tail if it still links (I5). Returns
+ * whether the commit index moved.
  */
 export function learnChunk(core: Core, chunk: SyncChunk): boolean {
   invariant(chunk.fromSlot <= core.log.commit + 1, 'A chunk that leaves a gap is not learned.')
   if (!areLinked(core, chunk.entries, chunk.fromSlot)) return false
   const before = core.log.commit
-  // A chunk reaches over several configurations; each is taken up before what was chosen in it is written.
+  // A chunk can span configurations. Activate each one before writing the entries that were chosen in it.
   while (learnPart(core, chunk, endOfPart(core, chunk)));
   return core.log.commit > before
 }
 
-/** The first slot of a chunk at which a configuration above the own one begins, else its end. */
+/** The slot of the chunk's first stop-sign for a newer configuration, or else its last slot. */
 function endOfPart(core: Core, { fromSlot, entries }: SyncChunk): number {
   for (const entry of entries) {
     const next = configurationOf(entry)
@@ -102,7 +102,7 @@ function learnPart(core: Core, chunk: SyncChunk, end: number): boolean {
   const first = fresh[0]
   invariant(
     first !== undefined && log.linksAt(log.commit, first),
-    'I4: what is chosen elsewhere continues what is chosen here.',
+    'I4: entries chosen elsewhere continue the locally chosen log.',
   )
   let agreeing = 0
   while (agreeing < fresh.length && log.commit + agreeing < log.lastSlot) {
@@ -119,13 +119,13 @@ function learnPart(core: Core, chunk: SyncChunk, end: number): boolean {
 }
 
 /**
- * Puts learned entries above `keep`, up to `end`, and decides about the tail above. A leader or candidate that learns what
- * it did not hold leads no more: another ballot chose it.
+ * Writes the learned entries (keep, end], and keeps or drops the tail above them. A leader or candidate that learns a
+ * new entry steps down, because another ballot chose it.
  */
 function replaceAfter(core: Core, keep: number, learned: readonly Entry[], end: number): void {
   const { log } = core
   const differs = learned.length > 0 && log.lastSlot > keep
-  const above = log.wholeSlice(Math.min(end, log.lastSlot), log.lastSlot)
+  const above = log.intactSlice(Math.min(end, log.lastSlot), log.lastSlot)
   const kept = core.rules.keptAboveLearned(above, differs)
   if (learned.length === 0 && kept.length === above.length) return
   const wasLeading = core.role !== 'follower'
@@ -135,37 +135,34 @@ function replaceAfter(core: Core, keep: number, learned: readonly Entry[], end: 
     log.truncate(keep)
     writes.push({ kind: 'state', state: core.stateRecord(keep as Slot) })
   }
-  for (const entry of [...learned, ...kept]) {
-    log.append(entry)
-    writes.push({ kind: 'entry', entry })
-  }
+  const appended = core.append([...learned, ...kept])
   log.noteKnown(end)
-  core.persist(writes)
+  core.persist([...writes, ...appended])
   if (wasLeading) reconsider(core)
 }
 
-/** A group in which nothing is chosen for a while keeps nothing chosen in memory: who needs it gets it from the store. */
-function awaitRest(core: Core): void {
-  if (core.restAtMs === NEVER && core.log.start < core.log.commit)
-    core.restAtMs = core.nowMs + core.tuning.retransmitMs
+/** Schedules dropping the chosen entries from memory. An idle group serves them from the store. */
+function scheduleTailRelease(core: Core): void {
+  if (core.releaseTailAtMs === NEVER && core.log.start < core.log.commit)
+    core.releaseTailAtMs = core.nowMs + core.tuning.retransmitMs
 }
 
-/** The deadline stays where it is while slots are chosen, so that it costs nothing for each of them. */
-export function restTick(core: Core): void {
-  if (core.nowMs < core.restAtMs) return
-  core.restAtMs = NEVER
-  // A leader knows by itself when nobody needs its tail.
+/** The deadline is renewed here instead of at each commit, which keeps commits cheap. */
+export function releaseTailTick(core: Core): void {
+  if (core.nowMs < core.releaseTailAtMs) return
+  core.releaseTailAtMs = NEVER
+  // A leader drops its tail according to its followers' progress.
   if (core.role === 'leader') return
-  if (core.nowMs - core.lastChosenMs < core.tuning.retransmitMs) awaitRest(core)
+  if (core.nowMs - core.lastChosenMs < core.tuning.retransmitMs) scheduleTailRelease(core)
   else core.log.dropChosen(core.log.commit, 0)
 }
 
 /**
- * The store holds what is chosen here; the host reads it and sends it to the one who asked. What is trimmed stands in the
- * checkpoint, of which one part is sent for each request: the first one, unless the asker is in the middle of this very one.
+ * Has the host send chosen entries from the store. If they are trimmed, it sends one part of the checkpoint instead:
+ * the next part if the requester is already receiving this checkpoint, otherwise the first.
  */
 export function serveChosen(core: Core, to: BrokerId, request: SyncRequest): void {
-  // Silence: another one is asked. Of what stands below a damaged slot the store gives as much as it can read.
+  // Stay silent, so that the requester tries another replica. Damage further up only shortens the chunk.
   if (core.log.damage.at(request.fromSlot) !== undefined) return
   const { commit } = core.log
   const { fromSlot, resetSlot, part } = request
@@ -181,11 +178,15 @@ export function serveChosen(core: Core, to: BrokerId, request: SyncRequest): voi
   }
 }
 
-/**
- * To a replica that does not know that its configuration has ended. Where the stop-sign is trimmed away the checkpoint stands
- * for it.
- */
-export function tellStopSign(core: Core, to: BrokerId, commit: number): void {
+/** Sends the entries that lead to the stop-sign, or the checkpoint if they are trimmed, to an outdated replica. */
+export function sendStopSign(core: Core, to: BrokerId, commit: number): void {
   const fromSlot = Math.min(commit + 1, core.configuration.fromSlot) as Slot
   serveChosen(core, to, { kind: 'syncRequest', fromSlot, resetSlot: NO_SLOT, part: 0 })
+}
+
+/** Requests the chosen entries from `fromSlot` on, or the next part of the checkpoint that `source` is sending. */
+export function requestChosen(core: Core, source: BrokerId, fromSlot = (core.log.commit + 1) as Slot): void {
+  const partial = core.incoming?.from === source ? core.incoming : undefined
+  const resetSlot = partial?.checkpoint.slot ?? NO_SLOT
+  core.send(source, { kind: 'syncRequest', fromSlot, resetSlot, part: partial?.parts.length ?? 0 }, 0)
 }

@@ -3,7 +3,7 @@ import type { Core } from '../core.ts'
 import type { VoterProgress } from '../options.ts'
 import type { Leadership, Learner, Peer } from '../volatile.ts'
 
-/** Steps in which the time of choosing is kept, per maxLagMs. */
+/** The resolution of commit times, in marks per maxLagMs. */
 const MARKS_PER_MAX_LAG = 16
 const MARKS_MAX = 64
 
@@ -15,7 +15,7 @@ export function newPeer(broker: BrokerId, nowMs: number): Peer {
     base: zero,
     accepted: zero,
     next: zero,
-    toldCommit: zero,
+    sentCommit: zero,
     inflight: [],
     inflightBytes: 0,
     hasCaughtUp: false,
@@ -30,7 +30,7 @@ export function findPeer(leadership: Leadership, broker: BrokerId): Peer | undef
   return undefined
 }
 
-/** Notes when slots from `firstSlot` on were chosen; several of one step share a mark, so it never looks younger than it is. */
+/** Records when the slots from `firstSlot` on were chosen. Nearby commits share the earlier time. */
 export function markChosen(core: Core, leadership: Leadership, firstSlot: number): void {
   const { marks } = leadership
   const last = marks[marks.length - 1]
@@ -39,32 +39,33 @@ export function markChosen(core: Core, leadership: Leadership, firstSlot: number
   if (marks.length > MARKS_MAX) marks.shift()
 }
 
-/** The highest slot known to agree with this ballot's log at a voter. */
+/** The highest slot at which the voter's log is known to match the leader's. */
 function reached(peer: Peer): number {
   return peer.state === 'synced' ? peer.accepted : Math.max(peer.base, peer.accepted)
 }
 
-/** Chosen slots that the voter lacks (docs/protocol.md#synchronize). */
 function lagSlots(core: Core, peer: Peer): number {
   return Math.max(0, core.log.commit - reached(peer))
 }
 
-/** For how long the first slot that the voter lacks has been chosen. */
+/** How long ago the first slot that the voter lacks was chosen. */
 function lagMs(core: Core, leadership: Leadership, peer: Peer): number {
   return lagSlots(core, peer) === 0 ? 0 : lateMs(core, leadership, reached(peer) + 1)
 }
 
-/** For how long a slot has been chosen, about. */
+/** Roughly how long ago a slot was chosen. */
 function lateMs(core: Core, leadership: Leadership, missing: number): number {
   const { marks } = leadership
-  for (let place = marks.length - 1; place >= 0; place--) {
-    const mark = marks[place]
-    if (mark !== undefined && (mark.firstSlot <= missing || place === 0)) return core.nowMs - mark.atMs
+  for (let index = marks.length - 1; index >= 0; index--) {
+    const mark = marks[index]
+    if (mark !== undefined && (mark.firstSlot <= missing || index === 0)) return core.nowMs - mark.atMs
   }
   return 0
 }
 
-/** In-sync voters now, the leader included. Who fell out comes back only at half of MaxLag, so that it does not flap. */
+/**
+ * Updates and counts the in-sync voters, including the leader. A voter rejoins at half of MaxLag, to avoid flapping.
+ */
 export function countInSync(core: Core, leadership: Leadership): number {
   const { maxLagSlots, maxLagMs } = core.tuning
   let count = 1
@@ -80,8 +81,8 @@ export function countInSync(core: Core, leadership: Leadership): number {
   return count
 }
 
-/** Whether a replica learns and is near enough to vote in the next configuration (docs/protocol.md#reconfiguration step 1). */
-export function isLearnerNear(core: Core, leadership: Leadership, replica: Replica): boolean {
+/** Whether the replica is a learner and close enough to become a voter (docs/protocol.md#reconfiguration). */
+export function isLearnerReady(core: Core, leadership: Leadership, replica: Replica): boolean {
   const learner = core.learners.find((one) => sameReplica(one.replica, replica))
   return learner !== undefined && learnerProgress(core, leadership, learner).inSync
 }
@@ -113,7 +114,14 @@ function peerProgress(core: Core, leadership: Leadership, peer: Peer): VoterProg
   }
 }
 
-/** What people and metrics are told: of all voters and learners by the leader, else of the replica itself. */
+function ownState(core: Core): VoterProgress['state'] {
+  if (core.leadership !== undefined) return 'leader'
+  if (core.isLearner) return 'learner'
+  if (core.status === 'syncing') return 'syncing'
+  return core.leader === undefined ? 'preparing' : 'synced'
+}
+
+/** A leader reports all voters and learners. Other replicas report only themselves. */
 export function describeProgress(core: Core): readonly VoterProgress[] {
   const { leadership, log } = core
   const known = core.leader === undefined ? log.commit : Math.max(core.knownCommit(core.leader), log.commit)
@@ -123,18 +131,9 @@ export function describeProgress(core: Core): readonly VoterProgress[] {
     lagSlots: known - log.commit,
     lagMs: 0,
     inSync: core.status === 'ok' && core.leader !== undefined,
-    state:
-      leadership !== undefined
-        ? 'leader'
-        : core.isLearner
-          ? 'learner'
-          : core.status === 'syncing'
-            ? 'syncing'
-            : core.leader === undefined
-              ? 'preparing'
-              : 'synced',
+    state: ownState(core),
   }
-  if (leadership === undefined) return [{ ...own, lagSlots: Math.max(0, own.lagSlots) }]
+  if (leadership === undefined) return [own]
   countInSync(core, leadership)
   const voters = core.voters.map((voter) => {
     const peer = findPeer(leadership, voter)

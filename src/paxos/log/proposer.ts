@@ -5,56 +5,54 @@ import { NEVER, type Core } from '../core.ts'
 import type { Proposal, RefusalReason, Write } from '../effects.ts'
 import { chainEntry } from '../entry.ts'
 import { countInSync, findPeer } from './progress.ts'
-import { countAccepted, noteCaughtUp, noteTold, pump, rewind } from './replication.ts'
+import { countAccepted, noteCaughtUp, cancelRedundantLearn, pump, rewind } from './replication.ts'
 import type { Accepted } from '../messages.ts'
 import { ENTRY_KIND, type Entry, type EntryKind } from '../state.ts'
 import type { Leadership } from '../volatile.ts'
 
-/**
- * Appends what fits, all of one event as one persist and one Accept per follower (docs/protocol.md#accept). What is refused was
- * not appended, for certain.
- */
+/** Appends as many proposals as fit, in one persist, and rejects the rest (docs/protocol.md#accept). */
 export function onPropose(core: Core, proposals: readonly Proposal[]): void {
   const { leadership, log } = core
-  if (leadership === undefined) return refuse(core, proposals, 'not-leader')
-  if (leadership.transfer !== undefined) return refuse(core, proposals, 'transferring')
-  if (log.endsWithStopSign) return refuse(core, proposals, 'reconfiguring')
+  if (leadership === undefined) return reject(core, proposals, 'not-leader')
+  if (leadership.transfer !== undefined) return reject(core, proposals, 'transferring')
+  if (log.endsWithStopSign) return reject(core, proposals, 'reconfiguring')
   const inSyncMin = Math.max(core.tuning.minInSync ?? 0, core.majority)
-  if (countInSync(core, leadership) < inSyncMin) return refuse(core, proposals, 'not-enough-in-sync')
+  if (countInSync(core, leadership) < inSyncMin) return reject(core, proposals, 'not-enough-in-sync')
   const writes: Write[] = []
-  let place = 0
-  for (; place < proposals.length; place++) {
-    const proposal = proposals[place]
+  let count = 0
+  for (; count < proposals.length; count++) {
+    const proposal = proposals[count]
     if (proposal === undefined || !hasRoom(core, proposal)) break
-    invariant(proposal.kind !== ENTRY_KIND.STOPSIGN, 'A stop-sign is ordered by reconfigure, never proposed.')
+    invariant(
+      proposal.kind !== ENTRY_KIND.STOPSIGN,
+      'A stop-sign comes from a reconfigure event, never from a proposal.',
+    )
     const entry = nextEntry(core, leadership.ballot, proposal)
     log.append(entry)
     writes.push({ kind: 'entry', entry })
   }
-  if (place > 0) {
+  if (count > 0) {
     persistOwn(core, leadership, writes)
-    for (let taken = 0; taken < place; taken++) {
+    for (let taken = 0; taken < count; taken++) {
       const token = proposals[taken]?.token
       invariant(token !== undefined, 'Each appended entry has its proposal.')
-      core.effects.push({ kind: 'appended', token, slot: (log.lastSlot - place + 1 + taken) as Slot })
+      core.effects.push({ kind: 'appended', token, slot: (log.lastSlot - count + 1 + taken) as Slot })
     }
     sendOwn(core, leadership)
   }
-  if (place < proposals.length) refuse(core, proposals.slice(place), 'full')
+  if (count < proposals.length) reject(core, proposals.slice(count), 'full')
 }
 
-/** An entry that stores nothing: nobody waits for it, only its place counts. */
 export function proposeNoop(core: Core, leadership: Leadership): void {
   appendControl(core, leadership, ENTRY_KIND.NOOP, new Uint8Array(0))
 }
 
-/** An entry of the protocol's own, whatever the bounds say. */
+/** Appends a control entry, ignoring the limits on uncommitted entries. */
 export function appendControl(core: Core, leadership: Leadership, kind: EntryKind, body: Uint8Array): void {
   invariant(!core.log.endsWithStopSign, 'Nothing is proposed after a stop-sign.')
   const value = { kind, recordCount: 0, body, crc: core.checksum(body, 0) }
   const entry = nextEntry(core, leadership.ballot, value)
-  core.log.append(entry)
-  persistOwn(core, leadership, [{ kind: 'entry', entry }])
+  persistOwn(core, leadership, core.append([entry]))
   sendOwn(core, leadership)
 }
 
@@ -67,14 +65,14 @@ function sendOwn(core: Core, leadership: Leadership): void {
   leadership.idleAtMs = NEVER
   if (leadership.undecidedAtMs === NEVER) leadership.undecidedAtMs = core.nowMs + core.tuning.undecidedMs
   for (const peer of leadership.peers) pump(core, leadership, peer)
-  noteTold(core, leadership)
+  cancelRedundantLearn(core, leadership)
 }
 
-function refuse(core: Core, proposals: readonly Proposal[], reason: RefusalReason): void {
+function reject(core: Core, proposals: readonly Proposal[], reason: RefusalReason): void {
   for (const { token } of proposals) core.effects.push({ kind: 'refused', token, reason })
 }
 
-/** The caps bound what an AcceptSync has to carry. A lone entry always fits, whatever its size. */
+/** These limits bound the size of an AcceptSync. A single entry always fits. */
 function hasRoom(core: Core, proposal: Proposal): boolean {
   const { log, tuning } = core
   const count = log.lastSlot - log.commit
@@ -92,14 +90,13 @@ function nextEntry(core: Core, origin: Ballot, proposal: Omit<Proposal, 'token'>
   return chainEntry(log.chainAt(log.lastSlot), { slot, origin, kind, recordCount, crc }, body, core.checksum)
 }
 
-/** A follower holds everything up to `lastSlot` durably at this ballot. */
 export function onAccepted(core: Core, from: BrokerId, message: Accepted): void {
   const { leadership, log } = core
   core.noteCommit(from, message.commit)
   if (leadership === undefined || !sameBallot(message.ballot, leadership.ballot)) return
   const peer = findPeer(leadership, from)
   if (peer === undefined) return
-  invariant(message.lastSlot <= log.lastSlot, 'Nobody accepts at a ballot what its leader did not send.')
+  invariant(message.lastSlot <= log.lastSlot, 'A follower accepts only entries that its leader sent.')
   const moved = message.lastSlot > peer.accepted
   if (moved) {
     peer.accepted = message.lastSlot
@@ -110,7 +107,7 @@ export function onAccepted(core: Core, from: BrokerId, message: Accepted): void 
     peer.state === 'pulling' &&
     (peer.accepted < log.start || log.commit - peer.accepted > core.tuning.maxLagSlots / 2)
   ) {
-    // A late answer from before it fell behind. It counts, but does not end the catch-up.
+    // A late response from before the follower fell behind. It counts, but does not end the catch-up.
   } else if (peer.state !== 'synced') {
     peer.state = 'synced'
     peer.next = peer.accepted
@@ -119,29 +116,25 @@ export function onAccepted(core: Core, from: BrokerId, message: Accepted): void 
   } else if (moved) {
     settleInflight(peer)
   } else if (message.lastSlot === peer.accepted && peer.inflight.length > 0 && !peer.isRewound) {
-    // The same answer twice: it met a gap, something before was lost.
+    // A repeated Accepted means that the follower found a gap: an earlier Accept was lost.
     rewind(peer)
   }
   if (moved) countAccepted(core, leadership)
-  // What was counted may have ended this leadership together with its configuration.
+  // Committing a stop-sign ends this leadership.
   if (core.leadership !== leadership) return
   noteCaughtUp(core, leadership, peer)
   pump(core, leadership, peer)
 }
 
 function settleInflight(peer: Leadership['peers'][number]): void {
-  for (
-    let first = peer.inflight[0];
-    first !== undefined && first.end <= peer.accepted;
-    first = peer.inflight[0]
-  ) {
+  while (peer.inflight[0] !== undefined && peer.inflight[0].end <= peer.accepted) {
+    peer.inflightBytes -= peer.inflight[0].bytes
     peer.inflight.shift()
-    peer.inflightBytes -= first.bytes
   }
   if (peer.next < peer.accepted) peer.next = peer.accepted
 }
 
-/** The own part of a majority: what this leader appended is durable here (docs/protocol.md#accept; it counts only from now on). */
+/** The leader counts towards the majority only once its own write is durable (docs/protocol.md#accept). */
 export function onOwnDurable(core: Core, persistId: number): void {
   const { leadership } = core
   if (leadership === undefined) return

@@ -4,33 +4,33 @@ import type { ReadAck, ReadProbe } from '../messages.ts'
 import { passesGate } from './acceptor.ts'
 import type { Leadership } from '../volatile.ts'
 
-/** Reads that wait at once; more are refused. */
+/** Further reads are rejected. */
 export const WAITING_READS_MAX = 4096
 
-/** A new leader may not know what is chosen before all that it took over is (read barrier of docs/protocol.md#reads). */
+/** A new leader's commit index may be outdated until its adopted log is chosen (docs/protocol.md#reads). */
 export function hasPassedBarrier(core: Core): boolean {
   return core.leadership !== undefined && core.log.commit >= core.leadership.adopted
 }
 
-/** Takes commit now, and answers once a quorum has confirmed after that moment that nobody leads above this ballot. */
+/** Notes the commit index, and releases the read once a quorum has confirmed this ballot after that moment. */
 export function onReadIndex(core: Core, token: number): void {
   const { leadership, log } = core
-  if (leadership === undefined || !hasPassedBarrier(core)) return refuse(core, token)
+  if (leadership === undefined || !hasPassedBarrier(core)) return reject(core, token)
   if (core.voters.length === 1) {
     core.effects.push({ kind: 'readReady', token, slot: log.commit })
     return
   }
   const { reads } = leadership
-  if (reads.waiting.length + reads.probed.length >= WAITING_READS_MAX) return refuse(core, token)
+  if (reads.waiting.length + reads.probed.length >= WAITING_READS_MAX) return reject(core, token)
   reads.waiting.push({ token, slot: log.commit, arrivedAtMs: core.nowMs })
   if (reads.readId === 0) probe(core, leadership)
 }
 
-function refuse(core: Core, token: number): void {
+function reject(core: Core, token: number): void {
   core.effects.push({ kind: 'readRefused', token })
 }
 
-/** One probe for all reads that arrived before it leaves. Its id is new, so no late answer to another one counts. */
+/** Sends one probe for all waiting reads. Its id is new, so late responses to earlier probes do not count. */
 function probe(core: Core, leadership: Leadership): void {
   const { reads } = leadership
   core.readCounter++
@@ -42,7 +42,7 @@ function probe(core: Core, leadership: Leadership): void {
   core.sendToVoters({ kind: 'readProbe', ballot: leadership.ballot, readId: reads.readId }, 0)
 }
 
-/** Only who has promised this ballot and none higher confirms it. */
+/** Confirms the ballot only if it is this replica's current promise. */
 export function onReadProbe(core: Core, from: BrokerId, message: ReadProbe): void {
   if (!passesGate(core, from, message.ballot, core.log.commit)) return
   core.send(from, { kind: 'readAck', ballot: message.ballot, readId: message.readId }, 0)
@@ -62,14 +62,14 @@ export function onReadAck(core: Core, from: BrokerId, message: ReadAck): void {
   if (reads.waiting.length > 0) probe(core, leadership)
 }
 
-/** A probe without a quorum is sent anew; a read that no quorum confirms for long is refused. */
+/** Retries a probe that got no quorum, and rejects reads that have waited for `undecidedMs`. */
 export function readsTick(core: Core, leadership: Leadership): void {
   const { reads } = leadership
   if (core.nowMs < reads.retryAtMs) return
   const isOverdue = (read: { readonly arrivedAtMs: number }): boolean =>
     core.nowMs - read.arrivedAtMs >= core.tuning.undecidedMs
   for (const read of [...reads.probed, ...reads.waiting]) {
-    if (isOverdue(read)) refuse(core, read.token)
+    if (isOverdue(read)) reject(core, read.token)
   }
   reads.probed = reads.probed.filter((read) => !isOverdue(read))
   reads.waiting = reads.waiting.filter((read) => !isOverdue(read))

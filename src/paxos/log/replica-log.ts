@@ -5,40 +5,37 @@ import { chainOf } from '../entry.ts'
 import { assertOriginOrder } from '../invariants.ts'
 import { ENTRY_KIND, type Checksum, type DamagedEntry, type Entry } from '../state.ts'
 
-/** What an entry costs in memory beside its body, about. */
+/** The approximate memory cost of an entry without its body. */
 const ENTRY_OVERHEAD_BYTES = 128
 
-/** A slot in memory: its entry, or what is known of one that is damaged. */
 type LogSlot = Entry | DamagedEntry
 
-function isWhole(held: LogSlot): held is Entry {
+function isIntact(held: LogSlot): held is Entry {
   return 'body' in held
 }
 
-/** Bytes by which windows, caps and the memory tail count an entry. */
+/** The size of an entry as counted by all byte limits. */
 export function entryBytes(entry: LogSlot): number {
-  return (isWhole(entry) ? entry.body.length : 0) + ENTRY_OVERHEAD_BYTES
+  return (isIntact(entry) ? entry.body.length : 0) + ENTRY_OVERHEAD_BYTES
 }
 
 /**
- * The part of a replica's log that it holds in memory: the slots (start, through], with start <= commit <= through.
- * Everything below `start` is in the store only; of it the chain value at `start` is known, which stands for all of it
- * (docs/protocol.md#ballots: equal chains mean equal logs).
+ * The memory tail: the slots (start, lastSlot], with start <= commit <= lastSlot. Earlier slots are only in the store,
+ * and are represented by the chain value at `start`.
  *
- * A slot above commit whose stored copy a start found damaged has its place and its chain value here, but no entry: nobody
- * gets it, and commit does not pass it, before it is mended or replaced.
+ * An uncommitted slot that was found damaged at startup keeps its position and chain value, but has no entry. It cannot
+ * be sent or committed until it is repaired or replaced.
  */
 export class ReplicaLog {
-  /** Slots of which the store has no whole copy, here or below `start`. */
+  /** The slots whose stored copy is corrupt, including those below `start`. */
   readonly damage = new Damage()
   readonly #checksum: Checksum
-  /** `#entries[#head]` is the entry of slot start+1; what lies before #head was dropped and waits to be cut off. */
+  /** `#entries[#head]` is slot start+1. Elements before `#head` are dropped and wait to be removed. */
   #entries: LogSlot[] = []
   #head = 0
   #start: Slot
   #chainAtStart: number
   #commit: Slot
-  /** Known to be chosen, though a damaged slot may hold commit back. */
   #known: Slot
   #chosenBytes = 0
   #uncommittedBytes = 0
@@ -70,13 +67,13 @@ export class ReplicaLog {
     const { lastSlot } = this
     invariant(
       entry.slot === lastSlot + 1 && entry.chainBefore === this.chainAt(lastSlot),
-      'A damaged entry keeps its place in the log.',
+      'A damaged entry keeps its position in the log.',
     )
     this.#entries.push(entry)
     this.#uncommittedBytes += entryBytes(entry)
   }
 
-  /** The highest slot that is not in memory any more. */
+  /** The highest slot that is no longer in memory. */
   get start(): Slot {
     return this.#start
   }
@@ -89,10 +86,10 @@ export class ReplicaLog {
     return (this.#start + this.#entries.length - this.#head) as Slot
   }
 
-  /** Whether the last entry is a stop-sign that is not chosen yet: nothing may follow it (docs/protocol.md#reconfiguration step 2). */
+  /** Whether the last entry is an uncommitted stop-sign. No entry may follow it (docs/protocol.md#reconfiguration). */
   get endsWithStopSign(): boolean {
     const last = this.lastSlot > this.#commit ? this.#held(this.lastSlot) : undefined
-    return last !== undefined && isWhole(last) && last.kind === ENTRY_KIND.STOPSIGN
+    return last !== undefined && isIntact(last) && last.kind === ENTRY_KIND.STOPSIGN
   }
 
   get bytes(): number {
@@ -108,33 +105,33 @@ export class ReplicaLog {
     return this.#known > this.#commit ? this.#known : this.#commit
   }
 
-  /** A slot above commit is damaged: what this log holds there can neither be told nor counted (docs/protocol.md#lost-writes). */
+  /** Whether an uncommitted slot is damaged, so that this replica's votes must not count (docs/protocol.md#repair). */
   get isAbstaining(): boolean {
     return this.damage.count > 0 && this.damage.firstAbove(this.#commit) !== undefined
   }
 
-  /** The entry of a slot in (start, through] that is not damaged. */
+  /** The slot must be in (start, lastSlot] and intact. */
   at(slot: number): Entry {
     const held = this.#held(slot)
-    invariant(isWhole(held), 'A damaged entry is not read.')
+    invariant(isIntact(held), 'A damaged entry is not read.')
     return held
   }
 
-  /** The chain value at a slot in [start, through]. */
+  /** The slot must be in [start, lastSlot]. */
   chainAt(slot: number): number {
     return slot === this.#start ? this.#chainAtStart : this.#held(slot).chain
   }
 
-  /** The entries (after, to], none of them damaged. References are copied, never bodies. */
+  /** The entries (after, to], which must be intact. Bodies are not copied. */
   slice(after: number, to: number): readonly Entry[] {
     const held = this.#slots(after, to)
-    invariant(this.damage.count === 0 || held.every(isWhole), 'A damaged entry is not handed out.')
+    invariant(this.damage.count === 0 || held.every(isIntact), 'A damaged entry is not handed out.')
     return held as readonly Entry[]
   }
 
-  /** As `slice`, without the entries that are damaged. */
-  wholeSlice(after: number, to: number): readonly Entry[] {
-    return this.#slots(after, to).filter(isWhole)
+  /** Like `slice`, but skips damaged entries. */
+  intactSlice(after: number, to: number): readonly Entry[] {
+    return this.#slots(after, to).filter(isIntact)
   }
 
   #held(slot: number): LogSlot {
@@ -150,12 +147,11 @@ export class ReplicaLog {
     return this.#entries.slice(offset + after, offset + to)
   }
 
-  /** Whether `entry` continues the chain of `before`, a slot in [start, through]. */
+  /** Whether `entry` continues the chain at `before`, a slot in [start, lastSlot]. */
   linksAt(before: number, entry: Entry): boolean {
     return entry.slot === before + 1 && chainOf(this.chainAt(before), entry, this.#checksum) === entry.chain
   }
 
-  /** Appends the next entry, which must link. The entry isn't chosen yet. */
   append(entry: Entry): void {
     const lastSlot = this.lastSlot
     invariant(this.linksAt(lastSlot, entry), 'An appended entry links to the one before it.')
@@ -169,35 +165,34 @@ export class ReplicaLog {
     invariant(to >= this.#commit, 'A truncation keeps every chosen entry.')
     for (let lastSlot = this.lastSlot; lastSlot > to; lastSlot--) {
       const dropped = this.#entries.pop()
-      invariant(dropped !== undefined, 'What is truncated is in the memory tail.')
+      invariant(dropped !== undefined, 'Truncated entries are in the memory tail.')
       this.#uncommittedBytes -= entryBytes(dropped)
     }
     if (this.damage.count > 0) this.damage.dropAbove(to)
-    // What comes in the place of a slot that was known to be chosen has to be known anew.
+    // The entries that replace these are not known to be chosen.
     if (this.#known > to) this.#known = to as Slot
   }
 
-  /** Everything up to `to`, a slot of this log, is chosen, whether commit can follow or not. */
+  /** Records that the log is chosen up to `to`, even if damage holds back the commit index. */
   noteKnown(to: number): void {
-    invariant(to <= this.lastSlot, 'What is known to be chosen is in the log.')
+    invariant(to <= this.lastSlot, 'A slot that is known to be chosen is in the log.')
     if (to > this.#known) this.#known = to as Slot
   }
 
-  /** Takes a copy of a damaged entry in its place. */
   repair(entry: Entry): void {
     const damaged = this.damage.at(entry.slot)
     invariant(
       damaged !== undefined && isCopyOf(damaged, entry, this.#checksum),
-      'Only a copy of a damaged entry mends it.',
+      'Only an exact copy repairs a damaged entry.',
     )
     this.damage.remove(entry.slot)
     if (entry.slot <= this.#start) return
-    invariant(entry.slot > this.#commit, 'A chosen entry in memory is whole.')
+    invariant(entry.slot > this.#commit, 'A chosen entry in memory is intact.')
     this.#entries[this.#head + entry.slot - this.#start - 1] = entry
     this.#uncommittedBytes += entry.body.length
   }
 
-  /** Marks everything up to `to` as chosen and returns what is newly so, in order. */
+  /** Advances the commit index and returns the newly committed entries. */
   commitTo(to: Slot): readonly Entry[] {
     invariant(to >= this.#commit && to <= this.lastSlot, 'Commit moves forward, inside the log.')
     const chosen = this.slice(this.#commit, to)
@@ -209,12 +204,11 @@ export class ReplicaLog {
     return chosen
   }
 
-  /** The log goes on from a checkpoint: everything up to `last` is chosen and not held. */
+  /** Restarts the log from a checkpoint that covers all slots up to `last`. */
   beginAfter(last: Slot, chain: number, keepsTail: boolean): void {
     const kept = keepsTail ? this.#slots(last, this.lastSlot) : []
     this.damage.dropBelow(last + 1)
     if (!keepsTail) this.damage.dropAbove(last)
-    // What is known to be chosen of a tail that stays is known still.
     this.#known = keepsTail ? this.known : last
     this.#entries = [...kept]
     this.#head = 0
@@ -226,7 +220,7 @@ export class ReplicaLog {
     for (const entry of kept) this.#uncommittedBytes += entryBytes(entry)
   }
 
-  /** Forgets chosen entries from the bottom: those up to `upTo`, and more until `bytesMax` holds the rest of them. */
+  /** Drops chosen entries from memory: those up to `upTo`, and more until the rest fits in `bytesMax`. */
   dropChosen(upTo: number, bytesMax: number): void {
     const last = Math.min(upTo, this.#commit)
     while (this.#start < this.#commit && (this.#start < last || this.#chosenBytes > bytesMax)) {
@@ -239,7 +233,7 @@ export class ReplicaLog {
     this.#cutOffDropped()
   }
 
-  /** Dropped entries keep their places until half the array is such, so that dropping stays cheap per entry. */
+  /** Compacts the array only when half of it is dropped, which keeps the cost per entry constant. */
   #cutOffDropped(): void {
     if (this.#head === 0) return
     if (this.#head === this.#entries.length) this.#entries = []

@@ -9,14 +9,14 @@ import { entryBytes } from './replica-log.ts'
 import { reconsider, stepDown } from '../election/role.ts'
 import type { Leadership, Peer } from '../volatile.ts'
 
-/** One Accept carries so much, or one larger entry. */
+/** An Accept exceeds this only if it carries a single entry. */
 const ACCEPT_BYTES_MAX = 1024 * 1024
 
-/** Commit is what a quorum of voters holds durably at this ballot (docs/protocol.md#accept). */
+/** Commits the highest slot that a quorum has durably accepted at this ballot (docs/protocol.md#accept). */
 export function countAccepted(core: Core, leadership: Leadership): void {
   const { log } = core
   let quorumSlot = 0
-  // At most seven voters: the highest slot that enough of them reached, without sorting or allocating.
+  // With at most seven voters, a nested loop avoids sorting and allocating.
   for (let candidate = -1; candidate < leadership.peers.length; candidate++) {
     const slot = candidate < 0 ? leadership.ownAccepted : (leadership.peers[candidate]?.accepted ?? 0)
     if (slot <= quorumSlot) continue
@@ -33,7 +33,7 @@ export function countAccepted(core: Core, leadership: Leadership): void {
   if (leadership.learnAtMs === NEVER && leadership.peers.length + core.learners.length > 0)
     leadership.learnAtMs = nowMs + tuning.learnDelayMs
   if (log.lastSlot === log.commit) leadership.idleAtMs = nowMs + tuning.idleLearnMs
-  dropWhatNobodyNeeds(core, leadership)
+  shrinkTail(core, leadership)
   for (const peer of leadership.peers) {
     if (peer.state === 'synced' && log.commit - peer.accepted > tuning.maxLagSlots)
       requirePull(core, leadership, peer)
@@ -41,11 +41,11 @@ export function countAccepted(core: Core, leadership: Leadership): void {
 }
 
 /**
- * Chosen entries stay in memory for synced followers that lack them, and for those that are about to be synced. For the latter it
- * may be a whole window: until a promise has come and the AcceptSync after it is answered, a busy group chooses more than the
- * usual tail holds, and a follower that lacks what was dropped meanwhile would pull again, and again be late.
+ * Keeps the chosen entries that live followers still need. For a follower that is rejoining, keeps up to a whole
+ * window. A busy group can outrun the usual tail during Prepare and AcceptSync, and the follower would then have to
+ * pull again and again.
  */
-function dropWhatNobodyNeeds(core: Core, leadership: Leadership): void {
+function shrinkTail(core: Core, leadership: Leadership): void {
   const { tailBytesMax, windowBytesMax } = core.tuning
   let needed = core.log.commit - TAIL_SLOTS
   let bytesMax = tailBytesMax
@@ -59,7 +59,7 @@ function dropWhatNobodyNeeds(core: Core, leadership: Leadership): void {
   core.log.dropChosen(needed, bytesMax)
 }
 
-/** Sends a synced follower what it lacks, as far as its window has room; the rest waits and goes as one. */
+/** Sends Accepts to a synced follower until its window is full. The remaining entries are batched later. */
 export function pump(core: Core, leadership: Leadership, peer: Peer): void {
   const { log, tuning } = core
   while (
@@ -80,12 +80,12 @@ export function pump(core: Core, leadership: Leadership, peer: Peer): void {
     peer.next = (previous + batch.entries.length) as Slot
     peer.inflight.push({ end: peer.next, bytes: batch.bytes })
     peer.inflightBytes += batch.bytes
-    peer.toldCommit = log.commit
+    peer.sentCommit = log.commit
     armRetransmit(core, leadership)
   }
 }
 
-/** The entries after a slot, as many as one message takes. Followers that are equally far get the same array. */
+/** The entries for one Accept. Followers at the same position share the array. */
 function nextBatch(core: Core, leadership: Leadership, after: number): NonNullable<Leadership['lastBatch']> {
   const { log } = core
   const last = leadership.lastBatch
@@ -102,7 +102,7 @@ function nextBatch(core: Core, leadership: Leadership, after: number): NonNullab
   return leadership.lastBatch
 }
 
-/** Starts again after what the follower is known to hold. */
+/** Resumes sending after the last slot that the follower acknowledged. */
 export function rewind(peer: Peer): void {
   peer.next = peer.accepted
   peer.inflight.length = 0
@@ -110,7 +110,7 @@ export function rewind(peer: Peer): void {
   peer.isRewound = true
 }
 
-/** A promiser tells where it stands: brings it to this ballot's log (late and non-voting promises come here too). */
+/** Synchronizes the sender of a promise, including late and non-voting ones. */
 export function onPromiseToLeader(
   core: Core,
   leadership: Leadership,
@@ -129,8 +129,8 @@ export function onPromiseToLeader(
 }
 
 /**
- * The last slot at which a promiser's log certainly agrees with this ballot's (docs/protocol.md#accept). Never below its commit:
- * what it knows to be chosen is in every later ballot's log.
+ * The last slot at which the voter's log certainly matches the leader's (docs/protocol.md#accept). That is at least its
+ * commit index, because chosen entries are in the log of every later ballot.
  */
 function syncBase(leadership: Leadership, promise: Promised): Slot {
   if (promise.nonVoting) return promise.commit
@@ -139,7 +139,7 @@ function syncBase(leadership: Leadership, promise: Promised): Slot {
   return Math.max(promise.commit, Math.min(promise.lastSlot, leadership.bestLastSlot)) as Slot
 }
 
-/** AcceptSync from the peer's base, or the order to pull when that is too far back. */
+/** Sends AcceptSync from the peer's base, or SyncRequired if that is too far back. */
 function sendSync(core: Core, leadership: Leadership, peer: Peer): void {
   const { log } = core
   const { base } = peer
@@ -148,14 +148,14 @@ function sendSync(core: Core, leadership: Leadership, peer: Peer): void {
   peer.activeAtMs = core.nowMs
   armRetransmit(core, leadership)
   if (base > log.lastSlot) {
-    // It knows more to be chosen than this log holds: this ballot is dead and will be told so.
+    // The peer knows chosen entries beyond this log, so this ballot is superseded. A Nack will follow.
     peer.state = 'preparing'
   } else if (base < log.start || log.commit - base > core.tuning.maxLagSlots) {
     requirePull(core, leadership, peer)
   } else {
     peer.state = 'syncing'
     peer.next = log.lastSlot
-    peer.toldCommit = log.commit
+    peer.sentCommit = log.commit
     const entries = core.rules.adoptionEntries(log.slice(base, log.lastSlot))
     const chainAtBase = log.chainAt(base)
     core.send(
@@ -166,7 +166,7 @@ function sendSync(core: Core, leadership: Leadership, peer: Peer): void {
   }
 }
 
-/** Beyond MaxLag, or below what is in memory: the leader stops pushing, the follower pulls (docs/protocol.md#synchronize). */
+/** Stops pushing to a follower that is beyond MaxLag or below the memory tail (docs/protocol.md#synchronize). */
 function requirePull(core: Core, leadership: Leadership, peer: Peer): void {
   peer.state = 'pulling'
   peer.hasCaughtUp = false
@@ -177,63 +177,54 @@ function requirePull(core: Core, leadership: Leadership, peer: Peer): void {
   core.send(peer.broker, { kind: 'syncRequired', ballot: leadership.ballot, commit: core.log.commit }, 0)
 }
 
-/** Asks a voter for its promise again, at the ballot this replica leads with. */
+/** Repeats phase 1 with one voter, at the current ballot. */
 function prepareAgain(core: Core, leadership: Leadership, peer: Peer): void {
-  const { log } = core
+  const { lastSlot, commit } = core.log
+  const { ballot } = leadership
   peer.state = 'preparing'
   peer.activeAtMs = core.nowMs
   armRetransmit(core, leadership)
-  core.send(
-    peer.broker,
-    {
-      kind: 'prepare',
-      ballot: leadership.ballot,
-      accepted: core.acceptedBallot,
-      lastSlot: log.lastSlot,
-      commit: log.commit,
-    },
-    0,
-  )
+  core.send(peer.broker, { kind: 'prepare', ballot, accepted: core.acceptedBallot, lastSlot, commit }, 0)
 }
 
-/** "I hold a promise for your ballot but not your log", or: my catch-up has come near enough. */
+/** The sender does not hold this ballot's log yet, or has finished pulling. */
 export function onPrepareRequest(core: Core, from: BrokerId, ballot: Leadership['ballot']): void {
   const { leadership } = core
   if (leadership === undefined || !sameBallot(ballot, leadership.ballot)) return
   const peer = findPeer(leadership, from)
   if (peer === undefined) return
   peer.hasCaughtUp = true
-  // One Prepare answers all requests that a burst of Accepts provoked; a lost one is sent again by the retransmission.
+  // A burst of Accepts causes many requests, and one Prepare answers them all. A lost Prepare is retransmitted.
   if (peer.state === 'preparing' && core.nowMs - peer.activeAtMs < core.tuning.retransmitMs / 2) return
   prepareAgain(core, leadership, peer)
 }
 
-/** A voter came back, or is another process now: it gets one message by which it finds out what it missed. */
-export function greet(core: Core, leadership: Leadership, broker: BrokerId): void {
+/** Contacts a voter that has reconnected or restarted, so that it finds out what it missed. */
+export function contactPeer(core: Core, leadership: Leadership, broker: BrokerId): void {
   const peer = findPeer(leadership, broker)
   if (peer === undefined) return
-  if (peer.state === 'synced') tellCommit(core, leadership, peer)
+  if (peer.state === 'synced') sendLearn(core, leadership, peer)
   if (peer.state !== 'synced' || peer.accepted < core.log.lastSlot) sendAgain(core, leadership, peer)
 }
 
-export function tellCommit(core: Core, leadership: Leadership, peer: Peer): void {
-  peer.toldCommit = core.log.commit
+export function sendLearn(core: Core, leadership: Leadership, peer: Peer): void {
+  peer.sentCommit = core.log.commit
   core.send(peer.broker, { kind: 'learn', ballot: leadership.ballot, commit: core.log.commit }, 0)
 }
 
-/** Learners are told how far they can pull, and nothing else. */
-export function tellLearners(core: Core, leadership: Leadership): void {
+/** Learners receive only the commit index, and pull the entries themselves. */
+export function notifyLearners(core: Core, leadership: Leadership): void {
   const { commit } = core.log
   for (const { replica } of core.learners)
     if (core.isLearnerAlive(replica))
       core.send(replica.broker, { kind: 'learn', ballot: leadership.ballot, commit }, 0)
 }
 
-/** Accepts carried commit to everybody, so no Learn has to. */
-export function noteTold(core: Core, leadership: Leadership): void {
+/** Cancels the pending Learn if Accepts have carried the commit index to every replica. */
+export function cancelRedundantLearn(core: Core, leadership: Leadership): void {
   if (core.learners.length > 0) return
   for (const peer of leadership.peers) {
-    if (peer.state === 'synced' && peer.toldCommit < core.log.commit) return
+    if (peer.state === 'synced' && peer.sentCommit < core.log.commit) return
   }
   leadership.learnAtMs = NEVER
 }
@@ -242,7 +233,7 @@ function armRetransmit(core: Core, leadership: Leadership): void {
   if (leadership.retransmitAtMs === NEVER) leadership.retransmitAtMs = core.nowMs + core.tuning.retransmitMs
 }
 
-/** The last voter may catch up after the group went idle: it is told commit once more then. */
+/** Schedules another final Learn for a voter that catches up after the group went idle. */
 export function noteCaughtUp(core: Core, leadership: Leadership, peer: Peer): void {
   const { log } = core
   if (log.lastSlot === log.commit && peer.accepted === log.lastSlot && leadership.idleAtMs === NEVER) {
@@ -250,7 +241,6 @@ export function noteCaughtUp(core: Core, leadership: Leadership, peer: Peer): vo
   }
 }
 
-/** Everything of a leader that is due. */
 export function leaderTick(core: Core, leadership: Leadership): void {
   const { nowMs, log, tuning } = core
   if (nowMs >= leadership.quorumLossAtMs) return resign(core)
@@ -261,9 +251,9 @@ export function leaderTick(core: Core, leadership: Leadership): void {
   if (nowMs >= leadership.learnAtMs) {
     leadership.learnAtMs = NEVER
     for (const peer of leadership.peers) {
-      if (peer.state === 'synced' && peer.toldCommit < log.commit) tellCommit(core, leadership, peer)
+      if (peer.state === 'synced' && peer.sentCommit < log.commit) sendLearn(core, leadership, peer)
     }
-    tellLearners(core, leadership)
+    notifyLearners(core, leadership)
   }
   if (nowMs >= leadership.idleAtMs) goIdle(core, leadership)
   if (nowMs >= leadership.retransmitAtMs) {
@@ -274,7 +264,7 @@ export function leaderTick(core: Core, leadership: Leadership): void {
       armRetransmit(core, leadership)
     }
     const isIdle = log.lastSlot === log.commit && leadership.idleAtMs === NEVER
-    if (isIdle && leadership.retransmitAtMs === NEVER) rest(core, leadership)
+    if (isIdle && leadership.retransmitAtMs === NEVER) releaseTail(core, leadership)
   }
 }
 
@@ -289,28 +279,28 @@ function sendAgain(core: Core, leadership: Leadership, peer: Peer): void {
   }
 }
 
-/** Nothing is open: all are told once more, and an idle group keeps nothing in memory. */
+/** Sends a final Learn, and frees the memory tail if all live voters have caught up. */
 function goIdle(core: Core, leadership: Leadership): void {
   leadership.idleAtMs = NEVER
-  tellLearners(core, leadership)
+  notifyLearners(core, leadership)
   let areCaughtUp = true
   for (const peer of leadership.peers) {
     if (!core.isAlive(peer.broker)) continue
-    if (peer.state === 'synced') tellCommit(core, leadership, peer)
+    if (peer.state === 'synced') sendLearn(core, leadership, peer)
     if (peer.state !== 'synced' || peer.accepted < core.log.lastSlot) areCaughtUp = false
   }
   if (!areCaughtUp) return
-  rest(core, leadership)
+  releaseTail(core, leadership)
 }
 
-/** An idle group keeps nothing in memory: who comes back gets what it lacks from the store. */
-function rest(core: Core, leadership: Leadership): void {
+/** A voter that returns later gets the missing entries from the store. */
+function releaseTail(core: Core, leadership: Leadership): void {
   leadership.lastBatch = undefined
   leadership.marks = leadership.marks.slice(-1)
   core.log.dropChosen(core.log.commit, 0)
 }
 
-/** Gives up leadership and says so, best effort (docs/protocol.md#leader-election). Others go first in the election that follows. */
+/** Steps down and notifies the voters. This replica delays its next pre-vote so that they go first. */
 export function resign(core: Core): void {
   const { leadership } = core
   invariant(leadership !== undefined, 'Only a leader resigns.')

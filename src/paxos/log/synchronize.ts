@@ -1,38 +1,29 @@
-import { NO_SLOT, type BrokerId, type Slot } from '../../types/ids.ts'
+import type { BrokerId, Slot } from '../../types/ids.ts'
 import { hasToPoll } from '../election/connectivity.ts'
 import { NEVER, type Core } from '../core.ts'
-import { learnChosen, learnChunk, tellStopSign } from './learner.ts'
+import { learnChosen, learnChunk, requestChosen, sendStopSign } from './learner.ts'
 import type { SyncChunk, SyncReset } from '../messages.ts'
 import { isBelowCommit, onResetBelow } from '../repair/repair.ts'
 import { preVoteDelayMs } from '../election/role.ts'
-import { gatherReset } from '../trim/trim.ts'
+import { receiveResetPart } from '../trim/trim.ts'
 
-/** What a catch-up is for. */
-export interface PullGoal {
-  /** The highest commit heard of. */
-  readonly target: number
-  /** The leader stopped pushing and waits for its end. */
-  readonly isRequired: boolean
-}
-
-/** Begins to fetch chosen entries, one request at a time (docs/protocol.md#synchronize). */
-export function pullFrom(core: Core, from: BrokerId, goal: PullGoal): void {
+/** Starts fetching chosen entries, one request at a time (docs/protocol.md#synchronize). */
+export function pullFrom(core: Core, from: BrokerId, target: number, isRequired = false): void {
   if (from === core.self) return
-  core.pull = { from, ...goal, isUnanswered: false, retryAtMs: NEVER }
+  core.pull = { from, target, isRequired, isUnanswered: false, retryAtMs: NEVER }
   deferPreVote(core)
   request(core)
 }
 
 /**
- * Somebody is ahead by `commit`, or by a configuration: it is asked for what is chosen, unless another one is being asked and
- * answers: a checkpoint of many parts would begin anew with each who speaks. Who is silent may be the only voter that this
- * replica knows, deleted long ago, and is not waited for. Returns whether it was asked now.
+ * Pulls from a replica that is ahead. Returns whether a request was sent. A responsive source is kept, because
+ * switching would restart a checkpoint transfer. A silent source is replaced: it may have been deleted long ago.
  */
 export function pullMore(core: Core, from: BrokerId, commit: number): boolean {
   const target = Math.max(commit, core.log.commit + 1)
   const { pull } = core
   if (pull === undefined) {
-    pullFrom(core, from, { target, isRequired: false })
+    pullFrom(core, from, target)
     return true
   }
   if (pull.from !== from && !pull.isUnanswered) return false
@@ -44,37 +35,21 @@ export function pullMore(core: Core, from: BrokerId, commit: number): boolean {
   return true
 }
 
-/** A replica that is busy to come near does not start a pre-vote meanwhile; one that gets no answer does. */
+/** A replica starts no pre-vote while its catch-up makes progress. */
 function deferPreVote(core: Core): void {
   if (core.preVoteAtMs !== NEVER) core.preVoteAtMs = core.nowMs + core.tuning.electionTimeoutMs
 }
 
-/** Asks for what follows the own commit; asks again when no answer comes. */
+/** Sends the next request and sets its retry timer. */
 function request(core: Core): void {
   const { pull } = core
   if (pull === undefined) return
   pull.retryAtMs = core.nowMs + core.tuning.retransmitMs
   core.lastPolled = pull.from
-  ask(core, pull.from)
+  requestChosen(core, pull.from)
 }
 
-/** What is chosen above the own commit, or the next part of the checkpoint that this one has begun to send. */
-function ask(core: Core, from: BrokerId): void {
-  const { gathering } = core
-  const isBegun = gathering?.from === from
-  core.send(
-    from,
-    {
-      kind: 'syncRequest',
-      fromSlot: (core.log.commit + 1) as Slot,
-      resetSlot: isBegun ? gathering.checkpoint.slot : NO_SLOT,
-      part: isBegun ? gathering.parts.length : 0,
-    },
-    0,
-  )
-}
-
-/** The leader stops pushing: this replica is beyond MaxLag, or below what the leader holds in memory. */
+/** The leader has stopped pushing, because this replica is beyond MaxLag or below the leader's memory tail. */
 export function onSyncRequired(core: Core, from: BrokerId, commit: number): void {
   core.noteCommit(from, commit)
   core.status = 'syncing'
@@ -82,14 +57,14 @@ export function onSyncRequired(core: Core, from: BrokerId, commit: number): void
     core.pull.target = Math.max(core.pull.target, commit)
     return
   }
-  pullFrom(core, from, { target: commit, isRequired: true })
-  finishIfThere(core)
+  pullFrom(core, from, commit, true)
+  finishIfCaughtUp(core)
 }
 
 /**
- * Another broker compared what both hold, and knows more to be chosen. Who follows a leader that is at work hears of it anyway,
- * and a leader finds out by counting: only a replica in which nothing moves goes and fetches it. Who tells need not be a voter
- * that this replica knows: those may all be gone, and their replicas deleted (core seed 378324).
+ * A consistency check found a higher commit index on another broker. Only an idle follower pulls: an active one hears
+ * from its leader anyway. The sender need not be a known voter, because those may all have been removed (core seed
+ * 378324).
  */
 export function onCommitHint(core: Core, from: BrokerId, commit: Slot): void {
   core.noteCommit(from, commit)
@@ -98,34 +73,34 @@ export function onCommitHint(core: Core, from: BrokerId, commit: Slot): void {
   pullMore(core, from, commit)
 }
 
-/** Chosen entries came, asked for or not. */
+/** Handles both requested and unsolicited chunks. */
 export function onSyncChunk(core: Core, from: BrokerId, chunk: SyncChunk): void {
   core.noteCommit(from, chunk.commit)
   const { log, configuration } = core
-  // It answers a question of this replica, and votes in a configuration that it does not know of yet.
+  // The sender is a voter of this configuration but does not know it yet.
   if (chunk.commit < configuration.fromSlot && core.voters.includes(from))
-    tellStopSign(core, from, chunk.commit)
+    sendStopSign(core, from, chunk.commit)
   if (chunk.fromSlot > log.commit + 1) {
-    if (core.pull === undefined) ask(core, from)
+    if (core.pull === undefined) requestChosen(core, from)
     return
   }
   const hasAdvanced = learnChunk(core, chunk)
-  // Who tells of a stop-sign sends one chunk at a time, and the next one only when it asks again.
+  // A replica that offers a stop-sign sends only one chunk unasked, so request the rest.
   const isMore = hasAdvanced && core.role === 'follower' && chunk.commit > log.commit
   if (isMore && pullMore(core, from, chunk.commit)) return
   const { pull } = core
   if (pull === undefined) return
-  // A leader's order lasts until it is met; who merely asks around takes the word of the one who answered.
+  // A pull that the leader required must reach its target. Any other pull settles for the sender's commit index.
   pull.target = pull.isRequired ? Math.max(pull.target, chunk.commit) : chunk.commit
-  // An answer without news means that this one knows no more: another is asked after a pause.
-  goOn(core, from, hasAdvanced)
+  // If the chunk brought nothing new, another source is tried after the timeout.
+  continuePull(core, from, hasAdvanced)
 }
 
-/** An answer came: ends the catch-up, or asks for the next part. */
-function goOn(core: Core, from: BrokerId, hasAdvanced: boolean): void {
-  // By its last request a learner says how far it is, and a new voter that it has taken up the configuration.
-  const goesOn = hasAdvanced && (core.isLearner || core.activation !== undefined)
-  if (!goesOn && finishIfThere(core)) return
+/** Finishes the pull, or sends its next request. */
+function continuePull(core: Core, from: BrokerId, hasAdvanced: boolean): void {
+  // One extra request reports a learner's position, or that a new voter has activated the configuration.
+  const mustReport = hasAdvanced && (core.isLearner || core.activation !== undefined)
+  if (!mustReport && finishIfCaughtUp(core)) return
   const { pull } = core
   if (from !== pull?.from || !hasAdvanced) return
   pull.isUnanswered = false
@@ -133,36 +108,39 @@ function goOn(core: Core, from: BrokerId, hasAdvanced: boolean): void {
   request(core)
 }
 
-/** What was asked for is trimmed there: gathers the checkpoint, part by part, and begins anew with it (docs/protocol.md#synchronize). */
+/**
+ * Receives one part of a checkpoint, because the sender has trimmed the requested entries
+ * (docs/protocol.md#synchronize).
+ */
 export function onSyncReset(core: Core, from: BrokerId, message: SyncReset): void {
   core.noteCommit(from, message.checkpoint.slot - 1)
   if (isBelowCommit(core, message)) return onResetBelow(core, from, message)
-  // Parts that nobody asked for would only fill the memory. They show that somebody is ahead, though: that one is asked. But who
-  // voted before tells of the stop-sign without being asked, each from the first part on: what is being gathered goes on.
+  // An unsolicited part is dropped: it would waste memory, or interrupt a transfer from another replica. It does show
+  // that the sender is ahead, so consider pulling from there.
   if (core.pull?.from !== from && message.checkpoint.partCount > 1) {
-    if (showsNews(core, message)) pullMore(core, from, message.checkpoint.slot - 1)
+    if (isAhead(core, message)) pullMore(core, from, message.checkpoint.slot - 1)
     return
   }
-  const hasAdvanced = gatherReset(core, from, message)
-  // What a damaged slot below the checkpoint held back goes on.
+  const hasAdvanced = receiveResetPart(core, from, message)
+  // The checkpoint may have replaced a damaged slot that held back the commit index.
   learnChosen(core, core.log.known, 'held')
-  goOn(core, from, hasAdvanced)
+  continuePull(core, from, hasAdvanced)
 }
 
 /**
- * Who voted before tells a replica that is to vote next and does not know it yet by resets alone, when all that leads there is
- * trimmed: in a later configuration, or in the one that this replica has, of which it holds less.
+ * Whether the checkpoint is ahead of this replica. If the log before a new configuration is trimmed, a former voter can
+ * announce that configuration only with an unsolicited SyncReset.
  */
-function showsNews(core: Core, { checkpoint }: SyncReset): boolean {
+function isAhead(core: Core, { checkpoint }: SyncReset): boolean {
   if (checkpoint.configuration.number > core.configuration.number) return true
   return core.role === 'follower' && checkpoint.slot - 1 > core.log.commit
 }
 
 /**
- * Ends the catch-up when all has come that was chosen when the last answer left. The leader hears of it, and brings the rest by
- * AcceptSync. No earlier: a leader holds little of what is chosen in memory, and who lacks more than that has to pull again.
+ * Ends the pull at its target and asks the leader for the rest. Ending earlier would not help: the leader keeps few
+ * chosen entries in memory, so the follower would have to pull again.
  */
-function finishIfThere(core: Core): boolean {
+function finishIfCaughtUp(core: Core): boolean {
   const { pull } = core
   if (pull === undefined || pull.target > core.log.commit) return false
   core.endPull()
@@ -174,7 +152,7 @@ function finishIfThere(core: Core): boolean {
   return true
 }
 
-/** No answer came in time: the next one who may know more is asked. */
+/** Retries a timed-out request with the next source, and polls when that is due. */
 export function pullTick(core: Core): void {
   const { pull } = core
   if (pull !== undefined && core.nowMs >= pull.retryAtMs) {
@@ -193,20 +171,17 @@ export function pullTick(core: Core): void {
   if (core.pollAtMs !== NEVER) poll(core)
 }
 
-/** A replica that no leader reaches asks live voters in turn whether more is chosen (relay under partial partition). */
+/** Asks the live voters in turn for newly chosen entries. */
 function poll(core: Core): void {
   if (core.pull !== undefined) return
   const from = nextSource(core, core.lastPolled)
   if (from === undefined) return
-  pullFrom(core, from, {
-    target: Math.max(core.log.commit + 1, core.knownCommit(from)),
-    isRequired: false,
-  })
+  pullFrom(core, from, Math.max(core.log.commit + 1, core.knownCommit(from)))
 }
 
 /**
- * The next live voter after `last` in the voters' order, one known to have more before the others. Unless it was asked in vain: its
- * replica may be gone, and then all others have their turns (core seed 250981).
+ * The next live voter after `last`. Prefers one that is known to be ahead, unless it has gone silent: its replica may
+ * have been deleted (core seed 250981).
  */
 function nextSource(core: Core, last: BrokerId | undefined): BrokerId | undefined {
   const { voters } = core

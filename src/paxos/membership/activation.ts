@@ -5,18 +5,18 @@ import { stepDown } from '../election/role.ts'
 import type { Configuration } from '../state.ts'
 
 /**
- * Takes up the configuration of a stop-sign that is known to be chosen (docs/protocol.md#reconfiguration step 3). One state record makes the
- * configuration, the cut above the stop-sign and the knowledge that it is chosen durable together; whatever is promised or
- * accepted in the new configuration is written after it.
+ * Activates the configuration of a chosen stop-sign (docs/protocol.md#reconfiguration). One state record stores the
+ * configuration, truncates the log above the stop-sign and implies that it is chosen. All votes in the new
+ * configuration are written after that record.
  */
 export function activate(core: Core, configuration: Configuration): void {
   const { log } = core
   const { fromSlot } = configuration
   invariant(
     log.commit === fromSlot,
-    'A configuration is taken up when its stop-sign is the last chosen slot.',
+    'A configuration is activated when its stop-sign is the last chosen slot.',
   )
-  tellFormerPeers(core)
+  notifyFormerPeers(core)
   enter(core, configuration)
   log.truncate(fromSlot)
   core.configurationPersist = core.persistState()
@@ -24,17 +24,16 @@ export function activate(core: Core, configuration: Configuration): void {
 }
 
 /**
- * All that was volatile belonged to the old configuration and ends. Who campaigns is decided at the end of the step. The
- * caller makes it durable.
+ * Switches to a configuration in memory. The caller persists it, and `beginConfiguration` starts the election.
  *
- * Everybody who takes a configuration up holds the same log up to the stop-sign, so promise and accepted ballot become the
- * lowest of the new configuration: no accepted ballot of an older one weighs more than another any more (step 4).
+ * All replicas hold the same log up to the stop-sign, so their old ballots must no longer rank them. The promise and
+ * the accepted ballot both become the lowest ballot of the new configuration.
  */
 export function enter(core: Core, configuration: Configuration): void {
   const { number, fromSlot } = configuration
   invariant(number > core.configuration.number, 'A configuration follows one with a lower number.')
-  invariant(core.log.commit >= fromSlot, 'Who is in a configuration knows its stop-sign to be chosen.')
-  invariant(core.promised.config < number, 'Nothing is promised in a configuration before it is taken up.')
+  invariant(core.log.commit >= fromSlot, 'A replica in a configuration knows that its stop-sign is chosen.')
+  invariant(core.promised.config < number, 'Nothing is promised in a configuration before it is activated.')
   core.activation = {
     formerVoters: core.voters,
     formerLeader: core.role === 'leader' ? core.self : core.leader,
@@ -47,8 +46,8 @@ export function enter(core: Core, configuration: Configuration): void {
   core.effects.push({ kind: 'configured', configuration })
 }
 
-/** A leader that ends with its configuration says that the stop-sign is chosen; who misses it asks or is told later. */
-function tellFormerPeers({ leadership, log, self, effects }: Core): void {
+/** The outgoing leader announces that the stop-sign is chosen. Followers that miss this catch up later. */
+function notifyFormerPeers({ leadership, log, self, effects }: Core): void {
   if (leadership === undefined) return
   for (const peer of leadership.peers) {
     if (peer.broker === self || peer.state !== 'synced') continue
@@ -65,6 +64,6 @@ function forgetVolatile(core: Core): void {
   core.preVoteAtMs = NEVER
   core.pollAtMs = NEVER
   core.status = 'ok'
-  // What is missing above the stop-sign is missing still, but no leader waits for it.
+  // Keep pulling, although no leader waits for the result now.
   if (core.pull !== undefined) core.pull = { ...core.pull, isRequired: false }
 }

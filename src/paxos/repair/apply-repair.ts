@@ -4,8 +4,8 @@ import type { Entry } from '../state.ts'
 import type { Slot } from '../../types/ids.ts'
 
 /**
- * Whole copies of entries that are damaged here take their place, each written by itself (docs/protocol.md#lost-writes). Whoever sent them,
- * and for whatever reason: what an entry is, its chain value says. Returns whether any did.
+ * Repairs the damaged slots that `entries` has copies of, and returns whether there were any. The chain value proves
+ * that a copy is right, so the entries may come from any message (docs/protocol.md#repair).
  */
 export function repairFrom(core: Core, entries: readonly Entry[]): boolean {
   const { log } = core
@@ -21,7 +21,7 @@ export function repairFrom(core: Core, entries: readonly Entry[]): boolean {
   return hasRepaired
 }
 
-/** Until it is durable the store goes on meeting the damage. */
+/** Tracks the write, because the store keeps reporting the damage until it is durable. */
 export function writeRepair(core: Core, entry: Entry): void {
   const persistId = core.persist([{ kind: 'repair', entry }])
   core.repairs = core.repairs.filter((repair) => repair.persistId > core.durablePersist)

@@ -5,8 +5,8 @@ import { chainOf } from '../entry.ts'
 import type { Checksum, DamagedEntry, Entry } from '../state.ts'
 
 /**
- * Damaged slots at or below commit that a replica keeps in mind; more are met again by the next read or pass of the scrub.
- * Those above commit are never forgotten: what a replica may say of its log depends on them.
+ * How many damaged committed slots a replica tracks. A later read or scrub finds the others again. Damaged uncommitted
+ * slots are always tracked, because voting depends on them.
  */
 export const DAMAGED_CHOSEN_MAX = 4_096
 
@@ -23,42 +23,39 @@ export class Damage {
   }
 
   at(slot: number): DamagedEntry | undefined {
-    const entry = this.#entries[this.#placeAfter(slot - 1)]
+    const entry = this.#entries[this.#indexAfter(slot - 1)]
     return entry?.slot === slot ? entry : undefined
   }
 
   firstAbove(slot: number): DamagedEntry | undefined {
-    return this.#entries[this.#placeAfter(slot)]
+    return this.#entries[this.#indexAfter(slot)]
   }
 
-  /** The lowest ones, at most `countMax`. */
   lowest(countMax: number): readonly DamagedEntry[] {
     return this.#entries.slice(0, countMax)
   }
 
   add(entry: DamagedEntry): void {
     invariant(this.at(entry.slot) === undefined, 'A slot is marked as damaged once.')
-    this.#entries.splice(this.#placeAfter(entry.slot), 0, entry)
+    this.#entries.splice(this.#indexAfter(entry.slot), 0, entry)
   }
 
   remove(slot: Slot): void {
-    const place = this.#placeAfter(slot - 1)
-    invariant(this.#entries[place]?.slot === slot, 'A slot that is mended was damaged.')
-    this.#entries.splice(place, 1)
+    const index = this.#indexAfter(slot - 1)
+    invariant(this.#entries[index]?.slot === slot, 'Only a damaged slot is repaired.')
+    this.#entries.splice(index, 1)
   }
 
-  /** The slots above `to` are not in the log any more. */
   dropAbove(to: number): void {
-    this.#entries.length = this.#placeAfter(to)
+    this.#entries.length = this.#indexAfter(to)
   }
 
-  /** The slots below `slot` are trimmed. */
   dropBelow(slot: number): void {
-    this.#entries.splice(0, this.#placeAfter(slot - 1))
+    this.#entries.splice(0, this.#indexAfter(slot - 1))
   }
 
-  /** The place of the first entry whose slot is higher. */
-  #placeAfter(slot: number): number {
+  /** The index of the first entry with a higher slot. */
+  #indexAfter(slot: number): number {
     let low = 0
     let high = this.#entries.length
     while (low < high) {
@@ -70,10 +67,7 @@ export class Damage {
   }
 }
 
-/**
- * Whether `entry` is what stood there before the damage, chosen or not: the same place, origin and chain value, and the
- * chain value follows from what it holds (docs/protocol.md#lost-writes).
- */
+/** Whether `entry` is the original of the damaged entry. Recomputes its checksum and its chain value. */
 export function isCopyOf(damaged: DamagedEntry, entry: Entry, checksum: Checksum): boolean {
   return (
     entry.slot === damaged.slot &&

@@ -1,33 +1,33 @@
-import { NO_SLOT, type BrokerId } from '../../types/ids.ts'
+import type { BrokerId } from '../../types/ids.ts'
 import { sameBallot } from '../ballot.ts'
 import { NEVER, type Core } from '../core.ts'
 import { DAMAGED_CHOSEN_MAX } from './damage.ts'
-import { learnChosen } from '../log/learner.ts'
+import { learnChosen, requestChosen } from '../log/learner.ts'
 import { isBeingRepaired, repairFrom, writeRepair } from './apply-repair.ts'
 import type { RepairRequest, RepairResponse, RepairTrimmed, SyncReset } from '../messages.ts'
 import { resign } from '../log/replication.ts'
 import { reconsider } from '../election/role.ts'
 import type { DamagedEntry, ReplicaStatus } from '../state.ts'
-import { beginAt, gatherBelow } from '../trim/trim.ts'
+import { beginAt, receiveRepairPart } from '../trim/trim.ts'
 
-/** Entries asked for at once. */
+/** How many entries are requested at a time. */
 const REPAIRS_MAX = 16
 
-/** What is wrong with its log comes before how far behind it is. */
+/** Damage takes precedence over lag. */
 export function statusOf(core: Core): ReplicaStatus {
   const { log, status } = core
   if (log.damage.count === 0) return status
   return log.isAbstaining ? 'abstaining' : 'repairing'
 }
 
-/** The store met damage. What this replica still has in memory is written again; for the rest others are asked. */
+/** Rewrites the damaged entries that are still in memory, and requests the others from peers. */
 export function onDamaged(core: Core, entries: readonly DamagedEntry[], isStateLost: boolean): void {
   const { log } = core
-  // Nothing of it is forgotten while this replica runs: only the journal lacks it.
+  // The state record is still in memory.
   if (isStateLost) core.persistState()
   for (const entry of entries) markDamaged(core, entry)
   if (log.damage.count === 0 || core.repairAtMs !== NEVER) return
-  ask(core)
+  requestRepairs(core)
 }
 
 function markDamaged(core: Core, entry: DamagedEntry): void {
@@ -35,30 +35,30 @@ function markDamaged(core: Core, entry: DamagedEntry): void {
   const isHeld = entry.slot >= core.logStart.slot && entry.slot <= log.lastSlot
   if (!isHeld || log.damage.at(entry.slot) !== undefined || isBeingRepaired(core, entry.slot)) return
   if (entry.slot <= log.start) {
-    // The store met what stood there before: nobody else has that any more.
+    // The damaged entry is being overwritten, and no other replica may have it.
     if (core.isBeingWritten(entry.slot)) return
     if (log.damage.count < DAMAGED_CHOSEN_MAX) log.damage.add(entry)
     return
   }
-  const whole = log.at(entry.slot)
-  // Another value stands there by now: what the store met is on its way to be replaced.
-  if (whole.chain === entry.chain) writeRepair(core, whole)
+  const intact = log.at(entry.slot)
+  // If the chain differs, the damaged entry is already being replaced.
+  if (intact.chain === entry.chain) writeRepair(core, intact)
 }
 
-/** Asks the next one for the lowest damaged entries; again when no answer came in time. */
+/** Requests the lowest damaged entries from the next source, after startup or a timeout. */
 export function repairTick(core: Core): void {
   if (core.nowMs < core.repairAtMs) return
   core.repairAtMs = NEVER
   if (core.log.damage.count === 0) return reconsider(core)
-  // Who was asked did not help in time: others, whose logs are whole, lead better than this replica.
+  // The repair is slow, so let a replica with an intact log lead.
   if (core.role === 'leader' && core.voters.length > 1) resign(core)
   core.repairSource = nextSource(core)
-  ask(core)
+  requestRepairs(core)
 }
 
 /**
- * Brokers without a vote are asked as well: the only copy may be with one that voted before. Also those that seem dead, because
- * this replica is not told how their links change.
+ * Includes non-voters, because a former voter may hold the only copy. They are asked even if they seem dead, because
+ * this replica gets no updates about their links.
  */
 function nextSource(core: Core): BrokerId | undefined {
   const { voters, self, links } = core
@@ -69,7 +69,7 @@ function nextSource(core: Core): BrokerId | undefined {
   return source
 }
 
-/** The voters in turn, and after each round of them one of the others. */
+/** Cycles through the voters, with one of the other brokers after each round. */
 function sourceAt(
   turn: number,
   voters: readonly BrokerId[],
@@ -77,24 +77,21 @@ function sourceAt(
 ): BrokerId | undefined {
   const roundLength = voters.length + Math.min(1, others.length)
   if (roundLength === 0) return undefined
-  const place = turn % roundLength
-  return place < voters.length ? voters[place] : others[Math.floor(turn / roundLength) % others.length]
+  const index = turn % roundLength
+  return index < voters.length ? voters[index] : others[Math.floor(turn / roundLength) % others.length]
 }
 
-function ask(core: Core): void {
+function requestRepairs(core: Core): void {
   core.repairAtMs = core.nowMs + core.tuning.retransmitMs
   core.repairSource ??= nextSource(core)
   if (core.repairSource === undefined) return
   for (const { slot, origin, chain } of core.log.damage.lowest(REPAIRS_MAX)) {
-    core.repairThrough = slot
+    core.lastRepairSlot = slot
     core.send(core.repairSource, { kind: 'repairRequest', slot, origin, chain }, 0)
   }
 }
 
-/**
- * Any replica answers that holds the very entry, whether it is chosen or not: when only the one who asks knew it chosen,
- * nobody may serve it as such (docs/protocol.md#lost-writes).
- */
+/** Serves the entry even if it is uncommitted here. Perhaps only the requester knows that it is chosen. */
 export function onRepairRequest(core: Core, from: BrokerId, request: RepairRequest): void {
   const { log } = core
   const { slot, origin, chain } = request
@@ -111,37 +108,33 @@ export function onRepairRequest(core: Core, from: BrokerId, request: RepairReque
 }
 
 export function onRepairResponse(core: Core, { entry }: RepairResponse): void {
-  if (repairFrom(core, [entry])) goOn(core)
+  if (repairFrom(core, [entry])) continueRepair(core)
 }
 
 /**
- * Nobody has the entry any more: the mark that trimmed it did so here as well, and a crash took that back (the state machine
- * was ahead of the state record). As far as the other one's log reaches back this one is trimmed again, to a checkpoint of
- * its own; without one, because the crash took that as well, the other one is asked for its own.
+ * The peer has trimmed the damaged entry. This replica applied the same TRIM entry, but a crash lost the resulting
+ * state record. So trim again, no further than the peer did. If the crash also lost the checkpoint, request the peer's.
  */
 export function onRepairTrimmed(core: Core, from: BrokerId, { logStart }: RepairTrimmed): void {
   const { log, checkpoints } = core
-  // What is above commit is pulled, and a checkpoint with it if need be (after a start some are above what is known chosen).
+  // Checkpoints above the commit index, which a restart can leave, are not usable here. Pulling covers those slots.
   if (log.damage.count === 0) return
   const base = checkpoints.findLast(({ slot }) => slot <= logStart && slot - 1 <= log.commit)
   if (base === undefined) return askForCheckpoint(core, from, logStart)
   beginAt(core, base)
   core.persistState()
-  goOn(core)
+  continueRepair(core)
 }
 
-/** Of the checkpoint where the other one's log begins, the part that comes next. While a catch-up is under way that one comes first. */
+/** Requests the next part of the checkpoint at the peer's log start. A running pull takes precedence. */
 function askForCheckpoint(core: Core, from: BrokerId, logStart: number): void {
-  const { log, gathering, pull } = core
+  const { log, pull } = core
   const { first } = log.damage
   if (pull !== undefined || first === undefined || first.slot >= logStart || logStart - 1 > log.commit) return
-  const isBegun = gathering?.from === from
-  const resetSlot = isBegun ? gathering.checkpoint.slot : NO_SLOT
-  const part = isBegun ? gathering.parts.length : 0
-  core.send(from, { kind: 'syncRequest', fromSlot: first.slot, resetSlot, part }, 0)
+  requestChosen(core, from, first.slot)
 }
 
-/** Whether a checkpoint replaces what is damaged here, and says nothing new otherwise. */
+/** Whether the checkpoint covers damaged entries, but nothing above the commit index. */
 export function isBelowCommit(core: Core, { checkpoint }: SyncReset): boolean {
   const { log, pull } = core
   const { first } = log.damage
@@ -154,22 +147,22 @@ export function isBelowCommit(core: Core, { checkpoint }: SyncReset): boolean {
 }
 
 export function onResetBelow(core: Core, from: BrokerId, message: SyncReset): void {
-  const verdict = gatherBelow(core, from, message)
-  if (verdict === 'whole') goOn(core)
-  // What was refused is asked for again when the time for an answer is over.
+  const verdict = receiveRepairPart(core, from, message)
+  if (verdict === 'complete') continueRepair(core)
+  // A rejected part is requested again after the timeout.
   if (verdict === 'taken') askForCheckpoint(core, from, message.checkpoint.slot)
 }
 
-/** Damage is mended, or trimmed away. */
-function goOn(core: Core): void {
+/** Continues after damage was repaired or trimmed away. */
+function continueRepair(core: Core): void {
   const { log } = core
-  // What damage held back goes on.
+  // Commit the entries that the damage held back.
   learnChosen(core, log.known, 'held')
   const next = log.damage.first
   if (next === undefined) {
     core.repairAtMs = NEVER
     reconsider(core)
-  } else if (next.slot > core.repairThrough) {
-    ask(core)
+  } else if (next.slot > core.lastRepairSlot) {
+    requestRepairs(core)
   }
 }

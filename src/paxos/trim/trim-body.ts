@@ -1,10 +1,10 @@
 import { invariant } from '../../types/invariant.ts'
 
-/** What a TRIM entry says. */
+/** The body of a TRIM entry. */
 export interface Trim {
-  /** The log may begin right after the mark at this slot; 0: the entry only marks. */
+  /** The slot of an earlier mark after which the log may start. With 0, this entry only creates a checkpoint. */
   readonly upTo: number
-  /** For the state machine: records below this offset are not shown any more; 0: as before. */
+  /** The state machine hides records below this offset. 0 changes nothing. */
   readonly beforeOffset: number
 }
 
@@ -21,7 +21,7 @@ export function encodeTrim({ upTo, beforeOffset }: Trim): Uint8Array {
   return body
 }
 
-/** Undefined, on every replica alike, when the body is not of this form. */
+/** Undefined if the body is malformed. */
 export function decodeTrim(body: Uint8Array): Trim | undefined {
   if (body.length !== BODY_BYTES || body[0] !== VERSION) return undefined
   const view = new DataView(body.buffer, body.byteOffset, body.byteLength)
@@ -31,7 +31,7 @@ export function decodeTrim(body: Uint8Array): Trim | undefined {
 }
 
 function writeNumber(view: DataView, at: number, value: number): void {
-  invariant(Number.isSafeInteger(value) && value >= 0, 'A number in a TRIM entry is a whole one from 0.')
+  invariant(Number.isSafeInteger(value) && value >= 0, 'A number in a TRIM entry is a non-negative integer.')
   view.setUint32(at, Math.floor(value / 2 ** 32))
   view.setUint32(at + 4, value >>> 0)
 }

@@ -7,21 +7,21 @@ import type { SyncReset } from '../messages.ts'
 import { reconsider, stepDown } from '../election/role.ts'
 import { ENTRY_KIND, VOTERS_MAX, type Checkpoint, type Entry } from '../state.ts'
 import { decodeTrim } from './trim-body.ts'
-import type { Gathering, OpenMark } from '../volatile.ts'
+import type { IncomingCheckpoint, OpenMark } from '../volatile.ts'
 
 /** Checkpoints above the log's start (docs/protocol.md#trimming). */
 export const CHECKPOINTS_MAX = 3
-/** Where no record was stored since the checkpoint before, one is worth its rows only so much further on in the log. */
+/** Without new records, the log must grow by this much to justify another checkpoint. */
 const IDLE_BYTES_MIN = 1024 * 1024
-/** Parts of one checkpoint's rows, 192 MiB in all: more than any table that a topic may have. A machine with more keeps its log. */
+/** 192 MiB of rows, more than any topic can have. A larger state machine gets no checkpoint and keeps its log. */
 export const CHECKPOINT_PARTS_MAX = 768
-/** Marks whose checkpoint the host has not told yet: a large table takes many turns. Of more the oldest are forgotten. */
+/** How many marks can wait for their checkpoints, which take time to build. Beyond this, the oldest are dropped. */
 export const OPEN_MARKS_MAX = 64
 
 /**
- * Remembers the marks among entries that go to the state machine, before a stop-sign behind them is taken up: the configuration
- * in force at them is the present one. What a start applies again may be of one before it, which is not known any more; such a
- * mark has no checkpoint here.
+ * Records the marks among the entries that are about to be applied. Must run before a stop-sign among them is
+ * activated, so that each mark gets the right configuration. A mark of an earlier configuration, applied again after a
+ * restart, gets no checkpoint.
  */
 export function noteMarks(core: Core, entries: readonly Entry[]): void {
   const { openMarks, configuration } = core
@@ -33,18 +33,17 @@ export function noteMarks(core: Core, entries: readonly Entry[]): void {
 }
 
 /**
- * A mark is applied (docs/protocol.md#trimming): its checkpoint joins the few that are kept, and the log begins at the checkpoint of the
- * earlier mark that it names, or at one before it where a crash took that. The rows become durable before the state record that
- * says so.
+ * Saves the checkpoint of an applied mark (docs/protocol.md#trimming). Moves the log start to the checkpoint that the
+ * mark names, or to an earlier one if this replica lacks it.
  */
 export function onCheckpointed(core: Core, event: Extract<PaxosEvent, { kind: 'checkpointed' }>): void {
   const mark = takeOpenMark(core, event.slot)
   const { parts, machine } = event
-  // Unknown: a SyncReset has overtaken it. And a store that has forgotten something stays as it was found.
+  // The mark is unknown if a SyncReset has superseded it. A fenced store must stay unchanged.
   if (mark === undefined || parts.length > CHECKPOINT_PARTS_MAX || core.storeStatus?.isFenced === true) return
   const slot = (mark.slot + 1) as Slot
   const newest = core.checkpoints.at(-1) ?? core.logStart
-  // A start may apply again what the state record has gone beyond: the record holds what followed from this mark.
+  // After a restart, a mark may be applied again although the state record already reflects it.
   if (slot <= newest.slot) return
   const { chain, configuration } = mark
   const own: Checkpoint = { ...machine, slot, chain, configuration, partCount: parts.length }
@@ -58,8 +57,8 @@ export function onCheckpointed(core: Core, event: Extract<PaxosEvent, { kind: 'c
 }
 
 /**
- * The checkpoints with one more, if the log could ever be worth beginning there. Of too many the newest but this goes: the oldest
- * is where the log begins next, and would never be reached if marks that come faster pushed it out.
+ * Adds a checkpoint if it is worth keeping. In a full list it replaces the newest one. The oldest is the next log
+ * start, and frequent marks must not evict it before it is used.
  */
 export function withCheckpoint(
   logStart: Checkpoint,
@@ -74,7 +73,7 @@ export function withCheckpoint(
     : checkpoints
 }
 
-/** Whether a checkpoint there would be worth its rows. */
+/** Whether the log has grown enough since `before` to justify a checkpoint. */
 export function isFurther(
   there: Pick<Checkpoint, 'offset' | 'logBytes'>,
   before: Pick<Checkpoint, 'offset' | 'logBytes'>,
@@ -82,7 +81,7 @@ export function isFurther(
   return there.offset > before.offset || there.logBytes - before.logBytes >= IDLE_BYTES_MIN
 }
 
-/** The log begins at one of the own checkpoints from here on. A state record makes that durable. */
+/** Moves the log start. The caller persists the state record. */
 export function beginAt(core: Core, base: Checkpoint): void {
   core.logStart = base
   core.log.damage.dropBelow(base.slot)
@@ -91,79 +90,88 @@ export function beginAt(core: Core, base: Checkpoint): void {
 
 function takeOpenMark(core: Core, slot: Slot): OpenMark | undefined {
   const { openMarks } = core
-  const place = openMarks.findIndex((mark) => mark.slot === slot)
-  return openMarks.splice(0, place + 1)[place]
+  const index = openMarks.findIndex((mark) => mark.slot === slot)
+  return openMarks.splice(0, index + 1)[index]
 }
 
-/** Parts lie in records of their own, so that none is large; without the state record behind them they mean nothing. */
+/** One persist per part keeps journal records small. The parts take effect only with the state record. */
 function persistCheckpoint(core: Core, { slot }: Checkpoint, parts: readonly Uint8Array[]): void {
   parts.forEach((bytes, part) => core.persist([{ kind: 'rows', slot, part, bytes }]))
   core.persistState()
 }
 
-/** Takes one part of a checkpoint; returns whether it was the next one. The last one puts the checkpoint in force. */
-export function gatherReset(core: Core, from: BrokerId, message: SyncReset): boolean {
+/**
+ * Adds a part of a checkpoint, and installs the checkpoint after the last. Returns whether it was the expected part.
+ */
+export function receiveResetPart(core: Core, from: BrokerId, message: SyncReset): boolean {
   const { checkpoint } = message
   if (!isUsable(core, message)) return false
   const verdict = core.rules.judgeReset(core.log, checkpoint)
   if (verdict === 'ignore' || (verdict === 'drop-tail' && isEarlier(core, checkpoint))) {
-    core.gathering = undefined
+    core.incoming = undefined
     return false
   }
-  const gathering = addPart(core, from, message)
-  if (gathering === undefined) return false
-  if (isWhole(gathering)) beginAnew(core, gathering)
+  const incoming = addPart(core, from, message)
+  if (incoming === undefined) return false
+  if (isComplete(incoming)) installCheckpoint(core, incoming)
   return true
 }
 
 /**
- * Takes one part of a checkpoint at or below commit: what lies below it is damaged here and trimmed by others. With the last part
- * the log begins there; the state machine is further already, and stays as it is. 'refused': it was not the next one.
+ * Adds a part of a checkpoint that replaces damaged committed entries. After the last part, the log starts there. The
+ * state machine is already past that point and does not change.
  */
-export function gatherBelow(core: Core, from: BrokerId, message: SyncReset): 'refused' | 'taken' | 'whole' {
+export function receiveRepairPart(
+  core: Core,
+  from: BrokerId,
+  message: SyncReset,
+): 'refused' | 'taken' | 'complete' {
   const { log } = core
   const { checkpoint } = message
   const last = checkpoint.slot - 1
-  invariant(last <= log.commit, 'What is above commit begins the log anew.')
+  invariant(last <= log.commit, 'A checkpoint for repair is not above the commit index.')
   const contradicts = last >= log.start && log.chainAt(last) !== checkpoint.chain
   if (contradicts || !isUsable(core, message)) return 'refused'
-  const gathering = addPart(core, from, message)
-  if (gathering === undefined) return 'refused'
-  if (!isWhole(gathering)) return 'taken'
-  core.gathering = undefined
-  beginAt(core, gathering.checkpoint)
-  persistCheckpoint(core, gathering.checkpoint, gathering.parts)
-  return 'whole'
+  const incoming = addPart(core, from, message)
+  if (incoming === undefined) return 'refused'
+  if (!isComplete(incoming)) return 'taken'
+  core.incoming = undefined
+  beginAt(core, incoming.checkpoint)
+  persistCheckpoint(core, incoming.checkpoint, incoming.parts)
+  return 'complete'
 }
 
-/** What has been gathered with this part; undefined when it is not the next one. */
-function addPart(core: Core, from: BrokerId, { checkpoint, part, rows }: SyncReset): Gathering | undefined {
-  let { gathering } = core
-  if (gathering?.from !== from || gathering.checkpoint.slot !== checkpoint.slot) {
-    gathering = { from, checkpoint, parts: [] }
-    core.gathering = gathering
+/** Undefined if this is not the expected part. */
+function addPart(
+  core: Core,
+  from: BrokerId,
+  { checkpoint, part, rows }: SyncReset,
+): IncomingCheckpoint | undefined {
+  let { incoming } = core
+  if (incoming?.from !== from || incoming.checkpoint.slot !== checkpoint.slot) {
+    incoming = { from, checkpoint, parts: [] }
+    core.incoming = incoming
   }
-  if (checkpoint.partCount === 0) return gathering
-  if (part !== gathering.parts.length) return undefined
-  gathering.parts.push(rows)
-  return gathering
+  if (checkpoint.partCount === 0) return incoming
+  if (part !== incoming.parts.length) return undefined
+  incoming.parts.push(rows)
+  return incoming
 }
 
-function isWhole({ parts, checkpoint }: Gathering): boolean {
+function isComplete({ parts, checkpoint }: IncomingCheckpoint): boolean {
   return parts.length === checkpoint.partCount
 }
 
 /**
- * A checkpoint below the stop-sign of the present configuration: what lies there is damaged here, and trimmed by all others.
- * What stands between it and the stop-sign is chosen, and links to it, or it would contradict what was decided.
- * Number 0 is that of a replica which learned before it knew of any configuration: the first one was in force then, or the
- * one in force here.
+ * Whether the checkpoint is from an earlier configuration. It can then only replace damaged entries, and the chosen
+ * entries above it must link to it. Configuration 0 is not earlier: it means that a learner made the checkpoint before
+ * it knew any configuration.
  */
 function isEarlier(core: Core, { configuration }: Checkpoint): boolean {
   return configuration.number !== 0 && configuration.number < core.configuration.number
 }
 
-/** What is damaged or counts wrong is no message of a replica. */
+/** Rejects corrupt or inconsistent messages. */
 function isUsable(core: Core, { checkpoint, part, rows, crc }: SyncReset): boolean {
   const { voters, fromSlot } = checkpoint.configuration
   return (
@@ -179,16 +187,16 @@ function isUsable(core: Core, { checkpoint, part, rows, crc }: SyncReset): boole
 }
 
 /**
- * The log begins anew (docs/protocol.md#synchronize), perhaps in a later configuration. In the present one promise and accepted ballot stay.
- * One state record makes it durable: the entries below are merely superseded. A tail that stays is not written again, or
- * damage in it would get a fresh checksum; above the stop-sign of an older configuration nothing was ever chosen.
+ * Restarts the log from a received checkpoint (docs/protocol.md#synchronize). The promise and the accepted ballot stay,
+ * unless the checkpoint brings a later configuration. That also drops the tail, because an old configuration chooses
+ * nothing above its stop-sign. A kept tail is not rewritten, which would give damaged entries a valid checksum.
  */
-function beginAnew(core: Core, { checkpoint, parts }: Gathering): void {
+function installCheckpoint(core: Core, { checkpoint, parts }: IncomingCheckpoint): void {
   const { log } = core
   const wasLeading = core.role !== 'follower'
   const { configuration } = checkpoint
   const isLater = configuration.number > core.configuration.number
-  // It learns from another what it should have decided: somebody else leads.
+  // Another leader has chosen these slots.
   if (wasLeading) stepDown(core)
   const last = (checkpoint.slot - 1) as Slot
   const keepsTail = !isLater && core.rules.judgeReset(log, checkpoint) === 'keep-tail'
@@ -197,11 +205,11 @@ function beginAnew(core: Core, { checkpoint, parts }: Gathering): void {
   core.logStart = checkpoint
   core.checkpoints = []
   core.openMarks.length = 0
-  core.gathering = undefined
+  core.incoming = undefined
   core.lastChosenMs = core.nowMs
   persistCheckpoint(core, checkpoint, parts)
   if (isLater) core.configurationPersist = core.promisePersist = core.lastPersist
   core.effects.push({ kind: 'reset', checkpoint, parts })
-  invariant(log.commit === last, 'All below a checkpoint is chosen.')
+  invariant(log.commit === last, 'All slots below a checkpoint are chosen.')
   if (wasLeading) reconsider(core)
 }
