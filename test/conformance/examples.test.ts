@@ -32,22 +32,22 @@ const operations = Object.entries(document.paths).flatMap(([path, methods]) =>
   Object.entries(methods).map(([method, operation]) => ({ path, method: method.toUpperCase(), operation })),
 )
 
-/** What a reader of the document cannot know before: examples that stand for what an earlier answer said. */
+/** Values from earlier responses, which replace the examples. */
 interface Known {
   /** The topic's ETag, for If-Match. */
   readonly etag: string
   readonly operation: string
 }
 
-/** Where the answer to an example is another than 2xx, and why. */
+/** Examples that are expected to fail. */
 const REFUSED: Readonly<Record<string, number>> = {
-  // It is done by the time.
+  // The operation has already finished.
   cancelOperation: 409,
 }
 
-/** Others build on these: a leader is one of the replicas. */
+/** These run first, because other examples depend on them. */
 const FIRST = ['createTopic', 'moveReplicas']
-/** Those that take something away. */
+/** These run last, because they are destructive. */
 const LAST = ['drainBroker', 'undrainBroker', 'removeBroker', 'deleteTopic']
 
 /** The request of an operation with every example that the document has for it. */
@@ -75,7 +75,7 @@ function requestOf(method: string, path: string, operation: Operation, known: Kn
   return { address: `${address}?${query.toString()}`, init: { method, headers, body: text } }
 }
 
-test('every operation does what it says with the examples of the document', async (t) => {
+test('the documented example of every operation works', async (t) => {
   // One more than a topic has replicas, so that the broker of the examples can be spared.
   const { broker } = await startDev(t, { brokers: 4 })
   const { url } = broker('4')
@@ -107,7 +107,7 @@ test('every operation does what it says with the examples of the document', asyn
   }
 })
 
-test('a session does what it says with the examples of the frames', async (t) => {
+test('the documented frame examples work', async (t) => {
   const { messages } = parse(readFileSync('openapi/asyncapi.yaml', 'utf8')).components as {
     messages: Record<string, { readonly examples?: readonly { payload: object }[] }>
   }
@@ -119,7 +119,7 @@ test('a session does what it says with the examples of the frames', async (t) =>
   await new Promise((resolve, reject) => socket.once('open', resolve).once('error', reject))
   assert.equal((await call(url, '/v1/topics/orders', { method: 'PUT' })).status, 201)
   const heard = new Set<object>()
-  /** Waits for another such frame; records may come before the word that they are stored. */
+  /** Waits for the next frame of this type. `records` may arrive before `produced`. */
   const hear = (type: string) =>
     eventually(() => {
       const frame = frames.find((each) => each.type === type && !heard.has(each))
@@ -154,7 +154,7 @@ function rankOf({ operationId }: Operation): number {
   return place === -1 ? LAST.indexOf(operationId) : place - FIRST.length - 1
 }
 
-/** As much as the examples speak of: more than 100 records in partition 0. */
+/** The examples need more than 100 records in partition 0. */
 async function fill(url: string): Promise<void> {
   const records = Array.from({ length: 120 }, (_, at) => ({ partition: 0, text: `order ${at}` }))
   assert.equal((await call(url, '/v1/topics/orders/batches', json('POST', { records }))).status, 201)

@@ -33,7 +33,7 @@ const operations = Object.entries(document.paths).flatMap(([path, methods]) =>
   Object.entries(methods).map(([method, operation]) => ({ path, method: method.toUpperCase(), operation })),
 )
 
-test('the document that is checked in is the one that the code emits', () => {
+test('the checked-in OpenAPI document is up to date', () => {
   assert.equal(
     checkedIn,
     toYaml(openapiDocument(ENDPOINTS)),
@@ -41,12 +41,12 @@ test('the document that is checked in is the one that the code emits', () => {
   )
 })
 
-test('the frames that are checked in are those that the code emits', () => {
+test('the checked-in AsyncAPI document is up to date', () => {
   const frames = readFileSync('openapi/asyncapi.yaml', 'utf8')
   assert.equal(frames, toYaml(asyncapiDocument()), 'Run `npm run openapi` and look at the difference.')
 })
 
-test('every frame is a message of the one document and a schema of both', () => {
+test('every frame is an AsyncAPI message, with the same schema in both documents', () => {
   const frames = asyncapiDocument() as { components: Record<'messages' | 'schemas', Record<string, unknown>> }
   const names = Object.keys({ ...CLIENT_FRAMES, ...SERVER_FRAMES, ...BINARY_FRAMES })
   assert.deepEqual(Object.keys(frames.components.messages).sort(), [...names].sort())
@@ -61,14 +61,14 @@ test('the codes in the document are the codes in the program', () => {
   )
 })
 
-test('every operation in the document is one of the server’s, and the other way round', () => {
+test('the document and the server have the same operations', () => {
   const declared = ENDPOINTS.filter(({ route }) => route.hide !== true).map(
     ({ route: { method, path } }) => `${method.toUpperCase()} ${path}`,
   )
   assert.deepEqual(operations.map(({ method, path }) => `${method} ${path}`).sort(), [...declared].sort())
 })
 
-test('the server answers every operation of the document, and no method that is not there', async (t) => {
+test('the server accepts exactly the documented methods', async (t) => {
   const { url, ports } = await openGateway(t)
   ports.log.put(ports.topics.add('orders'), 0, [{ value: 'x' }])
   const fill = (path: string) =>
@@ -98,7 +98,7 @@ test('the server answers every operation of the document, and no method that is 
   }
 })
 
-test('an operation has one type of body, one type of answer, and no union at a body’s top', () => {
+test('every body has one content type and no top-level union', () => {
   for (const { operation } of operations) {
     assert.ok(Object.keys(operation.requestBody?.content ?? {}).length <= 1, operation.operationId)
     for (const response of Object.values(operation.responses))
@@ -119,6 +119,6 @@ test('an operation has one type of body, one type of answer, and no union at a b
     assert.ok(schema.oneOf === undefined && schema.anyOf === undefined, name)
 })
 
-test('the document speaks of nothing that is not there yet', () => {
+test('the document has no internal endpoints', () => {
   assert.ok(!checkedIn.includes('internal/v1'))
 })

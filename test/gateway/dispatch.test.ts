@@ -3,10 +3,14 @@ import { request } from 'node:http'
 import { test } from 'node:test'
 import { gzipSync } from 'node:zlib'
 
-import { openGateway } from './support/open-gateway.ts'
+import { openGateway, problem } from './support/open-gateway.ts'
+import type { Endpoint } from '../../src/gateway/api/endpoint.ts'
+import { RouteTable } from '../../src/gateway/dispatch.ts'
+import { ENDPOINTS } from '../../src/gateway/docs/endpoints.ts'
+import { produceRecord } from '../../src/gateway/produce/produce-record.ts'
 
-test('an address that is not there is told, and a method that is not there with those that are', async (t) => {
-  const { call, refused } = await openGateway(t)
+test('an unknown path returns 404, and an unknown method 405 with Allow', async (t) => {
+  const { api } = await openGateway(t)
   for (const path of [
     '/index.html',
     '/v1',
@@ -16,23 +20,23 @@ test('an address that is not there is told, and a method that is not there with 
     '/v1/topics/a/records/',
     '//livez',
   ])
-    await refused('not-found', 'GET', path)
-  const answer = await call('PUT', '/v1/topics')
-  assert.equal(answer.status, 405)
-  assert.equal(answer.headers.get('allow'), 'GET, HEAD, OPTIONS')
-  await refused('method-not-allowed', 'DELETE', '/v1/topics/t/records')
-  await refused('method-not-allowed', 'DELETE', '/v1/topics/t/batches')
-  await refused('malformed-request', 'GET', '/v1/topics/%zz')
+    await api.get(path).expect(problem('not-found'))
+  await api.put('/v1/topics').expect(405).expect('Allow', 'GET, HEAD, OPTIONS')
+  await api.delete('/v1/topics/t/records').expect(problem('method-not-allowed'))
+  await api.delete('/v1/topics/t/batches').expect(problem('method-not-allowed'))
+  await api.get('/v1/topics/%zz').expect(problem('malformed-request'))
 })
 
-test('a plain GET where WebSocket is spoken is told how to speak it', async (t) => {
-  const { call, refused, url } = await openGateway(t)
-  const problem = await refused('upgrade-required', 'GET', '/v1/topics/t/subscribe')
-  assert.equal(problem.hint, `wscat -c '${url.replace('http', 'ws')}/v1/topics/t/subscribe?from=earliest'`)
-  assert.equal((await call('GET', '/v1/topics/t/subscribe')).headers.get('upgrade'), 'websocket')
+test('a plain GET on a WebSocket endpoint returns a wscat command', async (t) => {
+  const { api, url } = await openGateway(t)
+  const hint = `wscat -c '${url.replace('http', 'ws')}/v1/topics/t/subscribe?from=earliest'`
+  await api
+    .get('/v1/topics/t/subscribe')
+    .expect('Upgrade', 'websocket')
+    .expect(problem('upgrade-required', { hint }))
 })
 
-test('every request has an id of its own', async (t) => {
+test('every request has a unique id', async (t) => {
   const { call } = await openGateway(t)
   const ids = await Promise.all(
     Array.from({ length: 20 }, async () => (await call('GET', '/livez')).headers.get('request-id')),
@@ -40,7 +44,7 @@ test('every request has an id of its own', async (t) => {
   assert.equal(new Set(ids).size, 20)
 })
 
-test('HEAD is where GET is', async (t) => {
+test('HEAD works wherever GET does', async (t) => {
   const { call, ports } = await openGateway(t)
   ports.topics.add('t')
   for (const path of [
@@ -50,26 +54,26 @@ test('HEAD is where GET is', async (t) => {
     '/v1/topics/t/partitions/0/records',
     '/openapi.yaml',
   ]) {
-    const answer = await call('HEAD', path)
-    assert.deepEqual([answer.status, answer.text], [200, ''], path)
-    assert.ok(Number(answer.headers.get('content-length')) > 0, path)
+    const response = await call('HEAD', path)
+    assert.deepEqual([response.status, response.text], [200, ''], path)
+    assert.ok(Number(response.headers.get('content-length')) > 0, path)
   }
 })
 
-test('a page of a listed origin may call and read the answer, errors too', async (t) => {
+test('a listed origin gets CORS headers, also on errors', async (t) => {
   const { call, ports } = await openGateway(t, { allowedOrigins: ['https://app.example'] })
   ports.topics.add('t')
   const headers = { Origin: 'https://app.example' }
   for (const path of ['/v1/topics/t', '/v1/topics/missing', '/nowhere']) {
-    const answer = await call('GET', path, { headers })
-    assert.equal(answer.headers.get('access-control-allow-origin'), 'https://app.example')
-    assert.equal(answer.headers.get('vary'), 'Origin')
-    assert.ok(answer.headers.get('access-control-expose-headers')?.includes('Request-Id'))
+    const response = await call('GET', path, { headers })
+    assert.equal(response.headers.get('access-control-allow-origin'), 'https://app.example')
+    assert.equal(response.headers.get('vary'), 'Origin')
+    assert.ok(response.headers.get('access-control-expose-headers')?.includes('Request-Id'))
   }
   assert.equal((await call('GET', '/v1/topics/t')).headers.get('access-control-allow-origin'), null)
 })
 
-test('a page of any other origin is refused before anything happens', async (t) => {
+test('other origins are rejected before the request runs', async (t) => {
   const { refused, ports } = await openGateway(t, {
     allowedOrigins: ['https://app.example'],
     autoCreateTopics: true,
@@ -90,56 +94,43 @@ test('a page of any other origin is refused before anything happens', async (t) 
   assert.equal(ports.log.appends.length, 0)
 })
 
-test('a page that this broker served, and in development any local one, may call', async (t) => {
-  const { call, url, port } = await openGateway(t)
+test('the broker’s own origin is allowed, and local origins with loopback', async (t) => {
+  const { api, call, url, port } = await openGateway(t)
   assert.equal((await call('GET', '/livez', { headers: { Origin: url } })).status, 200)
-  const statusFor = (headers: Record<string, string>) =>
-    new Promise<number | undefined>((resolve) => {
-      request({ port, host: '127.0.0.1', path: '/livez', headers }, (response) =>
-        resolve(response.resume().statusCode),
-      ).end()
-    })
-  const Host = `evil.example:${port}`
-  assert.equal(await statusFor({ Host, Origin: `http://${Host}` }), 403)
-  assert.equal(
-    await statusFor({ Host }),
-    403,
-    'A browser that gets from where the page came names no origin.',
-  )
-  assert.equal(await statusFor({ Host: `localhost:${port}` }), 200)
+  const host = `evil.example:${port}`
+  await api
+    .get('/livez')
+    .set({ Host: host, Origin: `http://${host}` })
+    .expect(403)
+  // Browsers omit Origin on same-origin reads.
+  await api.get('/livez').set('Host', host).expect(403)
+  await api.get('/livez').set('Host', `localhost:${port}`).expect(200)
   const dev = await openGateway(t, { allowedOrigins: ['loopback'] })
-  for (const origin of [
-    'http://localhost:5173',
-    'http://127.0.0.1:3000',
-    'http://[::1]:80'.replace(':80', ':81'),
-  ])
-    assert.equal((await dev.call('GET', '/livez', { headers: { Origin: origin } })).status, 200, origin)
-  await dev.refused('origin-not-allowed', 'GET', '/livez', {
-    headers: { Origin: 'http://localhost.evil.example' },
-  })
+  for (const origin of ['http://localhost:5173', 'http://127.0.0.1:3000', 'http://[::1]:81'])
+    await dev.api.get('/livez').set('Origin', origin).expect(200)
+  await dev.api
+    .get('/livez')
+    .set('Origin', 'http://localhost.evil.example')
+    .expect(problem('origin-not-allowed'))
 })
 
-test('a browser that asks first hears what it may send', async (t) => {
-  const { call } = await openGateway(t, { allowedOrigins: ['https://app.example'] })
-  const answer = await call('OPTIONS', '/v1/topics/t/records', {
-    headers: {
-      Origin: 'https://app.example',
-      'Access-Control-Request-Method': 'POST',
-      'Access-Control-Request-Headers': 'content-type, record-header-trace',
-    },
-  })
-  assert.equal(answer.status, 204)
-  assert.equal(answer.headers.get('access-control-allow-methods'), 'POST, GET, HEAD, OPTIONS')
-  assert.equal(answer.headers.get('access-control-allow-headers'), 'content-type, record-header-trace')
-  assert.equal(answer.headers.get('access-control-allow-origin'), 'https://app.example')
-  const exposed = (answer.headers.get('access-control-expose-headers') ?? '').split(', ')
-  assert.ok(exposed.includes('Synod-Broker') && exposed.includes('*'), 'also names that producers choose')
-  assert.equal((await call('OPTIONS', '/nowhere')).status, 404)
+test('a preflight returns the allowed methods and headers', async (t) => {
+  const { api, call } = await openGateway(t, { allowedOrigins: ['https://app.example'] })
+  await api
+    .options('/v1/topics/t/records')
+    .set({ Origin: 'https://app.example', 'Access-Control-Request-Method': 'POST' })
+    .set('Access-Control-Request-Headers', 'content-type, record-header-trace')
+    .expect(204)
+    .expect('Access-Control-Allow-Methods', 'POST, GET, HEAD, OPTIONS')
+    .expect('Access-Control-Allow-Headers', 'content-type, record-header-trace')
+    .expect('Access-Control-Allow-Origin', 'https://app.example')
+    .expect('Access-Control-Expose-Headers', /Synod-Broker, .*, \*$/)
+  await api.options('/nowhere').expect(404)
   const evil = await call('OPTIONS', '/v1/topics/t/records', { headers: { Origin: 'https://evil.example' } })
   assert.deepEqual([evil.status, evil.headers.get('access-control-allow-origin')], [403, null])
 })
 
-test('an address that a URL reads otherwise is refused, and not carried out for what it reads', async (t) => {
+test('a request target may be absolute, but not ambiguous', async (t) => {
   const { port, ports } = await openGateway(t)
   ports.topics.add('orders')
   const statusOf = (method: string, path: string) =>
@@ -152,9 +143,10 @@ test('an address that a URL reads otherwise is refused, and not carried out for 
   assert.equal(await statusOf('GET', '/v1/topics?prefix=a#b'), 400)
   assert.equal(await statusOf('GET', '/v1/topics/%2e%2e'), 400)
   assert.equal(await statusOf('GET', '/v1/topics/orders'), 200)
+  assert.equal(await statusOf('GET', 'http://somewhere.example/livez'), 200)
 })
 
-test('a body that would have to be unpacked first is refused wherever there is one', async (t) => {
+test('every endpoint rejects a compressed body', async (t) => {
   const { call, refused, ports } = await openGateway(t)
   ports.topics.add('t')
   const packed = { body: gzipSync('{"text":"x"}'), headers: { 'Content-Encoding': 'gzip' } }
@@ -171,12 +163,11 @@ test('a body that would have to be unpacked first is refused wherever there is o
   assert.equal((await call('POST', '/v1/topics/t/records', plain)).status, 201)
 })
 
-test('a request target may be a whole address', async (t) => {
-  const { port } = await openGateway(t)
-  const status = await new Promise<number | undefined>((resolve) => {
-    request({ port, host: '127.0.0.1', path: 'http://somewhere.example/livez' }, (response) =>
-      resolve(response.resume().statusCode),
-    ).end()
-  })
-  assert.equal(status, 200)
+test('an incomplete endpoint does not compile, and a duplicate route is rejected', () => {
+  const { route } = ENDPOINTS[0]!
+  // @ts-expect-error The handler is missing.
+  const withoutHandler: Endpoint = { route }
+  // @ts-expect-error The handler needs a body, but `body` is not set.
+  const withoutBody: Endpoint = { route, handle: produceRecord }
+  assert.throws(() => new RouteTable([withoutHandler, withoutBody]), /same method and path/)
 })

@@ -33,7 +33,7 @@ function storedRecord(draft: RecordDraft, offset: number, appendedAtMs: number):
   return { ...draft, offset, timestampMs: draft.timestampMs ?? appendedAtMs }
 }
 
-/** What the real log takes a checksum of. */
+/** The data that the real log checksums. */
 function contentOf(records: readonly RecordDraft[]): string {
   return JSON.stringify(
     records.map(({ value, ...rest }) => ({ ...rest, value: Buffer.from(value).toString('hex') })),
@@ -44,9 +44,9 @@ function contentOf(records: readonly RecordDraft[]): string {
 export class FakeLog implements Log {
   readonly appends: AppendRequest[] = []
   readonly reads: ReadRequest[] = []
-  /** Who leads, where it is not the first replica. */
+  /** Overrides the leader, which is the first replica by default. */
   readonly leaders = new Map<number, BrokerId | undefined>()
-  /** Partitions of which whoever answers reads hears of no leader. */
+  /** Partitions whose reads report that there is no leader. */
   readonly leaderless = new Set<number>()
   nowMs: () => number = Date.now
   /** Called before each append: throw here to refuse, return a promise to hold it up. */
@@ -147,7 +147,7 @@ export class FakeLog implements Log {
     if (idempotency.seq === known.nextSeq) return undefined
     const first = known.receipts.get(idempotency.seq)
     if (first?.content === contentOf(records)) return first
-    // As the log does: what shares numbers with a batch without being it is no duplicate.
+    // As in the real log, a partial overlap with a stored batch is not a duplicate.
     throw new SynodError('sequence-gap', `Expected ${known.nextSeq}, not ${idempotency.seq}.`, {
       facts: { expectedSeq: known.nextSeq },
     })

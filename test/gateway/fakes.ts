@@ -67,7 +67,7 @@ export interface FakePorts extends Ports {
   readonly cluster: FakeCluster
 }
 
-/** Three brokers in one memory, of which the first answers. */
+/** An in-memory cluster of three brokers, seen from broker 1. */
 export function fakePorts(brokerCount = 3): FakePorts {
   const log = new FakeLog()
   const cluster = new FakeCluster(brokerCount)

@@ -28,7 +28,7 @@ async function answerTo(t: TestContext, port: number, request: string): Promise<
   return received()
 }
 
-test('what is not HTTP is answered with a problem and the connection ends', async (t) => {
+test('invalid HTTP gets a problem, and the connection closes', async (t) => {
   const { port } = await openGateway(t, QUICK)
   for (const garbage of [
     '\x16\x03\x01\x02\x00\x01\x00\x01\xfc\x03\x03',
@@ -43,7 +43,7 @@ test('what is not HTTP is answered with a problem and the connection ends', asyn
   }
 })
 
-test('headers that are too large, too many or do not end are refused', async (t) => {
+test('headers that are too large, too many or too slow are rejected', async (t) => {
   const { port, url } = await openGateway(t, QUICK)
   const large = await answerTo(t, port, `GET / HTTP/1.1\r\nHost: x\r\nA: ${'x'.repeat(20_000)}\r\n\r\n`)
   assert.deepEqual([problemOf(large).status, problemOf(large).code], [431, 'headers-too-large'])
@@ -66,7 +66,7 @@ test('headers that are too large, too many or do not end are refused', async (t)
   assert.equal(problemOf(slow).code, 'request-timeout')
 })
 
-test('a body that does not end in time is refused and its bytes are given back', async (t) => {
+test('a body that times out is rejected and its memory is released', async (t) => {
   const { port, ports, gateway } = await openGateway(t, { ...QUICK, bodyTimeoutMs: 50 })
   ports.topics.add('t')
   const text = await answerTo(
@@ -80,7 +80,7 @@ test('a body that does not end in time is refused and its bytes are given back',
   assert.equal(ports.log.appends.length, 0)
 })
 
-test('a body that drips is refused long before its time is over', async (t) => {
+test('a very slow body is rejected long before the timeout', async (t) => {
   const { port, ports } = await openGateway(t, {
     ...QUICK,
     bodyGraceMs: 20,
@@ -107,7 +107,7 @@ test('a body declared too large is refused before it is read', async (t) => {
   assert.match(received(), /^HTTP\/1\.1 413 /)
 })
 
-test('a body that grows too large is refused while it comes, and the client sees the answer', async (t) => {
+test('a body is rejected as soon as it grows too large, and the client gets the response', async (t) => {
   const { port, ports, gateway } = await openGateway(t, { ...QUICK, recordBytesMax: 50_000 })
   ports.topics.add('t')
   const { socket, received, closed } = await rawConnection(t, port)
@@ -118,7 +118,7 @@ test('a body that grows too large is refused while it comes, and the client sees
   assert.equal(gateway.inFlightBytes, 0)
 })
 
-test('a client that asks first whether to send is not asked for what will be refused', async (t) => {
+test('100 Continue is not sent for a body that would be rejected', async (t) => {
   const { port, ports } = await openGateway(t, QUICK)
   ports.topics.add('t')
   const head = (length: number) =>
@@ -134,7 +134,7 @@ test('a client that asks first whether to send is not asked for what will be ref
   assert.match(taken.received(), /HTTP\/1\.1 201 Created/)
 })
 
-test('a client that goes away in the middle of its body changes nothing and costs nothing', async (t) => {
+test('a disconnect during the body stores nothing and leaks nothing', async (t) => {
   const { port, ports, gateway, logged } = await openGateway(t, QUICK)
   ports.topics.add('t')
   const { socket } = await rawConnection(t, port)
@@ -160,7 +160,7 @@ test('a body that breaks its framing is answered with a problem', async (t) => {
   await eventually(() => assert.equal(gateway.inFlightBytes, 0))
 })
 
-test('bodies under way share one budget, and who finds it taken is told to come later', async (t) => {
+test('request bodies share one budget, and excess requests get 503', async (t) => {
   const { port, ports, refused, call, gateway } = await openGateway(t, { ...QUICK, inFlightBytesMax: 1_000 })
   ports.topics.add('t')
   const { socket } = await rawConnection(t, port)
@@ -175,7 +175,7 @@ test('bodies under way share one budget, and who finds it taken is told to come 
   await eventually(() => assert.equal(gateway.inFlightBytes, 0))
 })
 
-test('who is told to come later does so on the same connection, unless its body does not end', async (t) => {
+test('a 503 keeps the connection open, unless the body never ends', async (t) => {
   const limits = { inFlightBytesMax: 1_000, lingerMs: 100 }
   const { port, ports, gateway } = await openGateway(t, { ...QUICK, ...limits })
   ports.topics.add('t')
@@ -200,7 +200,7 @@ test('who is told to come later does so on the same connection, unless its body 
   assert.deepEqual(endless.received().match(/HTTP\/1\.1 \d+/g), ['HTTP/1.1 503'])
 })
 
-test('what is being stored has a bound, and what is larger than it is stored alone', async (t) => {
+test('pending writes are limited, and an oversized one is admitted alone', async (t) => {
   const { ports, call, refused } = await openGateway(t, { ...QUICK, storingBytesMax: 10 })
   ports.topics.add('t')
   const store: (() => void)[] = []
@@ -229,22 +229,22 @@ test('the budget holds a body until its record is stored', async (t) => {
   await eventually(() => assert.equal(gateway.inFlightBytes, 0))
 })
 
-test('an answer of which nothing leaves is given up, and others go on', async (t) => {
+test('a stalled response is closed without affecting others', async (t) => {
   const ports = fakePorts()
   const { port, call } = await openGateway(t, { ...QUICK, responseStallMs: 500 }, ports)
   ports.log.put(ports.topics.add('t'), 0, [{ value: Buffer.alloc(1_000_000, 120), form: 'bytes' }])
   const { socket, closed } = await rawConnection(t, port)
   socket.pause()
-  // In one piece, so that the broker goes on reading what comes after them: bytes of the client must not count as progress.
+  // One write, so that the broker keeps reading. Bytes from the client must not count as progress.
   socket.write('GET /v1/topics/t/partitions/0/records/0 HTTP/1.1\r\nHost: x\r\n\r\n'.repeat(40))
   assert.equal((await call('GET', '/v1/topics/t/partitions/0/records/0')).bytes.byteLength, 1_000_000)
-  // A paused socket does not notice that it was reset until somebody writes to it.
+  // A paused socket notices a reset only on its next write.
   const poke = setInterval(() => socket.write('\r\n'), 20)
   t.after(() => clearInterval(poke))
   await closed
 })
 
-test('a long wait is not a stalled answer', async (t) => {
+test('a long poll does not count as stalled', async (t) => {
   const { port, ports } = await openGateway(t, { ...QUICK, responseStallMs: 40 })
   ports.topics.add('t')
   const text = await answerTo(
@@ -255,13 +255,13 @@ test('a long wait is not a stalled answer', async (t) => {
   assert.match(text, /^HTTP\/1\.1 200 /)
 })
 
-test('an idle connection is closed when its time is over', async (t) => {
+test('an idle connection times out', async (t) => {
   const { port } = await openGateway(t, { ...QUICK, keepAliveMs: 30 })
   const text = await answerTo(t, port, 'GET /livez HTTP/1.1\r\nHost: x\r\n\r\n')
   assert.match(text, /^HTTP\/1\.1 200 /)
 })
 
-test('connections beyond the bound are not taken', async (t) => {
+test('connections above the limit are dropped', async (t) => {
   const { port } = await openGateway(t, { ...QUICK, headersTimeoutMs: 5_000, connectionsMax: 2 })
   const first = await rawConnection(t, port)
   await rawConnection(t, port)
@@ -285,7 +285,7 @@ test('pipelined requests are answered in order', async (t) => {
   )
 })
 
-test('an offer of HTTP/2 is not taken and the request is answered as usual', async (t) => {
+test('an HTTP/2 upgrade offer is ignored', async (t) => {
   const { port, ports } = await openGateway(t, QUICK)
   ports.topics.add('t')
   const offer =
@@ -298,7 +298,7 @@ test('an offer of HTTP/2 is not taken and the request is answered as usual', asy
   assert.equal(ports.log.appends.length, 1)
 })
 
-test('closing lets what is under way end, refuses readiness, and leaves nothing open', async (t) => {
+test('closing finishes running requests, fails readiness, and leaves nothing open', async (t) => {
   const { gateway, ports, url, call } = await openGateway(t)
   ports.topics.add('t')
   let store: (() => void) | undefined
@@ -312,7 +312,7 @@ test('closing lets what is under way end, refuses readiness, and leaves nothing 
   await closing
 })
 
-test('closing cuts off what does not end', async (t) => {
+test('closing aborts requests after the drain time', async (t) => {
   const { gateway, ports, url } = await openGateway(t)
   ports.topics.add('t')
   ports.log.beforeAppend = () => new Promise(() => undefined)
@@ -322,7 +322,7 @@ test('closing cuts off what does not end', async (t) => {
   await assert.rejects(producing)
 })
 
-test('a taken port is an error of listen', async (t) => {
+test('listen fails if the port is in use', async (t) => {
   const { port } = await openGateway(t)
   const log = { info: () => undefined, warn: () => undefined, error: () => undefined }
   const second = createGateway(fakePorts(), { version: '0', metrics: () => Promise.resolve(''), log })

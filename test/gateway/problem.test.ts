@@ -5,7 +5,7 @@ import { ERROR_CODES, isTransient, SynodError } from '../../src/errors.ts'
 import { problemHeaders, PROBLEMS, toProblem } from '../../src/gateway/problem.ts'
 import { problemSchema } from '../../src/gateway/api/schemas.ts'
 
-test('every code is shaped into a problem with a hint, and the table has no others', () => {
+test('every code converts to a problem with a hint, and the table has no other codes', () => {
   assert.deepEqual(Object.keys(PROBLEMS).sort(), [...ERROR_CODES].sort())
   for (const code of ERROR_CODES) {
     const problem = toProblem(new SynodError(code, 'It happened.'), 'r-1', '/v1/topics/t')
@@ -15,7 +15,7 @@ test('every code is shaped into a problem with a hint, and the table has no othe
   }
 })
 
-test('what may be tried again has no side effects, and 503 says when', () => {
+test('retryable errors have no side effects, and 503 has Retry-After', () => {
   for (const code of ERROR_CODES) {
     const { retryable, sideEffects, status } = PROBLEMS[code]
     assert.ok(!retryable || sideEffects === 'none', code)
@@ -24,14 +24,14 @@ test('what may be tried again has no side effects, and 503 says when', () => {
   }
 })
 
-test('with idempotency fields an unknown outcome may be tried again', () => {
-  const error = new SynodError('outcome-unknown', 'Nobody knows.')
+test('an unknown outcome is retryable with idempotency headers', () => {
+  const error = new SynodError('outcome-unknown', 'Timed out.')
   assert.equal(toProblem(error, 'r', '/').retryable, false)
   assert.equal(toProblem(error, 'r', '/', true).retryable, true)
   assert.equal(toProblem(new SynodError('topic-closed', 'Closed.'), 'r', '/', true).retryable, false)
 })
 
-test('an error that nobody expected is internal and tells nothing', () => {
+test('an unexpected error becomes internal and leaks nothing', () => {
   const problem = toProblem(new Error('password=1234 at /home/x.ts:7'), 'r', '/')
   assert.equal(problem.code, 'internal')
   assert.equal(problem.status, 500)
@@ -40,7 +40,7 @@ test('an error that nobody expected is internal and tells nothing', () => {
   assert.equal(toProblem(undefined, 'r', '/').code, 'internal')
 })
 
-test('facts stand beside the members and never replace one', () => {
+test('facts never overwrite the standard fields', () => {
   const error = new SynodError('offset-trimmed', 'Gone.', {
     facts: { logStart: 7, status: 200, code: 'x', requestId: 'y' },
     hint: 'Read.',
@@ -52,7 +52,7 @@ test('facts stand beside the members and never replace one', () => {
   )
 })
 
-test('a partial append has the status of its gravest part', () => {
+test('a partial append has the status of its worst failure', () => {
   const results = (...statuses: number[]) => ({
     facts: { results: [{ offset: 1 }, ...statuses.map((status) => ({ problem: { status } }))] },
   })
@@ -64,7 +64,7 @@ test('a partial append has the status of its gravest part', () => {
   )
 })
 
-test('the time to try again is rounded up to whole seconds', () => {
+test('Retry-After is rounded up to whole seconds', () => {
   const problem = toProblem(new SynodError('overloaded', 'Busy.', { retryAfterMs: 2_001 }), 'r', '/')
   assert.equal(problemHeaders(problem)['Retry-After'], '3')
 })

@@ -21,7 +21,7 @@ test('a stream runs through the gateway and ends with it', async (t) => {
   await closing
 })
 
-test('a subscriber comes through the gateway, is counted, and is told when it stops', async (t) => {
+test('the gateway counts a subscriber and notifies it of a shutdown', async (t) => {
   const { gateway, ports, url } = await openGateway(t)
   const topic = ports.topics.add('t')
   const socket = new WebSocket(`${url.replace('http', 'ws')}/v1/topics/t/subscribe?from=earliest`)
@@ -36,7 +36,7 @@ test('a subscriber comes through the gateway, is counted, and is told when it st
   assert.equal(gateway.subscriberCount, 0)
 })
 
-test('a page of another origin cannot subscribe, and other upgrades find nothing', async (t) => {
+test('other origins cannot subscribe, and upgrades on other paths get 404', async (t) => {
   const { ports, url } = await openGateway(t)
   ports.topics.add('t')
   const refusal = (path: string, origin?: string) =>

@@ -1,53 +1,44 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 
-import { openGateway } from '../support/open-gateway.ts'
+import { fields, openGateway, problem } from '../support/open-gateway.ts'
 
-const JSON_TYPE = { 'Content-Type': 'application/json' }
-
-interface OperationBody {
-  readonly id: string
-  readonly state: string
-}
-
-test('a partition is moved, and the answer says where to look', async (t) => {
-  const { call, refused, ports } = await openGateway(t)
+test('moving a partition returns an operation and its location', async (t) => {
+  const { api, ports } = await openGateway(t)
   ports.topics.add('orders', 2)
   const path = '/v1/topics/orders/partitions/1/replicas'
-  const body = { headers: JSON_TYPE, body: '{"brokers":["3","1"]}' }
-  const answer = await call('PUT', path, body)
-  assert.equal(answer.status, 202)
-  assert.equal(answer.headers.get('location'), '/v1/operations/op1')
-  assert.deepEqual(answer.json(), {
-    id: 'op1',
-    kind: 'move-replicas',
-    state: 'running',
-    topic: 'orders',
-    partition: 1,
-    replicas: ['3', '1'],
-    stepsDone: 0,
-    stepsTotal: 2,
-    startedAt: '1970-01-01T00:00:01.000Z',
-  })
-  await refused('invalid-field', 'PUT', path, { headers: JSON_TYPE, body: '{"brokers":[]}' })
-  for (const [field, hint] of [
-    ['replicas', 'Valid names: brokers.'],
-    ['borkers', "Did you mean 'brokers'?"],
-  ] as const) {
-    const unknown = { headers: JSON_TYPE, body: `{"brokers":["1"],"${field}":["1"]}` }
-    assert.equal((await refused('unknown-field', 'PUT', path, unknown)).hint, hint)
-  }
-  await refused('not-enough-brokers', 'PUT', path, { headers: JSON_TYPE, body: '{"brokers":["70000"]}' })
-  await refused('partition-not-found', 'PUT', '/v1/topics/orders/partitions/9/replicas', body)
+  const put = (body: object, at = path) => api.put(at).send(body)
+  await put({ brokers: ['3', '1'] })
+    .expect('Location', '/v1/operations/op1')
+    .expect(202, {
+      id: 'op1',
+      kind: 'move-replicas',
+      state: 'running',
+      topic: 'orders',
+      partition: 1,
+      replicas: ['3', '1'],
+      stepsDone: 0,
+      stepsTotal: 2,
+      startedAt: '1970-01-01T00:00:01.000Z',
+    })
+  await put({ brokers: [] }).expect(problem('invalid-field'))
+  await put({ brokers: ['1'], replicas: [] }).expect(
+    problem('unknown-field', { hint: 'Valid names: brokers.' }),
+  )
+  await put({ brokers: ['1'], borkers: [] }).expect(
+    problem('unknown-field', { hint: "Did you mean 'brokers'?" }),
+  )
+  await put({ brokers: ['70000'] }).expect(problem('not-enough-brokers'))
+  await put({ brokers: ['1'] }, path.replace('/1/', '/9/')).expect(problem('partition-not-found'))
 })
 
-test('a broker is drained, taken back and removed', async (t) => {
-  const { call, refused, ports } = await openGateway(t)
-  assert.equal((await call('POST', '/v1/brokers/2/drain')).status, 202)
-  assert.equal((await call('DELETE', '/v1/brokers/2/drain')).status, 204)
+test('a broker is drained, returned to service and removed', async (t) => {
+  const { api, ports } = await openGateway(t)
+  await api.post('/v1/brokers/2/drain').expect(202)
+  await api.delete('/v1/brokers/2/drain').expect(204)
   assert.deepEqual(ports.operations.activated, [2])
-  assert.equal((await call('DELETE', '/v1/brokers/2')).status, 202)
-  assert.equal((await call('DELETE', '/v1/brokers/3?force=true')).status, 202)
+  await api.delete('/v1/brokers/2').expect(202)
+  await api.delete('/v1/brokers/3?force=true').expect(202)
   assert.deepEqual(
     ports.operations.all.map(({ subject }) => subject),
     [
@@ -56,23 +47,19 @@ test('a broker is drained, taken back and removed', async (t) => {
       { kind: 'remove-broker', broker: 3, isForced: true },
     ],
   )
-  await refused('not-found', 'POST', '/v1/brokers/9/drain')
-  await refused('not-found', 'DELETE', '/v1/brokers/0')
-  await refused('invalid-parameter', 'DELETE', '/v1/brokers/3?force=yes')
+  await api.post('/v1/brokers/9/drain').expect(problem('not-found'))
+  await api.delete('/v1/brokers/0').expect(problem('not-found'))
+  await api.delete('/v1/brokers/3?force=yes').expect(problem('invalid-parameter'))
 })
 
 test('operations are listed, shown and cancelled', async (t) => {
-  const { call, refused } = await openGateway(t)
-  for (const broker of [1, 2, 3]) await call('POST', `/v1/brokers/${broker}/drain`)
-  const list = (await call('GET', '/v1/operations?limit=2')).json() as { items: OperationBody[] }
-  assert.deepEqual(
-    list.items.map(({ id }) => id),
-    ['op3', 'op2'],
-  )
-  assert.equal(((await call('GET', '/v1/operations/op1')).json() as OperationBody).state, 'running')
-  await refused('not-found', 'GET', '/v1/operations/op9')
-  await refused('invalid-parameter', 'GET', '/v1/operations/nine')
-  const cancelled = await call('POST', '/v1/operations/op1/cancel')
-  assert.deepEqual((cancelled.json() as { problem: string }).problem, 'It was cancelled.')
-  await refused('operation-ended', 'POST', '/v1/operations/op1/cancel')
+  const { api } = await openGateway(t)
+  for (const broker of [1, 2, 3]) await api.post(`/v1/brokers/${broker}/drain`)
+  const { body } = await api.get('/v1/operations?limit=2')
+  assert.equal(body.items.map(({ id }: { id: string }) => id).join(), 'op3,op2')
+  await api.get('/v1/operations/op1').expect(fields({ state: 'running' }))
+  await api.get('/v1/operations/op9').expect(problem('not-found'))
+  await api.get('/v1/operations/nine').expect(problem('invalid-parameter'))
+  await api.post('/v1/operations/op1/cancel').expect(fields({ problem: 'It was cancelled.' }))
+  await api.post('/v1/operations/op1/cancel').expect(problem('operation-ended'))
 })

@@ -1,67 +1,59 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 
-import { openGateway } from '../support/open-gateway.ts'
+import { fields, openGateway, problem } from '../support/open-gateway.ts'
+import type { ErrorCode } from '../../../src/errors.ts'
+import { VERSION } from '../../../src/version.ts'
 
-const JSON_TYPE = { 'Content-Type': 'application/json' }
-const PATCH_TYPE = { 'Content-Type': 'application/merge-patch+json' }
+const { Request, Response } = globalThis
 
-interface TopicBody {
-  readonly name: string
-  readonly id: string
-  readonly partitions: { readonly partition: number; readonly leader?: string; readonly replicas: string[] }[]
-  readonly config: Record<string, unknown>
-}
+test('PUT creates a topic and is idempotent', async (t) => {
+  const { api } = await openGateway(t)
+  const spec = { partitions: 3, config: { closed: false, retentionMs: null } }
+  const { body } = await api.put('/v1/topics/orders').send(spec).expect(201).expect('ETag', '"1-1"')
+  assert.equal(body.partitions.length, 3)
+  for (const [index, { partition, leader, replicas }] of body.partitions.entries())
+    assert.deepEqual([partition, leader, replicas], [index, '1', ['1', '2', '3']])
+  await api.put('/v1/topics/orders').send(spec).expect(200)
+  await api.put('/v1/topics/orders').expect(200)
+})
 
-test('PUT creates a topic, and again says that it is so already', async (t) => {
-  const { call } = await openGateway(t)
-  const spec = {
-    body: JSON.stringify({ partitions: 3, config: { closed: false, retentionMs: null } }),
-    headers: JSON_TYPE,
-  }
-  const created = await call('PUT', '/v1/topics/orders', spec)
-  assert.equal(created.status, 201)
-  assert.equal(created.headers.get('etag'), '"1-1"')
-  const topic = created.json() as TopicBody
-  assert.deepEqual(
-    topic.partitions.map(({ partition, leader, replicas }) => [partition, leader, replicas]),
-    [
-      [0, '1', ['1', '2', '3']],
-      [1, '1', ['1', '2', '3']],
-      [2, '1', ['1', '2', '3']],
+test('PUT accepts an empty body, and JSON with curl’s default content type', async (t) => {
+  const { api } = await openGateway(t)
+  await api.put('/v1/topics/a').expect(201)
+  const { body } = await api.put('/v1/topics/b').type('form').send('{"partitions":2}')
+  assert.equal(body.partitions.length, 2)
+})
+
+test('the Hono adapter keeps the global Request and Response, and accepts a non-canonical Host', async (t) => {
+  const { api } = await openGateway(t)
+  await api.get('/livez').set('Host', '[0:0:0:0:0:0:0:1]:80').expect(200)
+  assert.ok(globalThis.Request === Request && globalThis.Response === Response)
+})
+
+test('PUT reports how an existing topic differs', async (t) => {
+  const { api, ports } = await openGateway(t)
+  ports.topics.add('t', 3)
+  const differences = [{ field: 'partitions', actual: 3, asked: 4 }]
+  await api
+    .put('/v1/topics/t')
+    .send({ partitions: 4 })
+    .expect(problem('topic-config-differs', { differences }))
+})
+
+test('invalid bodies are rejected with a pointer to each error', async (t) => {
+  const { api, ports } = await openGateway(t)
+  const put = (code: ErrorCode, body: string, more = {}) =>
+    api.put('/v1/topics/x').type('json').send(body).expect(problem(code, more))
+  await put('unknown-field', '{"partition":3}', { hint: /'partitions'/ })
+  await put('unknown-field', '{"config":{"retentionms":3}}', { hint: /retentionMs/ })
+  await put('unknown-field', '{"retentionMs":3}', { hint: 'Move the field to /config/retentionMs.' })
+  await put('unknown-field', '{"config":{"compact":1}}', {
+    errors: [
+      { pointer: '/config/compact', code: 'unknown-field', detail: "There is no field 'compact' here." },
     ],
-  )
-  assert.equal((await call('PUT', '/v1/topics/orders', spec)).status, 200)
-  assert.equal((await call('PUT', '/v1/topics/orders')).status, 200)
-})
-
-test('PUT without a body, or with curl’s content type, needs no more', async (t) => {
-  const { call } = await openGateway(t)
-  assert.equal((await call('PUT', '/v1/topics/a')).status, 201)
-  const curl = { 'Content-Type': 'application/x-www-form-urlencoded' }
-  const answer = await call('PUT', '/v1/topics/b', { body: '{"partitions":2}', headers: curl })
-  assert.equal((answer.json() as TopicBody).partitions.length, 2)
-})
-
-test('PUT of a topic that is different tells the differences', async (t) => {
-  const { refused, ports } = await openGateway(t)
-  ports.topics.add('orders', 3)
-  const problem = await refused('topic-config-differs', 'PUT', '/v1/topics/orders', {
-    body: '{"partitions":4}',
-    headers: JSON_TYPE,
   })
-  assert.deepEqual(problem['differences'], [{ field: 'partitions', actual: 3, asked: 4 }])
-})
-
-test('bodies that do not fit are refused, each fault with its pointer', async (t) => {
-  const { refused, ports } = await openGateway(t)
-  const put = (code: string, body: string) =>
-    refused(code, 'PUT', '/v1/topics/x', { body, headers: JSON_TYPE })
-  assert.ok((await put('unknown-field', '{"partition":3}')).hint.includes("'partitions'"))
-  assert.ok((await put('unknown-field', '{"config":{"retentionms":3}}')).hint.includes('retentionMs'))
-  assert.deepEqual((await put('unknown-field', '{"config":{"compact":1}}'))['errors'], [
-    { pointer: '/config/compact', code: 'unknown-field', detail: "There is no field 'compact' here." },
-  ])
+  await put('invalid-config', '{"config":{"retentionMs":1e999}}')
   await put('unknown-field', '{"__proto__":{"partitions":7}}')
   await put('invalid-field', '{"partitions":"3"}')
   await put('invalid-field', '{"partitions":1.5}')
@@ -73,122 +65,91 @@ test('bodies that do not fit are refused, each fault with its pointer', async (t
   await put('not-enough-brokers', '{"replicationFactor":5}')
   await put('malformed-json', '{')
   await put('batch-too-large', `{"partitions":1${' '.repeat(65_536)}}`)
-  await refused('unsupported-media-type', 'PUT', '/v1/topics/x', {
-    body: 'partitions: 3',
-    headers: { 'Content-Type': 'application/yaml' },
-  })
+  await put('unsupported-media-type', 'partitions: 3').type('application/yaml')
   for (const name of ['-x', '.x', 'x%2Fy', 'x'.repeat(250), '%C3%A9'])
-    await refused('invalid-parameter', 'PUT', `/v1/topics/${name}`)
+    await api.put(`/v1/topics/${name}`).expect(problem('invalid-parameter'))
   assert.equal(ports.topics.list({ prefix: '', after: '', limit: 10 }).length, 0)
 })
 
-test('GET shows a topic and a missing one is near another', async (t) => {
-  const { call, refused, ports } = await openGateway(t)
+test('GET shows a topic, and suggests a similar name for a missing one', async (t) => {
+  const { api, ports } = await openGateway(t)
   ports.topics.add('orders', 2, { closed: true })
-  const answer = await call('GET', '/v1/topics/orders')
-  assert.equal((answer.json() as TopicBody).config['closed'], true)
-  assert.equal((await refused('topic-not-found', 'GET', '/v1/topics/ordes'))['suggestion'], 'orders')
+  assert.equal((await api.get('/v1/topics/orders')).body.config.closed, true)
+  await api.get('/v1/topics/ordes').expect(problem('topic-not-found', { suggestion: 'orders' }))
 })
 
-test('PATCH changes what it names, and only at the ETag that it names', async (t) => {
-  const { call, refused, ports } = await openGateway(t)
+test('PATCH changes the given fields and honours If-Match', async (t) => {
+  const { api, ports } = await openGateway(t)
   ports.topics.add('t', 2, { minInSync: 2 })
-  const patch = (body: object, headers: Record<string, string> = {}) => ({
-    body: JSON.stringify(body),
-    headers: { ...PATCH_TYPE, ...headers },
-  })
-  const changed = await call(
-    'PATCH',
-    '/v1/topics/t',
-    patch({ partitions: 4, config: { minInSync: null, closed: true } }, { 'If-Match': '"1-1"' }),
-  )
-  assert.equal(changed.headers.get('etag'), '"1-2"')
-  const topic = changed.json() as TopicBody
-  assert.deepEqual(
-    [topic.partitions.length, topic.config['minInSync'], topic.config['closed']],
-    [4, null, true],
-  )
-  await refused('etag-mismatch', 'PATCH', '/v1/topics/t', patch({}, { 'If-Match': '"1-1"' }))
-  await refused('etag-mismatch', 'PATCH', '/v1/topics/t', patch({}, { 'If-Match': 'W/"1-2"' }))
-  assert.equal((await call('PATCH', '/v1/topics/t', patch({}, { 'If-Match': '*' }))).status, 200)
-  await refused('invalid-config', 'PATCH', '/v1/topics/t', patch({ partitions: 3 }))
-  await refused('unknown-field', 'PATCH', '/v1/topics/t', patch({ replicationFactor: 2 }))
-  assert.equal((await call('PATCH', '/v1/topics/t', { body: '{}', headers: JSON_TYPE })).status, 200)
-  await refused('topic-not-found', 'PATCH', '/v1/topics/u', patch({}))
+  const patch = (change: object) =>
+    api.patch('/v1/topics/t').type('application/merge-patch+json').send(change)
+  const { body } = await patch({ partitions: 4, config: { minInSync: null, closed: true } })
+    .set('If-Match', '"1-1"')
+    .expect('ETag', '"1-2"')
+  assert.deepEqual([body.partitions.length, body.config.minInSync, body.config.closed], [4, null, true])
+  for (const etag of ['"1-1"', 'W/"1-2"'])
+    await patch({}).set('If-Match', etag).expect(problem('etag-mismatch'))
+  await patch({}).set('If-Match', '*').expect(200)
+  await patch({ partitions: 3 }).expect(problem('invalid-config'))
+  await patch({ replicationFactor: 2 }).expect(problem('unknown-field'))
+  await patch({}).type('json').expect(200)
+  await api.patch('/v1/topics/u').send({}).expect(problem('topic-not-found'))
 })
 
-test('DELETE removes a topic, at its ETag if one is named', async (t) => {
-  const { call, refused, ports } = await openGateway(t)
+test('DELETE removes a topic and honours If-Match', async (t) => {
+  const { api, ports } = await openGateway(t)
   ports.topics.add('t')
-  await refused('etag-mismatch', 'DELETE', '/v1/topics/t', { headers: { 'If-Match': '"1-9"' } })
-  assert.equal((await call('DELETE', '/v1/topics/t', { headers: { 'If-Match': '"1-1"' } })).status, 204)
-  await refused('topic-not-found', 'DELETE', '/v1/topics/t')
+  await api.delete('/v1/topics/t').set('If-Match', '"1-9"').expect(problem('etag-mismatch'))
+  await api.delete('/v1/topics/t').set('If-Match', '"1-1"').expect(204)
+  await api.delete('/v1/topics/t').expect(problem('topic-not-found'))
 })
 
-test('the list comes in pages, in the order of the names', async (t) => {
-  const { call, refused, ports } = await openGateway(t)
+test('topics are listed in pages, sorted by name', async (t) => {
+  const { api, ports } = await openGateway(t)
   for (const name of ['b', 'a1', 'a3', 'a2', 'c']) ports.topics.add(name)
-  interface List {
-    readonly items: { readonly name: string }[]
-    readonly nextPageToken?: string
-  }
-  const first = (await call('GET', '/v1/topics?prefix=a&limit=2')).json() as List
-  assert.deepEqual(
-    first.items.map(({ name }) => name),
-    ['a1', 'a2'],
-  )
-  const second = (
-    await call('GET', `/v1/topics?prefix=a&limit=2&pageToken=${first.nextPageToken}`)
-  ).json() as List
-  assert.deepEqual(
-    second.items.map(({ name }) => name),
-    ['a3'],
-  )
-  assert.equal(second.nextPageToken, undefined)
-  assert.equal(((await call('GET', '/v1/topics')).json() as List).items.length, 5)
-  await refused('invalid-cursor', 'GET', '/v1/topics?pageToken=nonsense!')
-  await refused('invalid-parameter', 'GET', '/v1/topics?limit=0')
-  await refused('unknown-parameter', 'GET', '/v1/topics?perfix=a')
+  const names = (items: { name: string }[]) => items.map(({ name }) => name)
+  const { body: first } = await api.get('/v1/topics?prefix=a&limit=2')
+  assert.deepEqual(names(first.items), ['a1', 'a2'])
+  const { body: second } = await api.get(`/v1/topics?prefix=a&limit=2&pageToken=${first.nextPageToken}`)
+  assert.deepEqual([names(second.items), second.nextPageToken], [['a3'], undefined])
+  assert.equal((await api.get('/v1/topics')).body.items.length, 5)
+  await api.get('/v1/topics?pageToken=nonsense!').expect(problem('invalid-cursor'))
+  await api.get('/v1/topics?limit=0').expect(problem('invalid-parameter'))
+  await api.get('/v1/topics?perfix=a').expect(problem('unknown-parameter'))
 })
 
-test('offsets tell both ends and what a position means', async (t) => {
-  const { call, refused, ports } = await openGateway(t)
+test('the offsets endpoint returns both ends and resolves a position', async (t) => {
+  const { api, ports } = await openGateway(t)
   const topic = ports.topics.add('t')
   for (let index = 0; index < 5; index++) ports.log.put(topic, 0, [{ value: 'x' }])
   ports.log.trim(topic, 0, 2)
   const ends = { topic: 't', partition: 0, earliest: 2, latest: 5 }
-  assert.deepEqual((await call('GET', '/v1/topics/t/partitions/0/offsets')).json(), ends)
-  assert.deepEqual((await call('GET', '/v1/topics/t/partitions/0/offsets?at=-2')).json(), {
-    ...ends,
-    offset: 3,
-  })
-  assert.deepEqual((await call('GET', '/v1/topics/t/partitions/0/offsets?linearizable=true')).json(), ends)
-  await refused('invalid-parameter', 'GET', '/v1/topics/t/partitions/0/offsets?linearizable=perhaps')
-  const past = await call('GET', '/v1/topics/t/partitions/0/offsets?at=time:2020-01-01T00:00:00Z')
-  assert.deepEqual(past.json(), { ...ends, offset: 2 })
-  await refused('invalid-offset', 'GET', '/v1/topics/t/partitions/0/offsets?at=soon')
-  await refused('partition-not-found', 'GET', '/v1/topics/t/partitions/5/offsets')
+  await api.get('/v1/topics/t/partitions/0/offsets').expect(ends)
+  await api.get('/v1/topics/t/partitions/0/offsets?at=-2').expect({ ...ends, offset: 3 })
+  await api.get('/v1/topics/t/partitions/0/offsets?linearizable=true').expect(ends)
+  await api.get('/v1/topics/t/partitions/0/offsets?linearizable=perhaps').expect(problem('invalid-parameter'))
+  await api
+    .get('/v1/topics/t/partitions/0/offsets?at=time:2020-01-01T00:00:00Z')
+    .expect({ ...ends, offset: 2 })
+  await api.get('/v1/topics/t/partitions/0/offsets?at=soon').expect(problem('invalid-offset'))
+  await api.get('/v1/topics/t/partitions/5/offsets').expect(problem('partition-not-found'))
 })
 
-test('how a partition decides is shown, brokers’ ids as texts', async (t) => {
-  const { call, ports } = await openGateway(t)
+test('the Paxos state is shown with broker ids as strings', async (t) => {
+  const { api, ports } = await openGateway(t)
   ports.log.put(ports.topics.add('t'), 0, [{ value: 'x' }])
-  const answer = (await call('GET', '/v1/topics/t/partitions/0/paxos')).json() as Record<string, unknown>
-  assert.deepEqual(
-    [answer['leader'], answer['role'], answer['chosen'], answer['highWatermark']],
-    ['1', 'leader', 1, 1],
-  )
+  const state = { leader: '1', role: 'leader', chosen: 1, highWatermark: 1 }
+  await api.get('/v1/topics/t/partitions/0/paxos').expect(fields(state))
 })
 
 test('a partition’s leader is moved to another replica', async (t) => {
-  const { call, refused, ports } = await openGateway(t)
+  const { api, ports } = await openGateway(t)
   ports.topics.add('orders', 3)
   const path = '/v1/topics/orders/partitions/1/leader'
-  const moved = await call('POST', path, { body: '{"broker":"2"}', headers: JSON_TYPE })
-  assert.deepEqual([moved.status, moved.json()], [202, { broker: '2' }])
+  await api.post(path).send({ broker: '2' }).expect(202, { broker: '2' })
   assert.deepEqual(ports.topics.moves, [{ partition: 1, to: 2 }])
-  const refuse = (code: string, body: string, at = path) =>
-    refused(code, 'POST', at, { body, headers: JSON_TYPE })
+  const refuse = (code: ErrorCode, body: string, at = path) =>
+    api.post(at).type('json').send(body).expect(problem(code))
   await refuse('not-a-replica', '{"broker":"9"}')
   await refuse('invalid-field', '{"broker":2}')
   await refuse('invalid-field', '{}')
@@ -198,8 +159,8 @@ test('a partition’s leader is moved to another replica', async (t) => {
 })
 
 test('the cluster and its brokers are shown', async (t) => {
-  const { call, refused, ports } = await openGateway(t)
-  assert.deepEqual((await call('GET', '/v1/cluster')).json(), {
+  const { api, ports } = await openGateway(t)
+  await api.get('/v1/cluster').expect({
     id: 'c0ffee',
     broker: '1',
     version: '0.0.0-test',
@@ -210,51 +171,43 @@ test('the cluster and its brokers are shown', async (t) => {
     controller: '1',
   })
   ports.cluster.controllerId = undefined
-  assert.ok(!('controller' in ((await call('GET', '/v1/cluster')).json() as object)))
-  const { items } = (await call('GET', '/v1/brokers')).json() as {
-    items: { id: string; diskFreeBytes?: number }[]
-  }
-  assert.deepEqual(
-    items.map(({ id }) => id),
-    ['1', '2', '3'],
-  )
-  assert.deepEqual((await call('GET', '/v1/brokers/2')).json(), items[1])
-  await refused('not-found', 'GET', '/v1/brokers/9')
+  await api
+    .get('/v1/cluster')
+    .expect(200)
+    .expect(fields({ controller: undefined }))
+  const { items } = (await api.get('/v1/brokers')).body
+  assert.equal(items.map(({ id }: { id: string }) => id).join(), '1,2,3')
+  await api.get('/v1/brokers/2').expect(items[1])
+  await api.get('/v1/brokers/9').expect(problem('not-found'))
 })
 
-test('probes and metrics are answered', async (t) => {
-  const { call, ports } = await openGateway(t)
-  for (const path of ['/livez', '/readyz', '/startupz'])
-    assert.deepEqual((await call('GET', path)).json(), { status: 'ok' })
+test('probes and metrics respond', async (t) => {
+  const { api, ports } = await openGateway(t)
+  for (const path of ['/livez', '/readyz', '/startupz']) await api.get(path).expect({ status: 'ok' })
   ports.cluster.isReady = false
-  const waiting = await call('GET', '/readyz')
-  assert.deepEqual(
-    [waiting.status, waiting.json()],
-    [503, { status: 'unavailable', reason: 'no controller was heard yet' }],
-  )
-  assert.equal((await call('GET', '/livez')).status, 200)
-  assert.equal((await call('GET', '/metrics')).text, 'synod_up 1\n')
+  await api.get('/readyz').expect(503, { status: 'unavailable', reason: 'no controller was heard yet' })
+  await api.get('/livez').expect(200)
+  await api.get('/metrics').expect('synod_up 1\n')
 })
 
-test('the document is served in both forms', async (t) => {
-  const { call } = await openGateway(t)
-  const json = (await call('GET', '/openapi.json')).json() as { openapi: string }
-  assert.equal(json.openapi, '3.1.0')
-  assert.match((await call('GET', '/asyncapi.json')).text, /^{"asyncapi":"3.0.0"/)
-  assert.ok((await call('GET', '/openapi.yaml')).text.startsWith('openapi: 3.1.0\n'))
+test('the API documents are served, with the broker’s version', async (t) => {
+  const { api } = await openGateway(t)
+  await api.get('/openapi.json').expect(fields({ openapi: '3.1.0' }))
+  await api.get('/asyncapi.json').expect(fields({ asyncapi: '3.0.0' }))
+  await api.get('/openapi.yaml').expect(/^openapi: 3.1.0\n/)
+  await api.get('/docs').expect(new RegExp(`<h1>Synod API ${VERSION}<`))
 })
 
-test('an operator trims a partition, and is told where it begins', async (t) => {
-  const { call, refused, ports } = await openGateway(t)
+test('trimming a partition returns the new log start', async (t) => {
+  const { api, ports } = await openGateway(t)
   const topic = ports.topics.add('orders', 2)
   const state = ports.log.partition(topic, 1)
   state.highWatermark = 9
   const path = '/v1/topics/orders/partitions/1/trim'
-  const trimmed = await call('POST', path, { body: '{"beforeOffset":4}', headers: JSON_TYPE })
-  assert.deepEqual([trimmed.status, trimmed.json()], [200, { topic: 'orders', partition: 1, logStart: 4 }])
-  const refuse = (code: string, body: string, at = path) =>
-    refused(code, 'POST', at, { body, headers: JSON_TYPE })
-  assert.equal((await refuse('offset-out-of-range', '{"beforeOffset":10}'))['highWatermark'], 9)
+  await api.post(path).send({ beforeOffset: 4 }).expect(200, { topic: 'orders', partition: 1, logStart: 4 })
+  const refuse = (code: ErrorCode, body: string, at = path) =>
+    api.post(at).type('json').send(body).expect(problem(code))
+  assert.equal((await refuse('offset-out-of-range', '{"beforeOffset":10}')).body.highWatermark, 9)
   await refuse('invalid-field', '{"beforeOffset":-1}')
   await refuse('invalid-field', '{}')
   await refuse('unknown-field', '{"beforeOffset":4,"force":true}')

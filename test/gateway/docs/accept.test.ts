@@ -7,7 +7,7 @@ import { preferredType } from '../../../src/gateway/docs/accept.ts'
 const OFFERED = ['text/markdown', 'text/html', 'application/json'] as const
 
 describe('preferredType', () => {
-  test('takes the first offered where anything will do', () => {
+  test('picks the first type if the client accepts anything', () => {
     for (const accept of [undefined, '*/*', 'text/*', 'text/html;q=0.5, */*'])
       assert.equal(preferredType(accept, OFFERED), 'text/markdown', accept)
   })
@@ -19,7 +19,7 @@ describe('preferredType', () => {
     assert.equal(preferredType('application/*;q=0.9, Text/HTML;Q=0.2', OFFERED), 'application/json')
   })
 
-  test('refuses what is not offered, or is offered and not wanted', () => {
+  test('rejects a request that accepts no offered type', () => {
     for (const accept of ['image/png', '', 'text/html;q=0', 'text/*;q=x', '*/*;q=7'])
       assert.throws(
         () => preferredType(accept, OFFERED),

@@ -37,7 +37,7 @@ describe('the page of a problem', () => {
       assert.match(page.example.request, /^(curl|head) /)
     })
 
-  test('stands in the index, which has no others', () => {
+  test('is listed in the index, which has no other entries', () => {
     const { html, markdown, json } = problemIndex()
     const { items } = JSON.parse(json) as { items: { code: string; status: number }[] }
     assert.deepEqual(items.map(({ code }) => code).sort(), [...ERROR_CODES].sort())

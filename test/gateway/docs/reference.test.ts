@@ -32,7 +32,7 @@ describe('the API reference', () => {
     for (const name of schemas) assert.ok(page.includes(`<h3 id="schema-${name}">`), name)
   })
 
-  test('leads nowhere but to itself and to pages of the same broker that are there', () => {
+  test('links only to existing anchors and pages of the same broker', () => {
     for (const href of hrefs()) {
       if (href.startsWith('#')) assert.ok(page.includes(`id="${href.slice(1)}"`), href)
       else if (href.startsWith('/problems/')) assert.ok(isErrorCode(href.slice('/problems/'.length)), href)
@@ -45,7 +45,7 @@ describe('the API reference', () => {
     assert.doesNotMatch(page, /<(script|link|img|iframe|object|form)\b|\bon\w+="|\bsrc=|@import|url\(/i)
   })
 
-  test('shows each operation as a line that can be tried', () => {
+  test('shows a curl command for each operation', () => {
     assert.match(page, /curl &#39;|curl '/)
     assert.ok(page.includes("curl 'http://localhost:8080/v1/topics/orders/partitions/0/records'"))
     assert.ok(page.includes("curl -X PUT -H 'Content-Type: application/json' --data-binary @body"))

@@ -70,7 +70,7 @@ test('each record is an event, and the id of the last one resumes exactly after 
   }
 })
 
-test('who is cut off before the first record goes on from where it began', async (t) => {
+test('a client that disconnects before the first record resumes at its start position', async (t) => {
   const { url, ports } = await openGateway(t)
   const topic = ports.topics.add('t')
   ports.log.put(topic, 0, [{ value: 'old' }])
@@ -88,7 +88,7 @@ test('who is cut off before the first record goes on from where it began', async
   )
 })
 
-test('a comment comes every 15 s in which no record did', async (t) => {
+test('a comment is sent after every 15 idle seconds', async (t) => {
   const ports = fakePorts()
   const topic = ports.topics.add('t')
   const timers = new VirtualTimers()
@@ -133,7 +133,7 @@ test('a comment comes every 15 s in which no record did', async (t) => {
   await eventually(() => assert.equal(beats(), 2))
 })
 
-test('a failure after the beginning is an event of its own, one before has its status', async (t) => {
+test('a failure is an event after the headers, and a status before them', async (t) => {
   const { url, refused, ports } = await openGateway(t)
   const topic = ports.topics.add('t')
   ports.log.put(topic, 0, [{ value: 'a' }])
@@ -152,7 +152,7 @@ test('a failure after the beginning is an event of its own, one before has its s
   await refused('unknown-parameter', 'GET', `${EVENTS}?follow=false`)
 })
 
-test('an EventSource is told to come again where another client is told what passes, and refused where that is of no use', async (t) => {
+test('an EventSource gets transient failures as events, and permanent ones as a status', async (t) => {
   const { url, call, refused, ports } = await openGateway(t)
   ports.topics.add('t')
   ports.log.beforeRead = () => {

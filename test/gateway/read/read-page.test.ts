@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 
 import { eventually } from '../../support/eventually.ts'
-import { openGateway } from '../support/open-gateway.ts'
+import { openGateway, problem } from '../support/open-gateway.ts'
 
 interface Page {
   readonly records: { readonly offset: number; readonly text?: string }[]
@@ -16,18 +16,18 @@ interface Page {
 const RECORDS = '/v1/topics/t/partitions/0/records'
 
 test('a page begins at the earliest record and says where the next one begins', async (t) => {
-  const { call, ports } = await openGateway(t)
+  const { api, ports } = await openGateway(t)
   const topic = ports.topics.add('t')
   for (let batch = 0; batch < 5; batch++)
     ports.log.put(topic, 0, [{ value: 'a' }, { value: 'b' }, { value: 'c' }])
   const offsets: number[] = []
   let next = 0
   for (let page = 0; page < 4; page++) {
-    const answer = (await call('GET', `${RECORDS}?limit=4&from=${next}`)).json() as Page
-    offsets.push(...answer.records.map(({ offset }) => offset))
-    next = answer.nextOffset
-    assert.equal(answer.upToDate, next === 15)
-    assert.equal(answer.highWatermark, 15)
+    const response = (await api.get(`${RECORDS}?limit=4&from=${next}`)).body as Page
+    offsets.push(...response.records.map(({ offset }) => offset))
+    next = response.nextOffset
+    assert.equal(response.upToDate, next === 15)
+    assert.equal(response.highWatermark, 15)
   }
   assert.deepEqual(
     offsets,
@@ -35,14 +35,14 @@ test('a page begins at the earliest record and says where the next one begins', 
   )
 })
 
-test('every form of from finds its place', async (t) => {
-  const { call, refused, ports } = await openGateway(t)
+test('every form of from is resolved', async (t) => {
+  const { api, refused, ports } = await openGateway(t)
   const topic = ports.topics.add('t')
   let nowMs = Date.UTC(2026, 0, 1)
   ports.log.nowMs = () => nowMs
   for (let index = 0; index < 10; index++, nowMs += 1_000) ports.log.put(topic, 0, [{ value: String(index) }])
   const first = async (from: string) =>
-    ((await call('GET', `${RECORDS}?from=${encodeURIComponent(from)}`)).json() as Page).records[0]?.offset
+    (await api.get(`${RECORDS}?from=${encodeURIComponent(from)}`)).body.records[0]?.offset
   assert.deepEqual(
     [
       await first('earliest'),
@@ -55,13 +55,13 @@ test('every form of from finds its place', async (t) => {
     [0, undefined, 7, 7, 4, 6],
   )
   assert.ok((await refused('invalid-offset', 'GET', `${RECORDS}?from=seven`)).hint.includes('earliest'))
-  await refused('invalid-offset', 'GET', `${RECORDS}?from=1@2`)
+  await api.get(`${RECORDS}?from=1@2`).expect(problem('invalid-offset'))
 })
 
-test('an empty page is an answer, and beyond either end is an error with the bounds', async (t) => {
-  const { call, refused, ports } = await openGateway(t)
+test('a page may be empty, but an offset out of range is an error', async (t) => {
+  const { api, ports } = await openGateway(t)
   const topic = ports.topics.add('t')
-  const { cursor, ...page } = (await call('GET', RECORDS)).json() as Page
+  const { cursor, ...page } = (await api.get(RECORDS)).body as Page
   assert.ok(cursor.length > 0)
   assert.deepEqual(page, {
     records: [],
@@ -72,17 +72,17 @@ test('an empty page is an answer, and beyond either end is an error with the bou
   })
   for (let index = 0; index < 5; index++) ports.log.put(topic, 0, [{ value: 'x' }])
   ports.log.trim(topic, 0, 3)
-  assert.equal((await refused('offset-out-of-range', 'GET', `${RECORDS}?from=6`))['highWatermark'], 5)
-  assert.equal((await refused('offset-trimmed', 'GET', `${RECORDS}?from=2`))['logStart'], 3)
-  assert.equal(((await call('GET', RECORDS)).json() as Page).records[0]?.offset, 3)
+  await api.get(`${RECORDS}?from=6`).expect(problem('offset-out-of-range', { highWatermark: 5 }))
+  await api.get(`${RECORDS}?from=2`).expect(problem('offset-trimmed', { logStart: 3 }))
+  assert.equal((await api.get(RECORDS)).body.records[0]?.offset, 3)
 })
 
-test('the cursor of a page goes on where it ended, in every way of reading', async (t) => {
-  const { call, url, ports } = await openGateway(t)
+test('the cursor of a page works with every read endpoint', async (t) => {
+  const { api, call, url, ports } = await openGateway(t)
   const topic = ports.topics.add('t')
   ports.log.put(topic, 0, [{ value: 'a' }, { value: 'b' }, { value: 'c' }])
-  const { cursor } = (await call('GET', `${RECORDS}?limit=2`)).json() as Page
-  const rest = (await call('GET', `${RECORDS}?from=cursor:${cursor}`)).json() as Page
+  const { cursor } = (await api.get(`${RECORDS}?limit=2`)).body as Page
+  const rest = (await api.get(`${RECORDS}?from=cursor:${cursor}`)).body as Page
   assert.deepEqual(
     rest.records.map(({ offset }) => offset),
     [2],
@@ -93,12 +93,12 @@ test('the cursor of a page goes on where it ended, in every way of reading', asy
   assert.equal((offsets.json() as { offset: number }).offset, 2)
 })
 
-test('a cursor of a topic that was deleted and made anew is refused, as is one that is none', async (t) => {
-  const { call, refused, ports } = await openGateway(t)
+test('a corrupt cursor, or one from a deleted topic, is rejected', async (t) => {
+  const { api, refused, ports } = await openGateway(t)
   ports.topics.add('t')
-  const { cursor } = (await call('GET', RECORDS)).json() as Page
-  await refused('invalid-cursor', 'GET', `${RECORDS}?from=cursor:${cursor.slice(1)}`)
-  await call('DELETE', '/v1/topics/t')
+  const { cursor } = (await api.get(RECORDS)).body as Page
+  await api.get(`${RECORDS}?from=cursor:${cursor.slice(1)}`).expect(problem('invalid-cursor'))
+  await api.delete('/v1/topics/t')
   ports.topics.add('t')
   for (const path of [RECORDS, '/v1/topics/t/stream', '/v1/topics/t/partitions/0/offsets'])
     await refused(
@@ -109,12 +109,12 @@ test('a cursor of a topic that was deleted and made anew is refused, as is one t
 })
 
 test('until ends a page before its record, in every form', async (t) => {
-  const { call, refused, ports } = await openGateway(t)
+  const { api, ports } = await openGateway(t)
   const topic = ports.topics.add('t')
   let nowMs = Date.UTC(2026, 0, 1)
   ports.log.nowMs = () => nowMs
   for (let index = 0; index < 10; index++, nowMs += 1_000) ports.log.put(topic, 0, [{ value: String(index) }])
-  const page = async (query: string) => (await call('GET', `${RECORDS}?${query}`)).json() as Page
+  const page = async (query: string) => (await api.get(`${RECORDS}?${query}`)).body as Page
   const next = async (query: string) => (await page(query)).nextOffset
   assert.equal(await next('from=2&until=5'), 5)
   assert.equal(await next('until=time:2026-01-01T00:00:03Z'), 3)
@@ -125,10 +125,10 @@ test('until ends a page before its record, in every form', async (t) => {
   assert.equal(await next(`until=cursor:${cursor}`), 4)
   assert.equal((await page('from=2&until=latest')).upToDate, true)
   assert.equal((await page('from=2&until=5&limit=2')).upToDate, false)
-  await refused('invalid-offset', 'GET', `${RECORDS}?until=soon`)
+  await api.get(`${RECORDS}?until=soon`).expect(problem('invalid-offset'))
 })
 
-test('a whole page between two offsets is the same for ever: it has an ETag and no live fields', async (t) => {
+test('a complete page between two offsets has an ETag and no live fields', async (t) => {
   const { call, ports } = await openGateway(t)
   const topic = ports.topics.add('t')
   for (let index = 0; index < 10; index++) ports.log.put(topic, 0, [{ value: String(index) }])
@@ -165,44 +165,43 @@ test('a page that may still change is not kept by caches', async (t) => {
     'from=5&until=5',
     'from=2&until=9&maxBytes=1',
   ]) {
-    const answer = await call('GET', `${RECORDS}?${query}`, { headers: { 'If-None-Match': '*' } })
-    assert.equal(answer.status, 200, query)
+    const response = await call('GET', `${RECORDS}?${query}`, { headers: { 'If-None-Match': '*' } })
+    assert.equal(response.status, 200, query)
     assert.deepEqual(
-      [answer.headers.get('etag'), answer.headers.get('cache-control')],
+      [response.headers.get('etag'), response.headers.get('cache-control')],
       [null, 'no-store'],
       query,
     )
-    assert.ok('highWatermark' in (answer.json() as Page), query)
+    assert.ok('highWatermark' in (response.json() as Page), query)
   }
   const full = await call('GET', `${RECORDS}?from=2&until=11&limit=3`)
   assert.ok(full.headers.get('etag') !== null, 'A page that is full does not depend on what comes after it.')
 })
 
 test('maxBytes ends a page, but one record always fits', async (t) => {
-  const { call, ports } = await openGateway(t)
+  const { api, ports } = await openGateway(t)
   const topic = ports.topics.add('t')
   ports.log.put(
     topic,
     0,
     Array.from({ length: 10 }, () => ({ value: 'x'.repeat(100) })),
   )
-  const count = async (bytes: number) =>
-    ((await call('GET', `${RECORDS}?maxBytes=${bytes}`)).json() as Page).records.length
+  const count = async (bytes: number) => (await api.get(`${RECORDS}?maxBytes=${bytes}`)).body.records.length
   assert.equal(await count(1), 1)
   assert.ok((await count(700)) >= 2 && (await count(700)) < 5)
 })
 
-test('a wait ends with the first record, or empty when its time is over', async (t) => {
-  const { call, ports } = await openGateway(t)
+test('a long poll returns the first record, or an empty page on timeout', async (t) => {
+  const { api, call, ports } = await openGateway(t)
   const topic = ports.topics.add('t')
-  assert.deepEqual(((await call('GET', `${RECORDS}?wait=20ms`)).json() as Page).records, [])
+  assert.deepEqual((await api.get(`${RECORDS}?wait=20ms`)).body.records, [])
   const waiting = call('GET', `${RECORDS}?wait=60`)
   await eventually(() => assert.equal(ports.log.waitingCount, 1))
   ports.log.put(topic, 0, [{ value: 'news' }])
   assert.equal(((await waiting).json() as Page).records[0]?.text, 'news')
 })
 
-test('a reader that goes away ends its wait', async (t) => {
+test('a disconnect ends a long poll', async (t) => {
   const { url, ports } = await openGateway(t)
   ports.topics.add('t')
   const gone = new AbortController()
@@ -213,7 +212,7 @@ test('a reader that goes away ends its wait', async (t) => {
   await eventually(() => assert.equal(ports.log.waitingCount, 0))
 })
 
-test('a closing gateway answers those who wait', async (t) => {
+test('a closing gateway completes long polls', async (t) => {
   const { call, gateway, ports, logged } = await openGateway(t)
   ports.topics.add('t')
   const waiting = call('GET', `${RECORDS}?wait=60s`)
@@ -223,8 +222,8 @@ test('a closing gateway answers those who wait', async (t) => {
   assert.deepEqual(logged, [])
 })
 
-test('values out of bounds are refused with the bounds', async (t) => {
-  const { refused, ports } = await openGateway(t)
+test('invalid parameters are rejected', async (t) => {
+  const { api, ports } = await openGateway(t)
   ports.topics.add('t')
   for (const query of [
     'limit=0',
@@ -237,9 +236,9 @@ test('values out of bounds are refused with the bounds', async (t) => {
     'wait=1m',
     'limit=1&limit=2',
   ])
-    await refused('invalid-parameter', 'GET', `${RECORDS}?${query}`)
-  await refused('unknown-parameter', 'GET', `${RECORDS}?cursor=x`)
-  await refused('partition-not-found', 'GET', '/v1/topics/t/partitions/1/records')
-  await refused('invalid-parameter', 'GET', '/v1/topics/t/partitions/a/records')
-  await refused('topic-not-found', 'GET', '/v1/topics/u/partitions/0/records')
+    await api.get(`${RECORDS}?${query}`).expect(problem('invalid-parameter'))
+  await api.get(`${RECORDS}?cursor=x`).expect(problem('unknown-parameter'))
+  await api.get('/v1/topics/t/partitions/1/records').expect(problem('partition-not-found'))
+  await api.get('/v1/topics/t/partitions/a/records').expect(problem('invalid-parameter'))
+  await api.get('/v1/topics/u/partitions/0/records').expect(problem('topic-not-found'))
 })

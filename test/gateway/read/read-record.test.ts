@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 
-import { openGateway } from '../support/open-gateway.ts'
+import { openGateway, problem } from '../support/open-gateway.ts'
 
 test('a value comes back as it was sent, with its type, key, time and headers', async (t) => {
   const { call, ports } = await openGateway(t)
@@ -24,25 +24,20 @@ test('a value comes back as it was sent, with its type, key, time and headers', 
   assert.deepEqual([answer.headers.get('record-offset'), answer.headers.get('record-partition')], ['0', '0'])
 })
 
-test('a time beyond the year 9999 is shown as the last one before it', async (t) => {
-  const { call, ports } = await openGateway(t)
+test('a timestamp is clamped to the year 9999', async (t) => {
+  const { api, ports } = await openGateway(t)
   ports.log.put(ports.topics.add('t'), 0, [{ value: 'x', timestampMs: Date.UTC(10_000, 0, 1) }])
-  const answer = await call('GET', '/v1/topics/t/partitions/0/records/0')
-  assert.equal(answer.headers.get('record-timestamp'), '9999-12-31T23:59:59.999Z')
+  await api.get('/v1/topics/t/partitions/0/records/0').expect('Record-Timestamp', '9999-12-31T23:59:59.999Z')
 })
 
-test('a value that is a page does not run in the broker’s origin', async (t) => {
-  const { call, ports } = await openGateway(t)
+test('an HTML value cannot run in the broker’s origin', async (t) => {
+  const { api, ports } = await openGateway(t)
   ports.topics.add('t')
-  await call('POST', '/v1/topics/t/records', {
-    body: '<script>alert(1)</script>',
-    headers: { 'Content-Type': 'text/html' },
-  })
-  const answer = await call('GET', '/v1/topics/t/partitions/0/records/0')
-  assert.ok(answer.headers.get('content-security-policy')?.includes('sandbox'))
+  await api.post('/v1/topics/t/records').type('html').send('<script>alert(1)</script>')
+  await api.get('/v1/topics/t/partitions/0/records/0').expect('Content-Security-Policy', /sandbox/)
 })
 
-test('without a named type the form gives one, and a tombstone has no body', async (t) => {
+test('the content type defaults by form, and a tombstone has no body', async (t) => {
   const { call, ports } = await openGateway(t)
   const topic = ports.topics.add('t')
   ports.log.put(topic, 0, [
@@ -59,27 +54,27 @@ test('without a named type the form gives one, and a tombstone has no body', asy
   assert.deepEqual([tombstone.status, tombstone.headers.get('record-key')], [204, 'k'])
 })
 
-test('HEAD answers the headers of GET alone', async (t) => {
+test('HEAD returns only the headers', async (t) => {
   const { call, ports } = await openGateway(t)
   ports.log.put(ports.topics.add('t'), 0, [{ value: 'hello' }])
   const answer = await call('HEAD', '/v1/topics/t/partitions/0/records/0')
   assert.deepEqual([answer.status, answer.headers.get('content-length'), answer.text], [200, '5', ''])
 })
 
-test('an offset that is not there yet, not any more or no offset is refused', async (t) => {
-  const { refused, ports } = await openGateway(t)
+test('a future, trimmed or malformed offset is rejected', async (t) => {
+  const { api, refused, ports } = await openGateway(t)
   const topic = ports.topics.add('t')
   ports.log.put(topic, 0, [{ value: 'a' }])
   ports.log.put(topic, 0, [{ value: 'b' }])
   ports.log.trim(topic, 0, 1)
   const ahead = await refused('offset-out-of-range', 'GET', '/v1/topics/t/partitions/0/records/2')
   assert.equal(ahead['highWatermark'], 2)
-  assert.equal((await refused('offset-trimmed', 'GET', '/v1/topics/t/partitions/0/records/0'))['logStart'], 1)
-  await refused('invalid-parameter', 'GET', '/v1/topics/t/partitions/0/records/first')
-  await refused('invalid-parameter', 'GET', '/v1/topics/t/partitions/0/records/99999999999999999')
+  await api.get('/v1/topics/t/partitions/0/records/0').expect(problem('offset-trimmed', { logStart: 1 }))
+  await api.get('/v1/topics/t/partitions/0/records/first').expect(problem('invalid-parameter'))
+  await api.get('/v1/topics/t/partitions/0/records/99999999999999999').expect(problem('invalid-parameter'))
 })
 
-test('a value never changes: it has an ETag, and who holds it gets 304', async (t) => {
+test('a value has an ETag and supports If-None-Match', async (t) => {
   const { call, ports } = await openGateway(t)
   const topic = ports.topics.add('t')
   ports.log.put(topic, 0, [{ value: 'a' }, { value: 'b' }])

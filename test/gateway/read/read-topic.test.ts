@@ -44,7 +44,7 @@ test('pages over all partitions show each record once, in order within its parti
   }
 })
 
-test('a partition that never ends does not keep pages from the others', async (t) => {
+test('a busy partition does not starve the others', async (t) => {
   const gateway = await openGateway(t)
   const topic = gateway.ports.topics.add('t', 3)
   for (let index = 0; index < 50; index++) gateway.ports.log.put(topic, 0, [{ value: 'x' }])
@@ -56,7 +56,7 @@ test('a partition that never ends does not keep pages from the others', async (t
   assert.equal(places(second)[1], '0@5')
 })
 
-test('a partition whose record finds no room in a page is the first of the next one', async (t) => {
+test('a partition whose record does not fit goes first on the next page', async (t) => {
   const gateway = await openGateway(t)
   const topic = gateway.ports.topics.add('t', 2)
   const value = 'x'.repeat(600)
@@ -69,7 +69,7 @@ test('a partition whose record finds no room in a page is the first of the next 
   assert.deepEqual(places(await pageOf(gateway, `?maxBytes=1000&cursor=${first.cursor}`)), ['1@0'])
 })
 
-test('a wait ends with the first record of any partition, and empty at its end', async (t) => {
+test('a long poll returns the first record of any partition, or an empty page on timeout', async (t) => {
   const gateway = await openGateway(t)
   const topic = gateway.ports.topics.add('t', 4)
   assert.deepEqual((await pageOf(gateway, '?wait=20ms')).records, [])
@@ -81,7 +81,7 @@ test('a wait ends with the first record of any partition, and empty at its end',
   await eventually(() => assert.equal(gateway.ports.log.waitingCount, 0))
 })
 
-test('a closing gateway and a reader that goes away end a wait', async (t) => {
+test('a shutdown or a disconnect ends a long poll', async (t) => {
   const { url, call, gateway, ports, logged } = await openGateway(t)
   ports.topics.add('t', 2)
   const gone = new AbortController()
@@ -97,7 +97,7 @@ test('a closing gateway and a reader that goes away end a wait', async (t) => {
   assert.deepEqual(logged, [])
 })
 
-test('every form of from finds its place in each partition', async (t) => {
+test('every form of from is resolved in each partition', async (t) => {
   const gateway = await openGateway(t)
   const topic = gateway.ports.topics.add('t', 2)
   for (const partition of [0, 1])
@@ -110,7 +110,7 @@ test('every form of from finds its place in each partition', async (t) => {
   await gateway.refused('invalid-cursor', 'GET', `${RECORDS}?cursor=abc`)
 })
 
-test('a place that was trimmed, or is not there, is an error and never another place', async (t) => {
+test('a trimmed or future position is an error', async (t) => {
   const gateway = await openGateway(t)
   const topic = gateway.ports.topics.add('t', 2)
   const { cursor } = await pageOf(gateway)

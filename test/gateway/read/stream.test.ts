@@ -15,6 +15,9 @@ import { eventually } from '../../support/eventually.ts'
 import { fakePorts, type FakePorts } from '../fakes.ts'
 import { countedBatch, storedRecord } from '../follow/batches.ts'
 import { VirtualTimers } from '../follow/virtual-timers.ts'
+import { RouteTable } from '../../../src/gateway/dispatch.ts'
+import { READ_ENDPOINTS } from '../../../src/gateway/read/endpoints.ts'
+import { parseQuery } from '../../../src/gateway/server/request.ts'
 
 interface StreamServer {
   readonly ports: FakePorts
@@ -52,10 +55,11 @@ async function startStreams(t: TestContext, timers?: Timers): Promise<StreamServ
       params: [path.split('/')[3] ?? ''],
       host: 'localhost:8080',
     }
-    handleStream(request, response, context, {
-      query: new Map(new URLSearchParams(search)),
-      ...(timers && { timers }),
-    }).catch((error: unknown) => {
+    const serve = async () => {
+      const query = parseQuery(search, new RouteTable(READ_ENDPOINTS).match('GET', path).queryNames)
+      await handleStream(request, response, context, { query, ...(timers && { timers }) })
+    }
+    serve().catch((error: unknown) => {
       const problem = toProblem(error, 'r1', path)
       response.writeHead(problem.status).end(JSON.stringify(problem))
     })
@@ -84,7 +88,7 @@ function linesOf(body: string): Line[] {
     .map((line) => JSON.parse(line) as Line)
 }
 
-/** Reads an answer that goes on; the headers are there when it resolves. */
+/** Reads a streaming response in the background. Resolves when the headers arrive. */
 async function tail(
   t: TestContext,
   url: string,
@@ -146,7 +150,7 @@ test('follow=false begins at the earliest record and ends at what was readable t
   assert.equal(await (await fetch(`${server.url}/empty/stream?follow=false`)).text(), '')
 })
 
-test('refuses what is wrong before the answer begins', async (t) => {
+test('rejects an invalid request before the response starts', async (t) => {
   const server = await startStreams(t)
   const topic = server.ports.topics.add('orders', 2)
   for (let index = 0; index < 5; index++) server.ports.log.put(topic, 0, text('x'))
@@ -197,7 +201,7 @@ test('ends with the problem draining when the broker stops', async (t) => {
   await eventually(() => assert.equal(server.ports.log.waitingCount, 0))
 })
 
-test('a blank line comes every 15 s in which no record did', async (t) => {
+test('a blank line is sent after every 15 idle seconds', async (t) => {
   const timers = new VirtualTimers()
   const server = await startStreams(t, timers)
   const topic = server.ports.topics.add('t')
@@ -215,7 +219,7 @@ test('a blank line comes every 15 s in which no record did', async (t) => {
   await eventually(() => assert.match(body(), /^\n\{.*\}\n\n$/))
 })
 
-test('stops reading when the client goes', async (t) => {
+test('stops reading when the client disconnects', async (t) => {
   const server = await startStreams(t)
   server.ports.topics.add('t', 3)
   const abort = new AbortController()

@@ -6,7 +6,7 @@ import { Admission } from '../../../src/gateway/server/byte-budget.ts'
 
 const OVERLOADED = { code: 'overloaded', retryAfterMs: 1_000 }
 
-test('who reaches the bound has a quarter of it for five seconds, and then all of it again', () => {
+test('reaching the limit reduces it to a quarter for five seconds', () => {
   let nowMs = 0
   const admission = new Admission(100, () => nowMs)
   const leave = admission.enter(80)
@@ -30,7 +30,7 @@ test('a produce that is larger than the bound is stored alone', () => {
   admission.enter(500)()
 })
 
-test('calm is when no more than one produce is being stored', () => {
+test('reports whether at most one write is in progress', () => {
   const admission = new Admission(100, () => 0)
   const leaves = [admission.enter(0), admission.enter(0)]
   assert.equal(admission.isIdle, false)
@@ -38,7 +38,7 @@ test('calm is when no more than one produce is being stored', () => {
   assert.equal(admission.isIdle, true)
 })
 
-test('a large batch is stored among small ones with the least memory, and costs them nothing when it is refused', () => {
+test('a large batch fits among small ones with minimal memory, and its rejection does not affect them', () => {
   const { storingBytesMax } = memoryShares(MEMORY_BYTES_MIN)
   const admission = new Admission(storingBytesMax, () => 0)
   for (let small = 0; small < 32; small++) admission.enter(64 * 1024)

@@ -3,7 +3,7 @@ import { test } from 'node:test'
 
 import { ByteBudget } from '../../../src/gateway/server/byte-budget.ts'
 
-test('bytes are taken up to the bound and given back', () => {
+test('bytes are reserved up to the limit and released', () => {
   const budget = new ByteBudget(10)
   assert.ok(budget.take(10))
   assert.ok(!budget.take(1))
@@ -14,6 +14,6 @@ test('bytes are taken up to the bound and given back', () => {
   assert.equal(budget.takenBytes, 10)
 })
 
-test('giving back more than was taken is a fault of the program', () => {
+test('releasing more than was reserved violates an invariant', () => {
   assert.throws(() => new ByteBudget(10).give(1), { name: 'InvariantError' })
 })

@@ -15,7 +15,7 @@ function standStill(ms: number): void {
   Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms)
 }
 
-test('a produce is answered as what it became, although what follows it is no HTTP', async (t) => {
+test('a produce gets its real result even if invalid HTTP follows it', async (t) => {
   const { ports, port } = await openGateway(t)
   ports.topics.add('t')
   let store: () => void = () => undefined
@@ -31,7 +31,7 @@ test('a produce is answered as what it became, although what follows it is no HT
   assert.match(second, /^HTTP\/1\.1 400 Bad Request\r\n[^]*"code":"malformed-request"/)
 })
 
-test('a client that ends its side after its request gets the answer, and what may never come is not waited for', async (t) => {
+test('a half-closed client gets its response, but long polls end', async (t) => {
   const { ports, port, url } = await openGateway(t)
   const topic = ports.topics.add('t')
   let store: () => void = () => undefined
@@ -39,7 +39,7 @@ test('a client that ends its side after its request gets the answer, and what ma
   const producer = await rawConnection(t, port)
   producer.socket.end(PRODUCE)
   await eventually(() => assert.equal(ports.log.appends.length, 1))
-  // What was sent before has come when this is answered.
+  // Once this request returns, the earlier bytes have arrived.
   await fetch(`${url}/livez`)
   store()
   await producer.closed
@@ -70,11 +70,11 @@ test('a client that ends its side after its request gets the answer, and what ma
   assert.match(reader.received(), /"text":"last"/)
 })
 
-test('a request that came while this process stood still is answered as what it became', async (t) => {
+test('a request that arrives during a process pause does not time out', async (t) => {
   const { ports, port, url } = await openGateway(t, { headersTimeoutMs: 2_000, sweepMs: 10 })
   ports.topics.add('t')
   const { socket, received } = await rawConnection(t, port)
-  // Its connection is taken when this is answered.
+  // Once this request returns, the earlier connection has been accepted.
   await fetch(`${url}/livez`)
   socket.write(PRODUCE)
   standStill(2_100)
@@ -82,7 +82,7 @@ test('a request that came while this process stood still is answered as what it 
   assert.equal(ports.log.appends.length, 1)
 })
 
-test('a request that was refused because its head took too long is not done when the rest comes', async (t) => {
+test('a request never runs after its header timeout', async (t) => {
   const { ports, port } = await openGateway(t, { headersTimeoutMs: 50, sweepMs: 10 })
   ports.topics.add('t')
   const { socket, received, closed } = await rawConnection(t, port)
@@ -95,7 +95,7 @@ test('a request that was refused because its head took too long is not done when
   assert.equal(ports.log.appends.length, 0)
 })
 
-test('nobody is told that nothing was done of what is being done when its body breaks off', async (t) => {
+test('a running request with a broken body is never reported as having no effect', async (t) => {
   const { ports, port } = await openGateway(t)
   ports.topics.add('t')
   const broken = '\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\nZZ\r\n'
@@ -104,7 +104,7 @@ test('nobody is told that nothing was done of what is being done when its body b
   await remover.closed
   assert.doesNotMatch(remover.received(), /"sideEffects":"none"/)
   assert.equal(await ports.topics.find('t'), undefined)
-  // While the body is still awaited nothing was done, and that is said.
+  // A request whose body is still being buffered has had no effect, so it gets a problem.
   ports.topics.add('t')
   const producer = await rawConnection(t, port)
   producer.socket.write(`POST /v1/topics/t/records HTTP/1.1${broken}`)
@@ -113,7 +113,7 @@ test('nobody is told that nothing was done of what is being done when its body b
   assert.equal(ports.log.appends.length, 0)
 })
 
-test('requests of one connection are answered in turn, and produces share a sync all the same', async (t) => {
+test('pipelined requests are served in turn, but produce requests share an fsync', async (t) => {
   const { ports, port } = await openGateway(t)
   ports.topics.add('t')
   let reading = 0
@@ -136,7 +136,7 @@ test('requests of one connection are answered in turn, and produces share a sync
   assert.equal(readingMost, 1)
 })
 
-test('a connection that asks for more and more answers than it can get ends', async (t) => {
+test('a connection with too many pipelined requests is closed', async (t) => {
   const { ports, port, url } = await openGateway(t)
   ports.topics.add('t')
   const patient = await rawConnection(t, port)
@@ -148,7 +148,7 @@ test('a connection that asks for more and more answers than it can get ends', as
   assert.equal((await fetch(`${url}/livez`)).status, 200)
 })
 
-test('a request without a Host is refused, unless it is of the time before there was one', async (t) => {
+test('a Host header is required, except in HTTP/1.0', async (t) => {
   const { port } = await openGateway(t)
   const without = await rawConnection(t, port)
   without.socket.write('GET /livez HTTP/1.1\r\nConnection: close\r\n\r\n')
@@ -160,7 +160,7 @@ test('a request without a Host is refused, unless it is of the time before there
   assert.match(old.received(), /^HTTP\/1\.1 200 /)
 })
 
-test('what a client expects beyond 100-continue is left out of account', async (t) => {
+test('expectations other than 100-continue are ignored', async (t) => {
   const { ports, port } = await openGateway(t)
   ports.topics.add('t')
   const { socket, received, closed } = await rawConnection(t, port)
@@ -169,8 +169,8 @@ test('what a client expects beyond 100-continue is left out of account', async (
   assert.match(received(), /^HTTP\/1\.1 201 /)
 })
 
-test('a wait ends with the broker, and leaves nothing behind on what outlives it', (t) => {
-  // A signal made by it is held by all that it depends on, for ever.
+test('a long poll ends at shutdown and leaks no listeners', (t) => {
+  // The source signals of `AbortSignal.any` would retain its result forever.
   t.mock.method(AbortSignal, 'any', () => assert.fail('It would leave something behind.'))
   const closing = new AbortController()
   const respond = () =>

@@ -6,7 +6,7 @@ import { isLoopback } from '../../../src/types/loopback.ts'
 
 const none = { allowed: [], publicUrl: undefined }
 
-test('a listed origin is allowed as it is written and in no other form', () => {
+test('a listed origin must match exactly', () => {
   const rules = { allowed: ['https://app.example'], publicUrl: undefined }
   assert.ok(isOriginAllowed('https://app.example', 'synod.example', rules))
   for (const origin of [
@@ -19,7 +19,7 @@ test('a listed origin is allowed as it is written and in no other form', () => {
     assert.ok(!isOriginAllowed(origin, 'synod.example', rules), origin)
 })
 
-test('an origin is its own by address, as localhost or by the public URL, never by another name that points here', () => {
+test('the broker’s own origin is an IP address, localhost or the public URL', () => {
   assert.ok(isOriginAllowed('http://127.0.0.1:8080', '127.0.0.1:8080', none))
   assert.ok(isOriginAllowed('http://localhost:8080', 'localhost:8080', none))
   assert.ok(isOriginAllowed('http://[::1]:8080', '[::1]:8080', none))
@@ -32,7 +32,7 @@ test('an origin is its own by address, as localhost or by the public URL, never 
   assert.ok(!isOriginAllowed('https://other.example', 'other.example', named))
 })
 
-test('what is no origin of a page is not allowed, even where every local one is', () => {
+test('a malformed origin is rejected, even with loopback', () => {
   const rules = { allowed: ['loopback'], publicUrl: undefined }
   assert.ok(isOriginAllowed('http://localhost:5173', '127.0.0.1:8080', rules))
   for (const origin of [
@@ -48,15 +48,15 @@ test('what is no origin of a page is not allowed, even where every local one is'
     assert.ok(!isOriginAllowed(origin, '127.0.0.1:8080', rules), origin)
 })
 
-test('a host is strange when anybody may have given it this address, and the broker was not told of it', () => {
-  const strange = (host: string, rules: OriginRules = none) => isUnknownHost(host, () => rules)
+test('a host is unknown if it is a public name that is not configured', () => {
+  const isUnknown = (host: string, rules: OriginRules = none) => isUnknownHost(host, () => rules)
   for (const host of [
     'rebound.example:8080',
     'REBOUND.example',
     '127.0.0.1.rebound.example',
     'localhost.example:80',
   ])
-    assert.ok(strange(host), host)
+    assert.ok(isUnknown(host), host)
   for (const host of [
     'localhost:8080',
     '127.0.0.1:8080',
@@ -66,10 +66,10 @@ test('a host is strange when anybody may have given it this address, and the bro
     'a.localhost',
     'host.docker.internal:8080',
   ])
-    assert.ok(!strange(host), host)
-  const told = { allowed: ['loopback', 'https://app.example'], publicUrl: 'https://synod.example/' }
+    assert.ok(!isUnknown(host), host)
+  const configured = { allowed: ['loopback', 'https://app.example'], publicUrl: 'https://synod.example/' }
   assert.deepEqual(
-    ['synod.example:8080', 'app.example', 'b.example'].map((host) => strange(host, told)),
+    ['synod.example:8080', 'app.example', 'b.example'].map((host) => isUnknown(host, configured)),
     [false, false, true],
   )
 })

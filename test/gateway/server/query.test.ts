@@ -4,7 +4,7 @@ import fc from 'fast-check'
 
 import { choice, duration, parseQuery, wholeNumber } from '../../../src/gateway/server/request.ts'
 
-test('any value comes through as it was encoded', () => {
+test('any value survives encoding', () => {
   fc.assert(
     fc.property(
       fc.string({ unit: 'binary' }).filter((text) => !/\p{Surrogate}/u.test(text)),
@@ -16,7 +16,7 @@ test('any value comes through as it was encoded', () => {
   )
 })
 
-test('what is not known, given twice or badly encoded is refused', () => {
+test('unknown, repeated and badly encoded parameters are rejected', () => {
   assert.throws(() => parseQuery('Key=1', ['key']), {
     code: 'unknown-parameter',
     hint: "Did you mean 'key'?",
@@ -32,7 +32,7 @@ test('what is not known, given twice or badly encoded is refused', () => {
   assert.deepEqual([...parseQuery('&key&', ['key'])], [['key', '']])
 })
 
-test('numbers, times and words are read within their bounds', () => {
+test('integers, durations and choices are validated', () => {
   const query = parseQuery('n=7&big=99999999999999999&s=20&ms=500ms&w=all', ['n', 'big', 's', 'ms', 'w'])
   assert.equal(wholeNumber(query, 'n', { min: 0, max: 7 }), 7)
   assert.throws(() => wholeNumber(query, 'n', { min: 0, max: 6 }), { code: 'invalid-parameter' })

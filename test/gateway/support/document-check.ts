@@ -7,8 +7,9 @@ import { COMMON_CODES } from '../../../src/gateway/api/responses.ts'
 import { problemSchema } from '../../../src/gateway/api/schemas.ts'
 
 const table = new RouteTable(ENDPOINTS)
+const PAGES = /^\/(?:docs|problems(?:\/[\w-]+)?)?$/
 
-interface SeenAnswer {
+interface SeenResponse {
   readonly status: number
   readonly headers: Headers
   readonly text: string
@@ -19,21 +20,22 @@ interface DocumentedResponse {
   readonly content?: Readonly<Record<string, { readonly schema: { parse(value: unknown): unknown } }>>
 }
 
-/** Fails when an answer is not one that the document promises for this operation. */
-export function checkAgainstDocument(method: string, path: string, answer: SeenAnswer): void {
-  const where = `${method} ${path} -> ${answer.status}`
-  assert.ok(answer.headers.get('request-id'), `${where} names its request.`)
-  assert.ok(answer.headers.get('synod-broker'), `${where} names its broker.`)
-  assert.equal(answer.headers.get('x-content-type-options'), 'nosniff', where)
-  assert.ok(answer.headers.get('cache-control'), `${where} says what caches may do with it.`)
+/** Fails if the OpenAPI document does not describe this response. */
+export function checkAgainstDocument(method: string, path: string, response: SeenResponse): void {
+  const where = `${method} ${path} -> ${response.status}`
+  assert.ok(response.headers.get('request-id'), `${where} names its request.`)
+  assert.ok(response.headers.get('synod-broker'), `${where} names its broker.`)
+  assert.equal(response.headers.get('x-content-type-options'), 'nosniff', where)
+  assert.ok(response.headers.get('cache-control'), `${where} says what caches may do with it.`)
   if (method === 'OPTIONS' || method === 'HEAD') return
   const responses = responsesOf(method, path)
-  if (answer.headers.get('content-type') === 'application/problem+json')
-    return checkProblem(where, answer, responses)
+  if (response.headers.get('content-type') === 'application/problem+json')
+    return checkProblem(where, response, responses)
+  if (PAGES.test(path)) return
   assert.ok(responses !== undefined, `${where} is in the document.`)
-  const documented = responses.get(String(answer.status))
+  const documented = responses.get(String(response.status))
   assert.ok(documented !== undefined, `${where} is a documented status.`)
-  checkBody(where, answer, documented)
+  checkBody(where, response, documented)
 }
 
 function responsesOf(method: string, path: string): ReadonlyMap<string, DocumentedResponse> | undefined {
@@ -49,31 +51,31 @@ function responsesOf(method: string, path: string): ReadonlyMap<string, Document
 
 function checkProblem(
   where: string,
-  answer: SeenAnswer,
+  response: SeenResponse,
   responses: ReadonlyMap<string, DocumentedResponse> | undefined,
 ): void {
-  const problem = problemSchema.parse(JSON.parse(answer.text))
-  assert.equal(problem.status, answer.status, where)
-  assert.equal(answer.headers.get('cache-control'), 'no-store', where)
-  assert.equal(problem.requestId, answer.headers.get('request-id'), where)
+  const problem = problemSchema.parse(JSON.parse(response.text))
+  assert.equal(problem.status, response.status, where)
+  assert.equal(response.headers.get('cache-control'), 'no-store', where)
+  assert.equal(problem.requestId, response.headers.get('request-id'), where)
   assert.ok(problem.hint.length > 0 && problem.detail.length > 0, `${where} says what to try.`)
   assert.ok(
-    !answer.text.includes('.ts:') && !answer.text.includes('.js:'),
-    `${where} tells nothing of the inside.`,
+    !response.text.includes('.ts:') && !response.text.includes('.js:'),
+    `${where} leaks no stack trace.`,
   )
   if (responses === undefined || COMMON_CODES.includes(problem.code)) return
   const named = [...responses.values()].some(({ description }) => description.includes(`\`${problem.code}\``))
   assert.ok(named, `${where} documents ${problem.code}.`)
 }
 
-function checkBody(where: string, answer: SeenAnswer, documented: DocumentedResponse): void {
-  if (documented.content === undefined) return assert.equal(answer.text, '', `${where} has no body.`)
+function checkBody(where: string, response: SeenResponse, documented: DocumentedResponse): void {
+  if (documented.content === undefined) return assert.equal(response.text, '', `${where} has no body.`)
   const [type = '', media] = Object.entries(documented.content)[0] ?? []
-  const essence = (answer.headers.get('content-type') ?? '').split(';', 1)[0]
+  const essence = (response.headers.get('content-type') ?? '').split(';', 1)[0]
   // A raw value has the type that its producer named.
   if (type !== 'application/octet-stream') assert.equal(essence, type, where)
   if (type !== 'application/json' || media === undefined) return
-  const body: unknown = JSON.parse(answer.text)
+  const body: unknown = JSON.parse(response.text)
   // zod drops what a schema does not name: a difference is an undocumented field.
   assert.deepEqual(media.schema.parse(body), body, where)
 }

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict'
 import { connect } from 'node:net'
 import type { Socket } from 'node:net'
 import type { TestContext } from 'node:test'
+import supertest from 'supertest'
 
 import { createGateway } from '../../../src/gateway/gateway.ts'
 import type { Gateway } from '../../../src/gateway/gateway.ts'
@@ -9,13 +10,15 @@ import type { GatewayOptions } from '../../../src/gateway/options.ts'
 import { fakePorts } from '../fakes.ts'
 import type { FakePorts } from '../fakes.ts'
 import { checkAgainstDocument } from './document-check.ts'
+import type { ErrorCode } from '../../../src/errors.ts'
+import { PROBLEMS } from '../../../src/gateway/problem.ts'
 
 export interface Answer {
   readonly status: number
   readonly headers: Headers
   readonly bytes: Buffer
   readonly text: string
-  /** The body as JSON; fails the test if it is none. */
+  /** Parses the body. */
   json(): unknown
 }
 
@@ -37,9 +40,11 @@ export interface OpenGateway {
   readonly ports: FakePorts
   readonly port: number
   readonly url: string
-  /** What was logged as an error. */
+  /** The fields of each logged error. */
   readonly logged: Readonly<Record<string, unknown>>[]
-  /** Every answer is checked against the API document. */
+  /** supertest against the gateway's listener. Every response is checked against the OpenAPI document. */
+  readonly api: supertest.Agent
+  /** The same check with `fetch`, which sends immediately and returns the exact bytes. */
   call(
     method: string,
     path: string,
@@ -92,10 +97,33 @@ export async function openGateway(
     assert.equal(problem.status, answer.status)
     return problem
   }
-  return { gateway, ports, port, url, logged, call, refused }
+  const api = supertest.agent(url).use((request: supertest.Test) => {
+    void request.buffer(true).expect(({ status, headers, text = '' }: supertest.Response) =>
+      checkAgainstDocument(request.method, request.url.slice(url.length), {
+        status,
+        headers: new Headers(headers),
+        text,
+      }),
+    )
+  })
+  return { api, gateway, ports, port, url, logged, call, refused }
 }
 
-/** A bare connection that collects what comes. */
+/** For `expect`: the JSON body has these fields, and possibly others. A RegExp matches a string. */
+export function fields(expected: Readonly<Record<string, unknown>>) {
+  return ({ body, text }: supertest.Response): void => {
+    for (const [name, value] of Object.entries(expected))
+      if (value instanceof RegExp) assert.match(body[name], value)
+      else assert.deepEqual(body[name], value, `Expected ${name}: ${JSON.stringify(value)} in ${text}`)
+  }
+}
+
+/** For `expect`: the response is a problem with this code and these further fields. */
+export function problem(code: ErrorCode, more: Readonly<Record<string, unknown>> = {}) {
+  return fields({ code, status: PROBLEMS[code].status, ...more })
+}
+
+/** A TCP connection that collects all received bytes. */
 export async function rawConnection(
   t: TestContext,
   port: number,

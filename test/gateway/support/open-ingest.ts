@@ -24,9 +24,9 @@ export interface IngestLine {
 export interface OpenIngest {
   readonly request: ClientRequest
   readonly response: IncomingMessage
-  /** What was answered so far. */
+  /** The response lines so far. */
   readonly lines: IngestLine[]
-  /** Sends text as it stands. */
+  /** Sends the text unchanged. */
   send(text: string): void
   /** Ends the body. */
   end(): void
@@ -34,7 +34,7 @@ export interface OpenIngest {
   readonly all: Promise<readonly IngestLine[]>
 }
 
-/** An ingest over a socket of its own: lines may be read while others are sent. Resolves with the head of the answer. */
+/** Opens a full-duplex ingest on its own socket. Resolves when the response headers arrive. */
 export function openIngest(
   t: TestContext,
   url: string,

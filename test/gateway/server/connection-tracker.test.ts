@@ -7,7 +7,7 @@ import { ConnectionTracker } from '../../../src/gateway/server/http-connection.t
 const STALL_MS = 60_000
 const SWEEP_MS = 1_000
 
-test('an answer of which nothing leaves is given up; a standstill of the broker itself takes no time from it', (t) => {
+test('a stalled response is closed, and a process pause restarts its timeout', (t) => {
   let nowMs = 0
   t.mock.method(performance, 'now', () => nowMs)
   const watch = new ConnectionTracker(STALL_MS)
