@@ -2,15 +2,15 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { DamagedStoreError } from '../../src/storage/storage-errors.ts'
 import { flipText, putFlipped, recordsOf } from '../support/flip.ts'
-import { openScene, assertStored, cutPower, electedAmong, paxosOf } from './fixture.ts'
+import { assertStored, cutPower, electedAmong, openFixture, paxosOf } from './fixture.ts'
 
 /*
  * nats-server #7549 and #7556: bits that flipped on a minority lost or deleted the majority's data; a damaged node could
  * lead, and deleted what it took for orphans.
  */
 test('bug 2: a bit that flips in an entry of the leader costs nobody anything and is mended from the others', async (t) => {
-  const scene = await openScene(t)
-  const { cluster, topic, leader } = scene
+  const fixture = await openFixture(t)
+  const { cluster, topic, leader } = fixture
   const values = ['first', 'second', 'third']
   for (const value of values) await cluster.finish(cluster.append(leader, topic, value))
   // At once, so that nothing of it has reached the index: the start reads what is damaged and may not say what it held.
@@ -18,16 +18,16 @@ test('bug 2: a bit that flips in an entry of the leader costs nobody anything an
   await flipText(cluster.disk(leader).journal, 'second')
   await cluster.open(leader)
   await cluster.allReady()
-  await cluster.until(() => assert.equal(paxosOf(scene, leader).damagedCount, 0))
-  await cluster.until(() => assert.equal(paxosOf(scene, leader).commit, 3))
-  await assertStored(scene, values)
-  await cutPower(scene)
-  await assertStored(scene, values)
+  await cluster.until(() => assert.equal(paxosOf(fixture, leader).damagedCount, 0))
+  await cluster.until(() => assert.equal(paxosOf(fixture, leader).commit, 3))
+  await assertStored(fixture, values)
+  await cutPower(fixture)
+  await assertStored(fixture, values)
 })
 
 test('bug 2: bits that flip on every broker, each in another entry, cost nothing', async (t) => {
-  const scene = await openScene(t)
-  const { cluster, topic, leader } = scene
+  const fixture = await openFixture(t)
+  const { cluster, topic, leader } = fixture
   const values = ['first', 'second', 'third']
   for (const value of values) await cluster.finish(cluster.append(leader, topic, value))
   await cluster.pass(1_000)
@@ -42,12 +42,12 @@ test('bug 2: bits that flip on every broker, each in another entry, cost nothing
     assert.equal(damagedCount, 1)
     await cluster.until(() => assert.equal(cluster.broker(id).engine.registry.repairedCount, 1))
   }
-  await assertStored(scene, values)
+  await assertStored(fixture, values)
 })
 
 test('bug 2: a broker whose promises may be lost does not start, keeps its data, and costs the others nothing', async (t) => {
-  const scene = await openScene(t)
-  const { cluster, topic, leader } = scene
+  const fixture = await openFixture(t)
+  const { cluster, topic, leader } = fixture
   for (const value of ['a', 'b', 'c']) await cluster.finish(cluster.append(leader, topic, value))
   await cluster.kill(leader)
   const { journal, index } = cluster.disk(leader)
@@ -65,8 +65,8 @@ test('bug 2: a broker whose promises may be lost does not start, keeps its data,
   }, DamagedStoreError)
   assert.equal((await recordsOf(journal)).length, length, 'What it holds is still there.')
   await cluster.kill(leader)
-  await electedAmong(scene, scene.followers, 5_000)
-  await assertStored(scene, ['a', 'b', 'c'])
-  await cluster.finish(cluster.append(scene.followers[0], topic, 'd'))
-  await assertStored(scene, ['a', 'b', 'c', 'd'])
+  await electedAmong(fixture, fixture.followers, 5_000)
+  await assertStored(fixture, ['a', 'b', 'c'])
+  await cluster.finish(cluster.append(fixture.followers[0], topic, 'd'))
+  await assertStored(fixture, ['a', 'b', 'c', 'd'])
 })

@@ -5,7 +5,7 @@ import { slot, storeId } from '../../src/types/ids.ts'
 import { ballot, LoneReplica } from '../paxos/lone-replica.ts'
 import { configurationOf } from '../paxos/virtual-cluster.ts'
 import { copyOf } from '../support/test-broker.ts'
-import { assertStored, cutPower, openScene, paxosOf } from './fixture.ts'
+import { assertStored, cutPower, openFixture, paxosOf } from './fixture.ts'
 
 /*
  * nats-server #2792 and dragonboat #256: a node whose disk was wiped came back and voted as if it remembered; together with
@@ -14,8 +14,8 @@ import { assertStored, cutPower, openScene, paxosOf } from './fixture.ts'
  * this bug is M5.
  */
 test('bug 3: a broker that comes back with an empty disk makes no majority with one that lags', async (t) => {
-  const scene = await openScene(t)
-  const { cluster, topic, leader, followers } = scene
+  const fixture = await openFixture(t)
+  const { cluster, topic, leader, followers } = fixture
   const [lagging, other] = followers
   cluster.isolate(lagging)
   await cluster.finish(cluster.append(leader, topic, 'only two have it'))
@@ -26,12 +26,12 @@ test('bug 3: a broker that comes back with an empty disk makes no majority with 
   const wiped = await cluster.open(other)
   // Nobody of both may lead, and so nothing else can be stored in the slot of what was acknowledged.
   await cluster.refused(cluster.append(lagging, topic, 'instead'), 'no-quorum', { withinMs: 15_000 })
-  assert.notEqual(paxosOf(scene, lagging).role, 'leader')
+  assert.notEqual(paxosOf(fixture, lagging).role, 'leader')
   assert.equal(wiped.partition(topic.partitions[0]!.group)?.replica.paxos.role ?? 'follower', 'follower')
   await cluster.open(leader)
   await cluster.finish(cluster.append(lagging, topic, 'after it'), { withinMs: 15_000 })
   await cluster.kill(other)
-  await assertStored(scene, ['only two have it', 'after it'])
+  await assertStored(fixture, ['only two have it', 'after it'])
 })
 
 test('bug 3: a replica in another store than the one that was given a vote neither promises nor grants a pre-vote', () => {
@@ -49,8 +49,8 @@ test('bug 3: a replica in another store than the one that was given a vote neith
 })
 
 test('bug 3: a broker whose disk is an old copy votes in nothing, and the others go on without it', async (t) => {
-  const scene = await openScene(t)
-  const { cluster, topic, leader, followers } = scene
+  const fixture = await openFixture(t)
+  const { cluster, topic, leader, followers } = fixture
   const [old, other] = followers
   await cluster.finish(cluster.append(leader, topic, 'before the copy'))
   const group = topic.partitions[0]!.group
@@ -84,18 +84,18 @@ test('bug 3: a broker whose disk is an old copy votes in nothing, and the others
 })
 
 test('bug 3: a whole cluster that is killed at one moment starts as before', async (t) => {
-  const scene = await openScene(t)
-  const { cluster, topic, leader } = scene
+  const fixture = await openFixture(t)
+  const { cluster, topic, leader } = fixture
   await cluster.finish(cluster.append(leader, topic, 'a'))
-  await cutPower(scene)
+  await cutPower(fixture)
   await cluster.finish(cluster.append(leader, topic, 'b'), { withinMs: 15_000 })
-  await assertStored(scene, ['a', 'b'])
+  await assertStored(fixture, ['a', 'b'])
   for (const { engine } of cluster.brokers) assert.equal(engine.voteEligibility.reason, undefined)
 })
 
 test('bug 3: a wiped broker learns all that is stored, and votes only in a configuration that names its new store', async (t) => {
-  const scene = await openScene(t)
-  const { cluster, topic, leader, followers } = scene
+  const fixture = await openFixture(t)
+  const { cluster, topic, leader, followers } = fixture
   const [wiped, other] = followers
   await cluster.finish(cluster.append(leader, topic, 'a'))
   await cluster.kill(wiped)

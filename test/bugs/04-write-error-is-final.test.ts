@@ -1,15 +1,15 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { TestCluster } from '../support/cluster.ts'
-import { assertStored, electedAmong, openScene } from './fixture.ts'
+import { assertStored, electedAmong, openFixture } from './fixture.ts'
 
 /*
  * LevelDB 1.20 (db_impl.cc): after one failed write, such as ENOSPC, later synced writes were acknowledged and were gone
  * after the next start. Here the first error of a write is the last write of a process.
  */
 test('bug 4: a broker whose disk failed once acknowledges nothing more, and finds all it acknowledged at its next start', async (t) => {
-  const scene = await openScene(t)
-  const { cluster, topic, leader, followers } = scene
+  const fixture = await openFixture(t)
+  const { cluster, topic, leader, followers } = fixture
   await cluster.finish(cluster.append(leader, topic, 'before'))
   const failed = cluster.broker(leader)
   const { journal } = cluster.disk(leader)
@@ -27,14 +27,14 @@ test('bug 4: a broker whose disk failed once acknowledges nothing more, and find
   assert.equal(failed.store.durableLsn, durableLsn, 'Nothing becomes durable after the error.')
   assert.equal(journal.batchCount, batchCount, 'Nothing is written after the error.')
   await cluster.kill(leader)
-  await electedAmong(scene, followers, 5_000)
+  await electedAmong(fixture, followers, 5_000)
   await cluster.finish(cluster.append(followers[0], topic, 'after'))
   await cluster.open(leader)
   await cluster.allReady()
   const stored = await cluster.finish(cluster.read(followers[0], topic))
   assert.equal(stored[0], 'before')
   assert.equal(stored.at(-1), 'after')
-  await assertStored(scene, stored)
+  await assertStored(fixture, stored)
 })
 
 /** Lets a little time pass, or until it happens; `until` would throw what the broker reports. */

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { slot } from '../../src/types/ids.ts'
-import { ballot, LoneReplica, logOf } from '../paxos/lone-replica.ts'
-import { seeded } from '../paxos/random.ts'
+import { ballot, logOf, LoneReplica } from '../paxos/lone-replica.ts'
 import { VirtualCluster } from '../paxos/virtual-cluster.ts'
+import { seeded } from '../support/random.ts'
 
 const OLD = ballot(1, 1)
 const NEW = ballot(2, 3)

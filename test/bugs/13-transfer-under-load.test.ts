@@ -2,8 +2,8 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { Effect } from '../../src/paxos/effects.ts'
 import { brokerId } from '../../src/types/ids.ts'
-import { seeded } from '../paxos/random.ts'
 import { VirtualCluster, type Letter, type VirtualReplica } from '../paxos/virtual-cluster.ts'
+import { seeded } from '../support/random.ts'
 
 const STEP_MS = 5
 const TRANSFER_EVERY_MS = 1_500

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { DetectedCluster, type Reach } from '../paxos/detected-cluster.ts'
-import { seeded } from '../paxos/random.ts'
+import { seeded } from '../support/random.ts'
 
 /** Ballots that one change of the network may use up. */
 const BALLOTS_MAX = 3

@@ -8,7 +8,7 @@ import { ENTRY_KIND, type Entry } from '../../src/paxos/state.ts'
 import { brokerId, slot } from '../../src/types/ids.ts'
 import { LoneReplica } from '../paxos/lone-replica.ts'
 
-const EVERYBODY = [1, 2, 3].map(brokerId)
+const ALL_BROKERS = [1, 2, 3].map(brokerId)
 
 /** Replica 1 of three with a disk that finishes a write when the test says so; the test plays the other two. */
 export class SlowDiskReplica {
@@ -71,9 +71,9 @@ export class SlowDiskReplica {
 
 /** All are there but the dead. */
 function linksTo(dead: readonly number[]): LinkView {
-  const links = new Set(EVERYBODY.filter((id) => !dead.includes(id)))
+  const links = new Set(ALL_BROKERS.filter((id) => !dead.includes(id)))
   const peers = new Map(
-    EVERYBODY.filter((id) => id !== 1).map((id) => {
+    ALL_BROKERS.filter((id) => id !== 1).map((id) => {
       const alive = !dead.includes(id)
       return [id, { alive, bootId: `${id}`, stalled: false, draining: false, full: false, links }]
     }),

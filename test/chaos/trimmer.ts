@@ -1,7 +1,7 @@
 import type { TopicId } from '../../src/types/ids.ts'
 import type { ProduceOperation } from '../history/operation.ts'
 import type { Random } from '../support/random.ts'
-import { TrimTruth } from '../sim-brokers/oracles/trim-oracle.ts'
+import { TrimOracle } from '../sim-brokers/oracles/trim-oracle.ts'
 import { call, json } from '../system/api.ts'
 import { isUnexpected } from './sending.ts'
 
@@ -37,7 +37,7 @@ const TO_THE_END_CHANCE = 0.2
 /** Trims every other partition as an operator does, and judges every first offset that anybody is told. */
 export class Trimmer {
   readonly #options: TrimmerOptions
-  readonly #truth: TrimTruth
+  readonly #truth: TrimOracle
   readonly #topic: { readonly id: TopicId; readonly name: string }
   /** One more than the highest offset that was acknowledged, by partition. */
   readonly #ends = new Map<number, number>()
@@ -50,7 +50,7 @@ export class Trimmer {
   constructor(options: TrimmerOptions) {
     this.#options = options
     this.#topic = { id: options.topic as TopicId, name: options.topic }
-    this.#truth = new TrimTruth({
+    this.#truth = new TrimOracle({
       judge: {
         demand: (isKept, _rule, detail) => {
           if (!isKept) options.wrong(detail())
@@ -75,7 +75,7 @@ export class Trimmer {
 
   /** Somebody was told that the partition begins there. */
   told(partition: number, logStart: number): void {
-    this.#truth.told(this.#topic, partition, logStart)
+    this.#truth.reported(this.#topic, partition, logStart)
   }
 
   async stop(): Promise<void> {

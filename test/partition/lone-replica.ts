@@ -50,8 +50,8 @@ export interface LoneOptions {
 
 const SELF = { broker: brokerId(1), store: storeId('1'.repeat(32)) }
 
-/** Broker 1's replica of a group, over a disk in memory; what it sends to others is collected. */
-export async function openReplica(options: LoneOptions = {}) {
+/** The host of broker 1, with an in-memory disk and one empty group. It collects the messages that are sent. */
+export async function openHost(options: LoneOptions = {}) {
   const clock = new VirtualClock()
   const journal = options.journal ?? new PausableKeyValue()
   const failures: unknown[] = []
@@ -92,16 +92,28 @@ export async function openReplica(options: LoneOptions = {}) {
   const state = initialState({ number: 1, voters, learners: [], fromSlot: NO_SLOT })
   const group = groupId(1)
   store.append({ group, writes: [{ kind: 'state', state }], onDurable: () => {} })
+  const recovered = { state, commit: NO_SLOT, chainAtCommit: 0, tail: [] }
+  return {
+    clock,
+    journal,
+    store,
+    loop,
+    host,
+    sent,
+    failures,
+    replicaOptions: { group, self: SELF, recovered, logBytes: 0, host },
+  }
+}
+
+/** Broker 1's replica of a group, with a state machine that records the applied values. */
+export async function openReplica(options: LoneOptions = {}) {
+  const { replicaOptions, ...opened } = await openHost(options)
   const machine = new TextMachine()
   const replica = new Replica<string>({
-    group,
-    self: SELF,
-    recovered: { state, commit: NO_SLOT, chainAtCommit: 0, tail: [] },
-    logBytes: 0,
+    ...replicaOptions,
     machine,
     isUrgent: options.isUrgent,
     tuning: { ...DEFAULT_TUNING, ...options.tuning },
-    host,
     listener: { applied: () => {}, turnEnded: () => {}, roleChanged: () => {} },
   })
   replica.onStoreStatus(ADMITTED.storeStatus)
@@ -109,9 +121,9 @@ export async function openReplica(options: LoneOptions = {}) {
     replica.propose({ kind: ENTRY_KIND.DATA, recordCount: 0, body: Buffer.from(text), timeoutMs })
   /** With one voter it leads after this. */
   const settle = async () => {
-    loop.wake(replica)
+    replica.wake()
     await turns(8)
   }
   await settle()
-  return { clock, journal, store, loop, host, replica, machine, sent, failures, propose, settle }
+  return { ...opened, replica, machine, propose, settle }
 }

@@ -9,12 +9,15 @@ const STEP_MS = 10
 
 /** A virtual cluster whose replicas learn of each other by their own detectors, over the same broken wire as messages. */
 export class DetectedCluster {
+  /** All groups share the detectors, as on real brokers. `cluster` is the first group. */
+  readonly groups: readonly VirtualCluster[]
   readonly cluster: VirtualCluster
   readonly #detectors: Detector[]
   reach: Reach = () => true
 
-  constructor(size: number, random: () => number) {
-    this.cluster = new VirtualCluster({ size, random })
+  constructor(size: number, random: () => number, groupCount = 1) {
+    this.groups = Array.from({ length: groupCount }, () => new VirtualCluster({ size, random }))
+    this.cluster = this.groups[0]!
     const ids = this.cluster.replicas.map(({ id }) => brokerId(id))
     this.#detectors = ids.map((self) => {
       const detector = new Detector({ self, bootId: `${self}#1`, tuning: DEFAULT_DETECTOR_TUNING })
@@ -33,20 +36,22 @@ export class DetectedCluster {
       }
     }
     for (const [place, detector] of this.#detectors.entries()) {
-      if (detector.tick(nowMs)) this.cluster.step(place + 1, { kind: 'links', links: detector.view })
+      if (detector.tick(nowMs))
+        for (const group of this.groups) group.step(place + 1, { kind: 'links', links: detector.view })
     }
   }
 
-  /** Each step takes ten milliseconds: deadlines, disks, one hop of every message. */
-  run(ms: number): void {
-    const { cluster } = this
-    for (let passed = 0; passed < ms; passed += STEP_MS) {
-      cluster.pass(STEP_MS)
-      if (cluster.nowMs % DEFAULT_DETECTOR_TUNING.heartbeatMs === 0) this.#beat()
-      for (const { id } of cluster.replicas) cluster.makeDurable(id)
-      for (const letter of cluster.wire.slice()) {
-        if (this.reach(letter.from, letter.to)) cluster.deliver(letter)
-        else cluster.wire.splice(cluster.wire.indexOf(letter), 1)
+  /** Each step fires the due timers, completes all writes, and moves every message one hop. */
+  run(ms: number, stepMs = STEP_MS): void {
+    for (let passed = 0; passed < ms; passed += stepMs) {
+      for (const group of this.groups) group.pass(stepMs)
+      if (this.cluster.nowMs % DEFAULT_DETECTOR_TUNING.heartbeatMs === 0) this.#beat()
+      for (const group of this.groups) {
+        for (const { id } of group.replicas) group.makeDurable(id)
+        for (const letter of group.wire.slice()) {
+          if (this.reach(letter.from, letter.to)) group.deliver(letter)
+          else group.wire.splice(group.wire.indexOf(letter), 1)
+        }
       }
     }
   }

@@ -3,7 +3,7 @@ import { test } from 'node:test'
 import { DEFAULT_DETECTOR_TUNING, Detector } from '../../src/detector/detector.ts'
 import type { Pulse } from '../../src/detector/heartbeat.ts'
 import { brokerId } from '../../src/types/ids.ts'
-import { seeded } from './random.ts'
+import { seeded } from '../support/random.ts'
 import { VirtualCluster } from './virtual-cluster.ts'
 
 const IDS = [1, 2, 3, 4, 5]

@@ -1,48 +1,37 @@
 import { EXCHANGE_MS } from '../../src/partition/hosting/consistency-checks.ts'
-import type { Harm } from '../sim/faults/data-loss.ts'
-import { drawDisk, drawFaults, drawNetwork, type DrawEvery } from '../sim/swarm.ts'
 import type { Random } from '../support/random.ts'
+import {
+  drawDisk,
+  drawFaults,
+  drawNetwork,
+  type DrawEvery,
+  type DataLoss,
+  type SharedSwarm,
+} from '../support/simulation/swarm.ts'
 
 /** What keeps a minority away while the others have to go on without it. */
-export type Absence = 'nobody' | 'down' | 'isolated' | 'stalled' | 'paused' | 'full'
-
-type Shared = ReturnType<typeof drawNetwork> & ReturnType<typeof drawFaults> & ReturnType<typeof drawDisk>
+export type Absence = 'none' | 'down' | 'isolated' | 'stalled' | 'paused' | 'full'
 
 /** What a run is like, drawn anew for each seed; the network, the disks and most faults as in the simulator of the core. */
-export interface BrokersSwarm extends Shared {
+export interface BrokersSwarm extends SharedSwarm {
   readonly brokerCount: number
   readonly faultPhaseMs: number
   /** Faults begin when the cluster is there; in some runs while it is formed. */
   readonly isFormedFirst: boolean
-  readonly transferEveryMs: number
   /** Brokers are asked to stop, as by SIGTERM. */
   readonly shutdownEveryMs: number
   readonly ioErrorEveryMs: number
   readonly fullDiskEveryMs: number
   readonly clockJumpEveryMs: number
   readonly laneBreakEveryMs: number
-  /** A busy processor: replicas take their turn so much later at most, and messages and timers come in between. */
-  readonly turnDelayMsMax: number
   /** Between two comparisons of the replicas. */
   readonly exchangeMs: number
-  /** Clocks run this much faster or slower than each other, as a share. */
-  readonly clockDrift: number
   readonly absence: Absence
-  /** Bits flip on one broker's disk while it runs; Infinity: never. */
-  readonly rotEveryMs: number
-  /** So many values of its journal at most change or vanish between a crash and a start. */
-  readonly rotAtRestMax: number
-  /** Whole records, too. */
-  readonly isRotOfRecords: boolean
-  /** Its disk is searched for damage. */
-  readonly scrubEveryMs: number
   /** Operators move replicas, drain and remove brokers, and cancel that; Infinity: never. */
   readonly operateEveryMs: number
   /** Brokers that join the cluster while it works. */
   readonly joinerCount: number
   readonly controllerCrashEveryMs: number
-  /** What becomes of one broker's disk: it is empty, loses the end of what it had confirmed, or an old copy takes its place. */
-  readonly harm: Harm
 
   /** Entries between two checkpoints of the metadata. */
   readonly checkpointEntries: number
@@ -88,14 +77,14 @@ export function drawBrokersSwarm(random: Random): BrokersSwarm {
     ...drawStore(random),
     ...drawBrokerFaults(every),
     clockDrift: random.chance(0.5) ? 0.02 : 0,
-    absence: random.pick(['nobody', 'down', 'isolated', 'stalled', 'paused', 'full'] as const),
+    absence: random.pick(['none', 'down', 'isolated', 'stalled', 'paused', 'full'] as const),
     ...drawSettings(random),
     ...drawClients(random),
     trimEveryMs: every(0.4, 50, 500),
     retentionMs: random.chance(0.3) ? random.pick([1_000, 2_500]) : null,
-    ...drawRot(random.fork('rot'), brokerCount),
+    ...drawCorruption(random.fork('rot'), brokerCount),
     ...drawOperations(random.fork('operations')),
-    harm: drawHarm(random.fork('harm'), brokerCount),
+    dataLoss: drawDataLoss(random.fork('harm'), brokerCount),
     checkpointEntries: random.fork('checkpoints').pick([1, 3, Infinity]),
     ...drawTurns(random.fork('turns')),
   }
@@ -124,13 +113,18 @@ function drawBrokerFaults(every: DrawEvery) {
   }
 }
 
-function drawRot(random: Random, brokerCount: number) {
+function drawCorruption(random: Random, brokerCount: number) {
   if (brokerCount < 3 || !random.chance(0.25))
-    return { rotEveryMs: Infinity, rotAtRestMax: 0, isRotOfRecords: false, scrubEveryMs: Infinity }
+    return {
+      bitFlipEveryMs: Infinity,
+      offlineCorruptionsMax: 0,
+      corruptsRecords: false,
+      scrubEveryMs: Infinity,
+    }
   return {
-    rotEveryMs: random.chance(0.7) ? random.between(50, 800) : Infinity,
-    rotAtRestMax: random.pick([1, 3, 10]),
-    isRotOfRecords: random.chance(0.5),
+    bitFlipEveryMs: random.chance(0.7) ? random.between(50, 800) : Infinity,
+    offlineCorruptionsMax: random.pick([1, 3, 10]),
+    corruptsRecords: random.chance(0.5),
     scrubEveryMs: random.chance(0.7) ? random.between(100, 1_000) : Infinity,
   }
 }
@@ -146,14 +140,14 @@ function drawOperations(random: Random) {
 }
 
 /** Operators change who is a member, or a store is given up. */
-export function changesMembers({ operateEveryMs, harm }: BrokersSwarm): boolean {
-  return operateEveryMs < Infinity || harm !== 'none'
+export function changesMembers({ operateEveryMs, dataLoss }: BrokersSwarm): boolean {
+  return operateEveryMs < Infinity || dataLoss !== 'none'
 }
 
 /** With fewer than three copies the loss of one is a loss. */
-function drawHarm(random: Random, brokerCount: number): Harm {
+function drawDataLoss(random: Random, brokerCount: number): DataLoss {
   return brokerCount >= 3 && random.chance(0.08)
-    ? random.pick(['wipe', 'wipe', 'lie', 'restore'] as const)
+    ? random.pick(['wipe', 'wipe', 'truncate', 'restore'] as const)
     : 'none'
 }
 

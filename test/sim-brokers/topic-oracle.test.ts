@@ -4,10 +4,10 @@ import { topicId } from '../../src/types/ids.ts'
 import type { Topic } from '../../src/types/topic.ts'
 import { DEFAULT_TOPIC_CONFIG } from '../../src/types/topic-settings.ts'
 import { Judge, Violation } from '../support/simulation/judge.ts'
-import { TopicTruth } from './oracles/topic-oracle.ts'
+import { TopicOracle } from './oracles/topic-oracle.ts'
 
-const HERE = { broker: 1, life: 1 }
-const ELSEWHERE = { broker: 2, life: 1 }
+const HERE = { broker: 1, incarnation: 1 }
+const ELSEWHERE = { broker: 2, incarnation: 1 }
 
 function topic(id: string, name = 'orders'): Topic {
   return { id: topicId(id), name, config: DEFAULT_TOPIC_CONFIG, partitions: [], createdAtMs: 0, revision: 1 }
@@ -17,8 +17,8 @@ function at(startMs: number, endMs = startMs + 1) {
   return { startMs, endMs }
 }
 
-function truth(): TopicTruth {
-  return new TopicTruth(new Judge())
+function oracle(): TopicOracle {
+  return new TopicOracle(new Judge())
 }
 
 function isBroken(rule: string, run: () => void): void {
@@ -26,13 +26,13 @@ function isBroken(rule: string, run: () => void): void {
 }
 
 test('a created topic that is not found afterwards is a violation', () => {
-  const known = truth()
+  const known = oracle()
   known.created(topic('t1'), true, at(0))
   isBroken('metadata', () => known.found('orders', undefined, at(5), ELSEWHERE))
 })
 
 test('a created topic may be missing while its creation or a deletion is under way, and after one nobody knows of', () => {
-  const known = truth()
+  const known = oracle()
   known.found('orders', undefined, at(0), HERE)
   known.created(topic('t1'), true, at(0, 10))
   known.found('orders', undefined, at(5), HERE)
@@ -43,33 +43,33 @@ test('a created topic may be missing while its creation or a deletion is under w
 })
 
 test('a deleted topic that is found where its deletion was answered is a violation, elsewhere only in the end', () => {
-  const known = truth()
+  const known = oracle()
   known.created(topic('t1'), true, at(0))
   known.beginsToDelete('orders', 5)({ endMs: 6, by: HERE })
   known.found('orders', topic('t1'), at(10), ELSEWHERE)
-  known.found('orders', topic('t1'), at(10), { ...HERE, life: 2 })
+  known.found('orders', topic('t1'), at(10), { ...HERE, incarnation: 2 })
   isBroken('metadata', () => known.found('orders', topic('t1'), at(10), HERE))
   isBroken('metadata', () => known.found('orders', topic('t1'), at(10), undefined))
 })
 
 test('a topic that two requests say they have made is a violation', () => {
-  const known = truth()
+  const known = oracle()
   known.created(topic('t1'), true, at(0))
   known.created(topic('t1'), false, at(5))
   isBroken('metadata', () => known.created(topic('t1'), true, at(10)))
 })
 
 test('a topic that nobody can have made is a violation', () => {
-  const known = truth()
-  known.perhapsCreated('orders')
+  const known = oracle()
+  known.maybeCreated('orders')
   known.found('orders', topic('t1'), at(0), HERE)
   known.finish()
   known.found('orders', topic('t2'), at(5), HERE)
-  isBroken('refusal', () => known.finish())
+  isBroken('rejection', () => known.finish())
 })
 
 test('only a topic that nobody can have deleted is kept', () => {
-  const known = truth()
+  const known = oracle()
   known.created(topic('t1'), true, at(0))
   assert.ok(known.isKept(topicId('t1')))
   known.beginsToDelete('orders', 5)
@@ -77,11 +77,11 @@ test('only a topic that nobody can have deleted is kept', () => {
 })
 
 test('more revisions than somebody asked for are a violation', () => {
-  const known = truth()
+  const known = oracle()
   known.created(topic('t1'), true, at(0))
-  known.perhapsAltered('orders')
+  known.maybeAltered('orders')
   known.found('orders', { ...topic('t1'), revision: 2 }, at(5), HERE)
   known.finish()
   known.found('orders', { ...topic('t1'), revision: 3 }, at(10), HERE)
-  isBroken('refusal', () => known.finish())
+  isBroken('rejection', () => known.finish())
 })

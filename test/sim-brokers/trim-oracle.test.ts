@@ -4,7 +4,7 @@ import { topicId } from '../../src/types/ids.ts'
 import type { Topic } from '../../src/types/topic.ts'
 import { DEFAULT_TOPIC_CONFIG } from '../../src/types/topic-settings.ts'
 import { Judge, Violation } from '../support/simulation/judge.ts'
-import { TrimTruth } from './oracles/trim-oracle.ts'
+import { TrimOracle } from './oracles/trim-oracle.ts'
 
 const TOPIC: Topic = {
   id: topicId('t1'),
@@ -16,8 +16,8 @@ const TOPIC: Topic = {
 }
 
 /** Records 0 to 2 were stored at 100, 200 and 300. */
-function truth(retentionMs: number | null, latestWallMs = 1_000): TrimTruth {
-  const trims = new TrimTruth({
+function oracle(retentionMs: number | null, latestWallMs = 1_000): TrimOracle {
+  const trims = new TrimOracle({
     judge: new Judge(),
     latestWallMs: () => latestWallMs,
     retentionMs: () => retentionMs,
@@ -31,32 +31,32 @@ function isBroken(run: () => void): void {
 }
 
 test('without retention and without an order a partition that begins later is a violation', () => {
-  truth(null).told(TOPIC, 0, 0)
-  isBroken(() => truth(null).told(TOPIC, 0, 1))
+  oracle(null).reported(TOPIC, 0, 0)
+  isBroken(() => oracle(null).reported(TOPIC, 0, 1))
 })
 
 test('what somebody ordered may be gone, and no record more', () => {
-  const trims = truth(null)
+  const trims = oracle(null)
   trims.ordered(TOPIC, 0, 2)
-  trims.told(TOPIC, 0, 2)
-  isBroken(() => trims.told(TOPIC, 0, 3))
+  trims.reported(TOPIC, 0, 2)
+  isBroken(() => trims.reported(TOPIC, 0, 3))
 })
 
 test('only records that are old by the most hasty clock may be gone', () => {
-  const trims = truth(800)
-  trims.told(TOPIC, 0, 2)
-  isBroken(() => trims.told(TOPIC, 0, 3))
+  const trims = oracle(800)
+  trims.reported(TOPIC, 0, 2)
+  isBroken(() => trims.reported(TOPIC, 0, 3))
 })
 
 test('a record that is acknowledged after it was said to be gone has to be old as well', () => {
-  const trims = truth(700)
-  trims.told(TOPIC, 0, 5)
+  const trims = oracle(700)
+  trims.reported(TOPIC, 0, 5)
   trims.stored(TOPIC, 0, { offset: 3, atMs: 300 })
   isBroken(() => trims.stored(TOPIC, 0, { offset: 4, atMs: 301 }))
 })
 
 test('a trim that was answered is shown to all who ask for the newest state', () => {
-  const trims = truth(null)
+  const trims = oracle(null)
   trims.ordered(TOPIC, 0, 2)
   assert.equal(trims.shownFrom(TOPIC, 0), 0)
   trims.done(TOPIC, 0, 1)

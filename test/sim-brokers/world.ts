@@ -1,24 +1,25 @@
 import { crc32 } from 'node:zlib'
 import { brokerId, CONTROLLER_GROUP, storeId, type BrokerId } from '../../src/types/ids.ts'
-import { InvariantError } from '../../src/types/invariant.ts'
 import { EventQueue } from '../support/event-queue.ts'
-import { Judge, Violation } from '../support/simulation/judge.ts'
-import { Network } from '../support/simulation/network.ts'
 import { Random } from '../support/random.ts'
-import { Trace, TRACED } from '../support/simulation/trace.ts'
-import { Bounds } from './oracles/bounds.ts'
+import { beginFaults } from '../support/simulation/faults.ts'
+import { Judge } from '../support/simulation/judge.ts'
+import { NO_MUTANT } from '../support/simulation/mutant.ts'
+import { Network } from '../support/simulation/network.ts'
+import { Runner, PROGRESS_MAX_MS, type RunOptions } from '../support/simulation/runner.ts'
+import { Trace } from '../support/simulation/trace.ts'
 import { SimulatedBroker } from './broker/broker.ts'
-import { Clients } from './clients/clients.ts'
-import { beginFaults, STALL_MAX_MS } from './faults/faults.ts'
-import { compareReplicas, readEverything } from './oracles/final-state.ts'
-import { whyNotConverged, votersOf, whyNotIdle, whyNotPlaced } from './oracles/settled.ts'
-import { spoil, wipeOnce } from './faults/data-loss.ts'
 import { Lanes } from './broker/lanes.ts'
-import { NO_MUTANT, type BrokersMutant } from './mutants/mutant.ts'
-import { Passage, PROGRESS_MAX_MS } from '../support/simulation/runner.ts'
+import { Clients } from './clients/clients.ts'
 import { Probes } from './clients/probes.ts'
-import { drawVictims, repairedCount, searchUntilWhole } from './faults/corruption.ts'
-import type { BrokersScene } from './context.ts'
+import type { BrokersContext } from './context.ts'
+import { drawVictims, repairedCount, scrubUntilClean } from './faults/corruption.ts'
+import { loseData, wipeOnce } from './faults/data-loss.ts'
+import { FAULTS, STALL_MAX_MS } from './faults/faults.ts'
+import type { BrokersMutant } from './mutants/mutant.ts'
+import { Bounds } from './oracles/bounds.ts'
+import { compareReplicas, readEverything } from './oracles/final-state.ts'
+import { votersOf, whyNotConverged, whyNotIdle, whyNotPlaced } from './oracles/settled.ts'
 import { changesMembers, drawBrokersSwarm, type BrokersSwarm } from './swarm.ts'
 
 /** All brokers find each other and found their cluster within this, though the network loses much. */
@@ -32,37 +33,15 @@ const FULL_NOTICED_MS = 5_000
 /** By then the others have missed the store of a broker that lost its disk; the time after which they suspect one is the unit. */
 const MISSED_TIMEOUTS = 3
 
-export interface BrokersRunOptions {
-  readonly mutant?: BrokersMutant
-  readonly isTraced?: boolean
+/** Runs one seed: the fault phase, healing in two steps, and the final comparison. */
+export function runBrokers(
+  seed: number,
+  { mutant = NO_MUTANT, isTraced = false }: RunOptions<BrokersMutant> = {},
+) {
+  return new World(seed, mutant, isTraced).run()
 }
 
-export interface BrokersRunReport {
-  readonly seed: number
-  readonly violation: Violation | undefined
-  readonly hash: string
-  readonly eventCount: number
-  readonly storedCount: number
-  /** Virtual. */
-  readonly durationMs: number
-  readonly healedAfterMs: number
-  /** What went wrong in it, by name. */
-  readonly struck: ReadonlySet<string>
-  readonly lines: readonly string[]
-}
-
-/** Runs one seed: brokers, clients and faults in virtual time, then healing in two steps, then the comparison. */
-export async function runBrokers(seed: number, options: BrokersRunOptions = {}): Promise<BrokersRunReport> {
-  const mutant = options.mutant ?? NO_MUTANT
-  const uninstall = mutant.install?.()
-  try {
-    return await new World(seed, mutant, options.isTraced === true).run()
-  } finally {
-    uninstall?.()
-  }
-}
-
-class World implements BrokersScene {
+class World implements BrokersContext {
   readonly queue = new EventQueue()
   readonly brokers = new Map<BrokerId, SimulatedBroker>()
   readonly absent = new Set<BrokerId>()
@@ -76,17 +55,15 @@ class World implements BrokersScene {
   readonly founders: readonly BrokerId[]
   readonly replicasMin: number
   isHealed = false
-  readonly #seed: number
   readonly #random: Random
   readonly #clients: Clients
   /** Brokers that were seen to belong to the cluster. */
   readonly #founded = new Set<BrokerId>()
-  readonly #struck = new Set<string>()
-  readonly #passage: Passage
-  #healedAfterMs = NaN
+  readonly #injected = new Set<string>()
+  readonly #runner: Runner
+  #healedAfterMs = 0
 
   constructor(seed: number, mutant: BrokersMutant, isTraced: boolean) {
-    this.#seed = seed
     this.mutant = mutant
     this.#random = new Random(crc32(`brokers ${seed}`))
     this.swarm = { ...drawBrokersSwarm(this.#random.fork('swarm')), ...mutant.swarm }
@@ -94,8 +71,8 @@ class World implements BrokersScene {
     const ids = Array.from({ length: brokerCount + joinerCount }, (_, index) => brokerId(index + 1))
     this.founders = ids.slice(0, brokerCount)
     this.victims = drawVictims(this.swarm, this.founders, this.#random.fork('victims'))
-    this.replicasMin = this.victims.size > 0 || this.swarm.harm !== 'none' ? 3 : 1
-    this.trace = new Trace(isTraced)
+    this.replicasMin = this.victims.size > 0 || this.swarm.dataLoss !== 'none' ? 3 : 1
+    this.trace = new Trace(this.queue, isTraced)
     this.judge = new Judge(mutant.ignored)
     this.network = new Network(this.queue, this.#random.fork('network'), this.swarm)
     this.lanes = new Lanes(this.network, this.#random.fork('lanes'))
@@ -104,93 +81,83 @@ class World implements BrokersScene {
       this.brokers.set(id, new SimulatedBroker(self, this, this.#random.fork(`broker ${id}`)))
     }
     const bounds = new Bounds(this)
-    this.#passage = new Passage(this, () => bounds.look())
+    this.#runner = new Runner(this, () => bounds.poll())
     this.#clients = new Clients(this, this.#random.fork('clients'))
   }
 
   failed(error: unknown): void {
-    this.#passage.failed(error)
+    this.#runner.failed(error)
   }
 
-  async run(): Promise<BrokersRunReport> {
-    let violation: Violation | undefined
-    try {
-      await this.#live()
-    } catch (error) {
-      violation = asViolation(error)
-    }
+  async run() {
+    const result = await this.#runner.run(this.mutant, () => this.#scenario())
     for (const broker of this.brokers.values()) broker.crash()
-    const { trace, queue } = this
-    return {
-      seed: this.#seed,
-      violation,
-      hash: trace.hash,
-      eventCount: this.#passage.eventCount,
-      storedCount: this.#clients.histories.producedCount,
-      durationMs: queue.nowMs,
-      healedAfterMs: this.#healedAfterMs,
-      struck: this.#struck,
-      lines: trace.lines,
+    const statistics = {
+      'records stored': this.#clients.histories.producedCount,
+      'virtual ms': this.queue.nowMs,
+      'ms to converge': this.#healedAfterMs,
     }
+    return { ...result, statistics, injected: this.#injected }
   }
 
-  async #live(): Promise<void> {
+  async #scenario(): Promise<void> {
     const { queue, swarm, brokers } = this
     for (const id of this.founders) queue.after(this.#random.exponential(20), () => brokers.get(id)?.start())
-    if (swarm.isFormedFirst) await this.#passage.until(FOUNDED_MAX_MS, () => this.#whyNotFounded())
+    if (swarm.isFormedFirst) await this.#runner.until(FOUNDED_MAX_MS, () => this.#whyNotFounded())
     const victim = brokers.get(this.#random.fork('harm').pick(this.founders)) as SimulatedBroker
-    if (swarm.harm === 'wipe')
+    if (swarm.dataLoss === 'wipe')
       wipeOnce(this, victim, {
         random: this.#random.fork('wipe'),
         onWiped: () => {
-          this.#struck.add('wipe')
-          this.#clients.operator?.keepFor(MISSED_TIMEOUTS * swarm.suspectMs)
+          this.#injected.add('wipe')
+          this.#clients.operator?.suspendRemovals(MISSED_TIMEOUTS * swarm.suspectMs)
         },
       })
-    beginFaults(this, this.#random.fork('faults'), this.#struck)
-    await this.#passage.pass(swarm.faultPhaseMs)
+    beginFaults(FAULTS, this, this.#random.fork('faults'), this.#injected)
+    await this.#runner.pass(swarm.faultPhaseMs)
     // Who votes changes: only once all is settled it is known who may be absent.
     if (changesMembers(swarm)) await this.#settle(victim)
     // Founding a cluster needs all its brokers.
-    if (this.#whyNotFounded() === undefined) await this.#goOnWithoutSome()
+    if (this.#whyNotFounded() === undefined) await this.#runWithoutMinority()
     this.#healAll()
     this.#clients.isOver = true
     const startMs = queue.nowMs
-    await this.#passage.until(PROGRESS_MAX_MS, () =>
+    await this.#runner.until(PROGRESS_MAX_MS, () =>
       this.#clients.busy.size > 0
         ? `${[...this.#clients.busy].join(', ')} wait`
         : (whyNotPlaced(this) ?? whyNotConverged(this)),
     )
     this.#healedAfterMs = queue.nowMs - startMs
-    await this.#passage.until(IDLE_MAX_MS, () => whyNotIdle(this), 'idle')
-    await this.#passage.pass(this.#indexedWithinMs() + this.#trimmedWithinMs())
-    await this.#passage.finish(readEverything(this, this.#clients))
+    await this.#runner.until(IDLE_MAX_MS, () => whyNotIdle(this), 'idle')
+    await this.#runner.pass(this.#indexedWithinMs() + this.#trimmedWithinMs())
+    await this.#runner.finish(readEverything(this, this.#clients))
     // Only now: what rotted is served all the same, by others.
     for (const victim of this.victims) await this.#search(this.brokers.get(victim) as SimulatedBroker)
-    await this.#passage.finish(compareReplicas(this))
-    this.#clients.truth.finish()
+    await this.#runner.finish(compareReplicas(this))
+    this.#clients.topicOracle.finish()
     this.#clients.operator?.finish()
-    for (const reason of this.#clients.trims.finish(this.#clients.histories)) this.#struck.add(reason)
-    this.#clients.histories.finish(this.judge, (topic) => this.#clients.truth.isKept(topic))
+    for (const reason of this.#clients.trims.finish(this.#clients.histories)) this.#injected.add(reason)
+    this.#clients.histories.finish(this.judge, (topic) => this.#clients.topicOracle.isKept(topic))
   }
 
   async #search(broker: SimulatedBroker): Promise<void> {
-    await searchUntilWhole(this, broker, this.#passage)
-    if (repairedCount(broker) > 0) this.#struck.add('repair')
-    await this.#passage.until(IDLE_MAX_MS, () => whyNotIdle(this), 'idle')
+    await scrubUntilClean(this, broker, this.#runner)
+    if (repairedCount(broker) > 0) this.#injected.add('repair')
+    await this.#runner.until(IDLE_MAX_MS, () => whyNotIdle(this), 'idle')
   }
 
   /** Heals everything, and waits until nothing changes who votes. */
   async #settle(victim: SimulatedBroker): Promise<void> {
-    const { harm } = this.swarm
-    this.#clients.operator?.rest()
+    const { dataLoss } = this.swarm
+    this.#clients.operator?.stop()
     this.#healAll()
-    if (harm === 'lie' || harm === 'restore') {
+    if (dataLoss === 'truncate' || dataLoss === 'restore') {
       const random = this.#random.fork('spoil')
-      if (await spoil(this, victim, { harm, random, passage: this.#passage })) this.#struck.add(harm)
+      if (await loseData(this, victim, { dataLoss, random, runner: this.#runner }))
+        this.#injected.add(dataLoss)
     }
-    if (harm !== 'none') this.#clients.repair(victim)
-    await this.#passage.until(PROGRESS_MAX_MS, () =>
+    if (dataLoss !== 'none') this.#clients.repair(victim)
+    await this.#runner.until(PROGRESS_MAX_MS, () =>
       ['operator', 'repairer'].some((name) => this.#clients.busy.has(name))
         ? 'operators wait'
         : whyNotPlaced(this),
@@ -219,17 +186,17 @@ class World implements BrokersScene {
   }
 
   /** Heals all but a minority, which stays away in one way or another, and demands that the others do without it. */
-  async #goOnWithoutSome(): Promise<void> {
+  async #runWithoutMinority(): Promise<void> {
     const { swarm, brokers } = this
     const random = this.#random.fork('absence')
     const ids = [...brokers.keys()]
     const voters = votersOf(this, CONTROLLER_GROUP) ?? this.founders
-    const absentCount = swarm.absence === 'nobody' ? 0 : Math.floor((voters.length - 1) / 2)
+    const absentCount = swarm.absence === 'none' ? 0 : Math.floor((voters.length - 1) / 2)
     // Of what is damaged on one disk the whole copies have to be there.
     if (absentCount > 0) for (const victim of this.victims) this.absent.add(victim)
     while (this.absent.size < absentCount)
       this.absent.add(random.pick(ids.filter((id) => !this.absent.has(id))))
-    this.#note(`all but ${[...this.absent].join(', ')} are healed; ${swarm.absence}`)
+    this.trace.fault(`all but ${[...this.absent].join(', ')} are healed; ${swarm.absence}`)
     this.isHealed = true
     this.network.heal()
     for (const broker of brokers.values()) {
@@ -237,16 +204,16 @@ class World implements BrokersScene {
       else this.#heal(broker)
     }
     if (this.absent.size === 0) return
-    this.#struck.add(swarm.absence)
+    this.#injected.add(swarm.absence)
     // A disk is looked at now and then, and what it leads is handed over before writes are refused.
-    if (swarm.absence === 'full') await this.#passage.pass(FULL_NOTICED_MS)
+    if (swarm.absence === 'full') await this.#runner.pass(FULL_NOTICED_MS)
     const probes = new Probes(this, this.#clients, random)
-    await this.#passage.until(PROGRESS_MAX_MS, () => probes.whyNotDone())
+    await this.#runner.until(PROGRESS_MAX_MS, () => probes.whyNotDone())
   }
 
   #keepAway(broker: SimulatedBroker): void {
     switch (this.swarm.absence) {
-      case 'nobody':
+      case 'none':
         return
       case 'down':
         return broker.crash()
@@ -274,12 +241,12 @@ class World implements BrokersScene {
     broker.isDiskFull = false
     // What was stamped by a clock that was ahead grows old only once the others are as far.
     broker.setClockWrongBy(0)
-    broker.wake()
+    broker.machine.wake()
     broker.start()
   }
 
   #healAll(): void {
-    this.#note('all is healed')
+    this.trace.fault('all is healed')
     this.isHealed = true
     this.network.heal()
     // A disk that hangs for good is replaced, its writes under way with it.
@@ -288,22 +255,4 @@ class World implements BrokersScene {
     this.absent.clear()
     for (const broker of this.brokers.values()) this.#heal(broker)
   }
-
-  #note(what: string): void {
-    this.trace.note(TRACED.FAULT, 0, what.length, this.queue.nowMs, () => what)
-  }
-}
-
-/** An invariant of the code under test that breaks is a finding like an oracle's. */
-function asViolation(error: unknown): Violation {
-  if (error instanceof Violation) return error
-  const text =
-    error instanceof InvariantError
-      ? error.message
-      : error instanceof Error
-        ? (error.stack ?? error.message)
-        : String(error)
-  const violation = new Violation('exception', text)
-  if (error instanceof Error && error.stack !== undefined) violation.stack = error.stack
-  return violation
 }

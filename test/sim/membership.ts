@@ -1,11 +1,10 @@
 import { sameReplica, type BrokerId, type GroupId, type Replica, type StoreId } from '../../src/types/ids.ts'
-import type { GroupHost } from './group-host.ts'
 import type { Random } from '../support/random.ts'
-import type { Scene } from './context.ts'
-import { TRACED } from '../support/simulation/trace.ts'
+import type { RecordReplica } from './broker/observed-replica.ts'
+import type { CoreContext } from './context.ts'
 
 /** How often the control plane looks after a change that is under way. */
-const LOOK_EVERY_MS = 100
+const POLL_EVERY_MS = 100
 
 /** A change of one group's voters, from its learners to the leader of the new configuration. */
 interface Change {
@@ -30,15 +29,15 @@ interface GroupRecord {
  * believes to lead, and drops who votes no more. What brokers hear of it comes late or, while they are down, at their start.
  */
 export class Membership {
-  private readonly scene: Scene
+  private readonly context: CoreContext
   private readonly random: Random
   private readonly records = new Map<GroupId, GroupRecord>()
 
-  constructor(scene: Scene, random: Random) {
-    this.scene = scene
+  constructor(context: CoreContext, random: Random) {
+    this.context = context
     this.random = random
-    const { voters } = scene.configuration
-    for (const group of scene.groups) {
+    const { voters } = context.configuration
+    for (const group of context.groups) {
       const holders = new Set(voters.map((voter) => voter.broker))
       this.records.set(group, { holders, learners: [], change: undefined, ordered: [] })
       this.nextChange(group)
@@ -59,9 +58,9 @@ export class Membership {
    * the one before is needed as well: perhaps nobody knows yet that it has ended.
    */
   canSpare(group: GroupId, broker: BrokerId): boolean {
-    const { truth } = this.scene.oracles.of(group)
-    const { number } = truth.newest
-    const before = truth.hasLed(number) ? [] : [truth.votersOf(number - 1)]
+    const { protocol } = this.context.oracles.of(group)
+    const { number } = protocol.newest
+    const before = protocol.hasLed(number) ? [] : [protocol.votersOf(number - 1)]
     return [this.newest(group), ...this.possible(group), ...before].every(
       (voters) => voters.length >= 3 || voters.every((voter) => voter.broker !== broker),
     )
@@ -69,7 +68,7 @@ export class Membership {
 
   /** The run is healed: nothing new is begun. */
   finish(): void {
-    for (const group of this.scene.groups) this.settle(group)
+    for (const group of this.context.groups) this.settle(group)
   }
 
   private record(group: GroupId): GroupRecord {
@@ -77,23 +76,23 @@ export class Membership {
   }
 
   private newest(group: GroupId): readonly Replica[] {
-    return this.scene.oracles.of(group).truth.newest.voters
+    return this.context.oracles.of(group).protocol.newest.voters
   }
 
   /** Voters of the configuration that may follow the newest. */
   private possible(group: GroupId): (readonly Replica[])[] {
-    const { number } = this.scene.oracles.of(group).truth.newest
+    const { number } = this.context.oracles.of(group).protocol.newest
     const record = this.record(group)
     record.ordered = record.ordered.filter((order) => order.after >= number)
     return record.ordered.map((order) => order.voters)
   }
 
   private nextChange(group: GroupId): void {
-    const { scene, random } = this
-    const everyMs = scene.swarm.reconfigureEveryMs
+    const { context, random } = this
+    const everyMs = context.swarm.reconfigureEveryMs
     if (everyMs === Infinity) return
-    scene.queue.after(random.exponential(everyMs), () => {
-      if (scene.isHealed) return
+    context.queue.after(random.exponential(everyMs), () => {
+      if (context.isHealed) return
       if (this.record(group).change === undefined) this.begin(group)
       else this.nextChange(group)
     })
@@ -101,8 +100,8 @@ export class Membership {
 
   /** Draws the next voters: one comes, goes or is replaced, or any set at all. */
   private begin(group: GroupId): void {
-    const { scene, random } = this
-    const all = [...scene.brokers.values()].map(({ id, disk }) => ({ broker: id, store: disk.storeId }))
+    const { context, random } = this
+    const all = [...context.brokers.values()].map(({ id, disk }) => ({ broker: id, store: disk.storeId }))
     const now = this.newest(group)
     const others = all.filter(({ broker }) => !now.some((voter) => voter.broker === broker))
     const dropped = random.pick(now)
@@ -113,21 +112,21 @@ export class Membership {
     const drawn = [[...now, ...added], kept, [...added, ...kept], anySet][kind] ?? now
     const voters = this.renewed(now) ?? drawn
     const learners = voters.filter((voter) => !now.some((other) => sameReplica(other, voter)))
-    if (learners.some((learner) => this.isLost(learner)) || !scene.atlas.isMinorityOf(voters))
+    if (learners.some((learner) => this.isLost(learner)) || !context.faultyDisks.isMinorityOf(voters))
       return this.nextChange(group)
     const record = this.record(group)
-    record.change = { voters, giveUpAtMs: scene.queue.nowMs + random.between(500, 4_000), isOrdered: false }
+    record.change = { voters, giveUpAtMs: context.queue.nowMs + random.between(500, 4_000), isOrdered: false }
     for (const { broker } of learners) record.holders.add(broker)
-    this.note(() => `group ${group} is to have ${voters.map((voter) => voter.broker).join(' ')}`)
-    this.tell(group, learners)
-    this.look(group)
+    context.trace.fault(`group ${group} is to have ${voters.map((voter) => voter.broker).join(' ')}`)
+    this.announce(group, learners)
+    this.poll(group)
   }
 
   /** The same voters with the stores that their brokers have now, as a control plane replaces one that was lost. */
   private renewed(now: readonly Replica[]): readonly Replica[] | undefined {
-    const { scene, random } = this
+    const { context, random } = this
     const next = now.map((voter) => {
-      const store = scene.brokers.get(voter.broker)?.disk.storeId ?? voter.store
+      const store = context.brokers.get(voter.broker)?.disk.storeId ?? voter.store
       return store === voter.store ? voter : { broker: voter.broker, store }
     })
     const isSame = next.every((voter) => now.includes(voter))
@@ -136,29 +135,31 @@ export class Membership {
 
   /** A store that has forgotten gets no vote again. */
   private isLost({ broker, store }: Replica): boolean {
-    const { atlas, brokers, oracles } = this.scene
+    const { faultyDisks, brokers, oracles } = this.context
     return (
-      broker === atlas.forgetful && oracles.hasLostWrites(broker) && brokers.get(broker)?.self.store === store
+      broker === faultyDisks.lossy &&
+      oracles.hasLostWrites(broker) &&
+      brokers.get(broker)?.self.store === store
     )
   }
 
-  private look(group: GroupId): void {
-    const { scene } = this
-    scene.queue.after(LOOK_EVERY_MS * this.random.between(0.2, 1), () => {
+  private poll(group: GroupId): void {
+    const { context } = this
+    context.queue.after(POLL_EVERY_MS * this.random.between(0.2, 1), () => {
       const record = this.record(group)
       const { change } = record
-      if (change === undefined || scene.isHealed) return
-      if (this.isDone(group) || scene.queue.nowMs > change.giveUpAtMs) {
+      if (change === undefined || context.isHealed) return
+      if (this.isDone(group) || context.queue.nowMs > change.giveUpAtMs) {
         this.settle(group)
         return this.nextChange(group)
       }
       this.order(group, change)
-      this.look(group)
+      this.poll(group)
     })
   }
 
   private isDone(group: GroupId): boolean {
-    const { newest } = this.scene.oracles.of(group).truth
+    const { newest } = this.context.oracles.of(group).protocol
     const { change } = this.record(group)
     return (
       change?.isOrdered === true &&
@@ -169,13 +170,13 @@ export class Membership {
 
   /** Whoever believes to lead is asked, as a control plane that does not know better would. */
   private order(group: GroupId, change: Change): void {
-    for (const broker of this.scene.brokers.values()) {
-      const host = broker.host(group)
-      if (host?.paxos.role !== 'leader') continue
+    for (const broker of this.context.brokers.values()) {
+      const replica = broker.replica(group)
+      if (replica?.paxos.role !== 'leader') continue
       change.isOrdered = true
-      const after = this.scene.oracles.of(group).truth.newest.number
+      const after = this.context.oracles.of(group).protocol.newest.number
       this.record(group).ordered.push({ after, voters: change.voters })
-      broker.reconfigure(group, change.voters)
+      broker.call(group, (leader) => leader.reconfigure(change.voters, this.context.swarm.proposeTimeoutMs))
     }
   }
 
@@ -183,7 +184,7 @@ export class Membership {
   private settle(group: GroupId): void {
     const record = this.record(group)
     record.change = undefined
-    this.tell(group, [])
+    this.announce(group, [])
   }
 
   /**
@@ -191,55 +192,53 @@ export class Membership {
    * configuration has led: then a majority of its voters has taken it up, and nobody needs the others (docs/protocol.md#reconfiguration step 6).
    */
   private dropLater(group: GroupId): void {
-    const { scene, random } = this
-    const everyMs = scene.swarm.dropEveryMs
+    const { context, random } = this
+    const everyMs = context.swarm.dropEveryMs
     if (everyMs === Infinity) return
-    scene.queue.after(random.exponential(everyMs), () => {
+    context.queue.after(random.exponential(everyMs), () => {
       const record = this.record(group)
-      const { truth } = scene.oracles.of(group)
-      const needed = [truth.newest.voters, record.learners, ...this.possible(group)].flat()
+      const { protocol } = context.oracles.of(group)
+      const needed = [protocol.newest.voters, record.learners, ...this.possible(group)].flat()
       const isNeeded = (broker: BrokerId): boolean => needed.some((replica) => replica.broker === broker)
       const idle = [...record.holders].filter((broker) => !isNeeded(broker))
-      if (idle.length > 0 && truth.hasLed(truth.newest.number)) this.drop(group, random.pick(idle))
+      if (idle.length > 0 && protocol.hasLed(protocol.newest.number)) this.drop(group, random.pick(idle))
       this.dropLater(group)
     })
   }
 
   private drop(group: GroupId, broker: BrokerId): void {
-    const { scene } = this
+    const { context } = this
     this.record(group).holders.delete(broker)
-    this.note(() => `the replica of group ${group} on broker ${broker} is to go`)
-    scene.queue.after(scene.isHealed ? 1 : this.random.exponential(50), () =>
-      scene.brokers.get(broker)?.hearMembership(group),
+    context.trace.fault(`the replica of group ${group} on broker ${broker} is to go`)
+    context.queue.after(context.isHealed ? 1 : this.random.exponential(50), () =>
+      context.brokers.get(broker)?.run((process) => process.applyPlacement(group)),
     )
   }
 
-  private tell(group: GroupId, learners: readonly Replica[]): void {
-    const { scene, random } = this
+  private announce(group: GroupId, learners: readonly Replica[]): void {
+    const { context, random } = this
     this.record(group).learners = learners
-    for (const broker of scene.brokers.values())
-      scene.queue.after(scene.isHealed ? 1 : random.exponential(50), () => broker.hearMembership(group))
-  }
-
-  private note(what: () => string): void {
-    this.scene.trace.note(TRACED.FAULT, 0, 2, this.scene.queue.nowMs, what)
+    for (const broker of context.brokers.values())
+      context.queue.after(context.isHealed ? 1 : random.exponential(50), () =>
+        broker.run((process) => process.applyPlacement(group)),
+      )
   }
 }
 
-/** Whether a host belongs to the newest configuration of its group: only then anything is demanded of it. */
-export function isVoting(scene: Scene, broker: BrokerId, host: GroupHost): boolean {
-  const { newest } = scene.oracles.of(host.group).truth
+/** Whether a replica belongs to the newest configuration of its group: only then anything is demanded of it. */
+export function isVoting(context: CoreContext, broker: BrokerId, replica: RecordReplica): boolean {
+  const { newest } = context.oracles.of(replica.group).protocol
   return newest.voters.some((voter) => voter.broker === broker)
 }
 
 /** Whether a broker came back with another store that has no vote in some group yet. */
 export function hasNewStore(
-  { configuration, groups, oracles }: Scene,
+  { configuration, groups, oracles }: CoreContext,
   id: BrokerId,
   store: StoreId,
 ): boolean {
   const isGivenVote = (voters: readonly Replica[]) =>
     voters.some((voter) => sameReplica(voter, { broker: id, store }))
   const isFirst = configuration.voters.some((voter) => voter.store === store)
-  return !isFirst && groups.some((group) => !isGivenVote(oracles.of(group).truth.newest.voters))
+  return !isFirst && groups.some((group) => !isGivenVote(oracles.of(group).protocol.newest.voters))
 }

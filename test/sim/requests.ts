@@ -1,7 +1,8 @@
-import type { GroupId } from '../../src/types/ids.ts'
-import type { Idempotency, RecordDraft } from '../../src/types/record.ts'
-import { ENTRY_KIND, type Entry } from '../../src/paxos/state.ts'
 import { decodeRecords, encodeBatch, peekBatch } from '../../src/partition/records/record-batch.ts'
+import { ENTRY_KIND, type Entry } from '../../src/paxos/state.ts'
+import type { GroupId } from '../../src/types/ids.ts'
+import type { Idempotency } from '../../src/types/record.ts'
+import { textRecord } from '../support/cluster.ts'
 
 /** One thing that a client wants stored once, however often it has to send it. */
 export interface Request {
@@ -20,15 +21,7 @@ export type Answer =
 
 /** The body as it travels; a new one for each attempt, because the leader writes its time into it. */
 export function encodeRequest(request: Request): Uint8Array {
-  const value = new TextEncoder().encode(String(request.id))
-  const record: RecordDraft = {
-    form: 'text',
-    key: undefined,
-    value,
-    contentType: undefined,
-    timestampMs: undefined,
-    headers: [],
-  }
+  const record = textRecord(String(request.id))
   const records = Array.from({ length: request.recordCount }, () => record)
   return encodeBatch({
     records,

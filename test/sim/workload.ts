@@ -1,9 +1,10 @@
 import type { BrokerId, GroupId } from '../../src/types/ids.ts'
 import type { Idempotency } from '../../src/types/record.ts'
 import type { Random } from '../support/random.ts'
-import type { Answer, Request } from './requests.ts'
-import type { Scene } from './context.ts'
+import { repeat } from '../support/simulation/context.ts'
 import { TRACED } from '../support/simulation/trace.ts'
+import type { CoreContext } from './context.ts'
+import type { Answer, Request } from './requests.ts'
 
 /** A client whose requests are sent again until they are stored. */
 interface Producer {
@@ -20,54 +21,35 @@ interface Producer {
 
 /** Clients outside of the cluster, who know neither who leads nor what became of a request that nobody answered. */
 export class Workload {
-  private readonly scene: Scene
+  private readonly context: CoreContext
   private readonly random: Random
   private readonly producers: Producer[] = []
   private requestCount = 0
   private isFinishing = false
   storedCount = 0
 
-  constructor(scene: Scene, random: Random) {
-    this.scene = scene
+  constructor(context: CoreContext, random: Random) {
+    this.context = context
     this.random = random
-    const { swarm, groups, queue } = scene
+    const { swarm, groups, queue } = context
     for (let index = 0; index < swarm.producerCount; index++) {
       const kind = index === 0 ? 'producer' : random.pick(['producer', 'key', 'none'] as const)
       const group = groups[index % groups.length] as GroupId
-      const producer: Producer = {
-        name: `p${index}`,
-        group,
-        kind,
-        nextSeq: 0,
-        current: undefined,
-        target: this.anyBroker(),
-        attempt: 0,
-      }
-      this.producers.push(producer)
+      const producer = this.addProducer(`p${index}`, group, kind)
       queue.after(random.between(0, 300), () => this.begin(producer))
     }
     if (swarm.quietMs > 0)
       queue.after(Math.max(0, swarm.faultPhaseMs - swarm.quietMs), () => (this.isFinishing = true))
-    if (swarm.readEveryMs < Infinity) this.readLater()
+    repeat(context, random, swarm.readEveryMs, () =>
+      context.brokers.get(this.anyBroker())?.read(random.pick(groups)),
+    )
   }
 
   /** Nobody begins anything new, except one request a group that must still get through; in quiet runs not even that. */
   finish(): void {
     this.isFinishing = true
-    if (this.scene.swarm.quietMs > 0) return
-    for (const group of this.scene.groups) {
-      const producer: Producer = {
-        name: `last${group}`,
-        group,
-        kind: 'producer',
-        nextSeq: 0,
-        current: undefined,
-        target: this.anyBroker(),
-        attempt: 0,
-      }
-      this.producers.push(producer)
-      this.send(producer)
-    }
+    if (this.context.swarm.quietMs > 0) return
+    for (const group of this.context.groups) this.send(this.addProducer(`last${group}`, group, 'producer'))
   }
 
   /** Requests without an outcome. */
@@ -82,7 +64,7 @@ export class Workload {
 
   private send(producer: Producer): void {
     const id = ++this.requestCount
-    const recordCount = 1 + this.random.integer(this.scene.swarm.recordsMax)
+    const recordCount = 1 + this.random.integer(this.context.swarm.recordsMax)
     let idempotency: Idempotency | undefined
     if (producer.kind === 'producer')
       idempotency = { kind: 'producer', id: producer.name, epoch: 1, seq: producer.nextSeq }
@@ -95,30 +77,30 @@ export class Workload {
 
   private attempt(producer: Producer, request: Request): void {
     if (producer.current !== request) return
-    const { scene, random } = this
-    const { queue, swarm } = scene
+    const { context, random } = this
+    const { queue, swarm } = context
     const number = ++producer.attempt
     let isAnswered = false
     const answer = (given: Answer): void => {
       if (isAnswered) return
       isAnswered = true
-      scene.trace.note(
+      context.trace.note(
         TRACED.CLIENT,
         producer.target,
         request.id,
-        queue.nowMs,
         () => `client ${producer.name} request ${request.id}: ${given.kind}`,
       )
-      if (given.kind === 'refused' && producer.kind === 'none') scene.oracles.refused(request.group, request)
+      if (given.kind === 'refused' && producer.kind === 'none')
+        context.oracles.refused(request.group, request)
       // An answer may get lost on its way; the client then waits as long as for silence.
-      if (scene.isHealed || !random.chance(0.05))
+      if (context.isHealed || !random.chance(0.05))
         queue.after(random.between(0, 5), () => this.settle(producer, request, number, given))
     }
-    const copies = scene.isHealed || producer.kind === 'none' || !random.chance(0.1) ? 1 : 2
+    const copies = context.isHealed || producer.kind === 'none' || !random.chance(0.1) ? 1 : 2
     for (let copy = 0; copy < copies; copy++) {
       const target = copy === 0 ? producer.target : this.anyBroker()
-      queue.after(random.between(0, scene.isHealed ? 2 : 20), () =>
-        scene.brokers.get(target)?.produce(request, answer),
+      queue.after(random.between(0, context.isHealed ? 2 : 20), () =>
+        context.brokers.get(target)?.produce(request, answer),
       )
     }
     queue.after(swarm.retryAfterMs, () => this.settle(producer, request, number, { kind: 'unknown' }))
@@ -126,7 +108,7 @@ export class Workload {
 
   private settle(producer: Producer, request: Request, number: number, answer: Answer): void {
     if (producer.current !== request) return
-    const { queue, swarm } = this.scene
+    const { queue, swarm } = this.context
     if (answer.kind === 'stored' || producer.kind === 'none') {
       producer.current = undefined
       if (answer.kind === 'stored') this.storedCount++
@@ -141,16 +123,21 @@ export class Workload {
     queue.after(this.random.between(20, 150), () => this.attempt(producer, request))
   }
 
-  private readLater(): void {
-    const { queue, swarm, groups, brokers, isHealed } = this.scene
-    if (isHealed) return
-    queue.after(this.random.exponential(swarm.readEveryMs), () => {
-      brokers.get(this.anyBroker())?.read(this.random.pick(groups))
-      this.readLater()
-    })
+  private addProducer(name: string, group: GroupId, kind: Producer['kind']): Producer {
+    const producer = {
+      name,
+      group,
+      kind,
+      nextSeq: 0,
+      current: undefined,
+      target: this.anyBroker(),
+      attempt: 0,
+    }
+    this.producers.push(producer)
+    return producer
   }
 
   private anyBroker(): BrokerId {
-    return this.random.pick([...this.scene.brokers.keys()])
+    return this.random.pick([...this.context.brokers.keys()])
   }
 }

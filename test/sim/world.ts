@@ -1,4 +1,5 @@
 import { crc32 } from 'node:zlib'
+import type { Configuration } from '../../src/paxos/state.ts'
 import {
   brokerId,
   groupId,
@@ -8,95 +9,67 @@ import {
   type GroupId,
   type Replica,
 } from '../../src/types/ids.ts'
-import { InvariantError } from '../../src/types/invariant.ts'
-import type { Configuration } from '../../src/paxos/state.ts'
-import { Atlas, drawRotten } from './faults/faulty-disks.ts'
-import { Disk } from '../support/simulation/disk.ts'
 import { EventQueue } from '../support/event-queue.ts'
-import { Faults } from './faults/faults.ts'
-import { Harming } from './faults/data-loss.ts'
-import { Judge, Violation } from '../support/simulation/judge.ts'
-import { hasNewStore, isVoting, Membership } from './membership.ts'
-import { Network } from '../support/simulation/network.ts'
-import { NO_MUTANT, type Mutant } from './mutants/mutants.ts'
-import { SimulatedBroker } from './broker/broker.ts'
-import { Oracles } from './oracles/oracles.ts'
 import { Random } from '../support/random.ts'
-import { letRot, readBack, scrub, type RotAtRest } from './faults/corruption.ts'
-import type { Scene } from './context.ts'
+import type { OfflineCorruption } from '../support/simulation/corruption.ts'
+import { beginFaults } from '../support/simulation/faults.ts'
+import { Judge } from '../support/simulation/judge.ts'
+import { NO_MUTANT } from '../support/simulation/mutant.ts'
+import { Network } from '../support/simulation/network.ts'
+import { Runner, PROGRESS_MAX_MS, type RunOptions } from '../support/simulation/runner.ts'
+import { Trace } from '../support/simulation/trace.ts'
+import { SimulatedBroker } from './broker/broker.ts'
+import type { CoreContext } from './context.ts'
+import { readBack, scrub } from './faults/corruption.ts'
+import { DataLossInjector } from './faults/data-loss.ts'
+import { FAULTS } from './faults/faults.ts'
+import { FaultyDisks, drawCorrupted } from './faults/faulty-disks.ts'
+import { hasNewStore, isVoting, Membership } from './membership.ts'
+import type { Mutant } from './mutants/mutant.ts'
+import { Oracles } from './oracles/oracles.ts'
 import { drawSwarm, type Swarm } from './swarm.ts'
-import { Trace, TRACED } from '../support/simulation/trace.ts'
 import { Workload } from './workload.ts'
 
-/** A healed cluster decides a new entry, and all its replicas agree on everything, within this. */
-const PROGRESS_MAX_MS = 30_000
 /** And a while later nobody has anything left to do: an idle group costs no timer and next to no memory. */
 const IDLE_MAX_MS = 5_000
-const LOOK_EVERY_MS = 100
 /** Passes of the scrub over one disk until nothing is found any more. */
 const SCRUBS_MAX = 3
 /** Events of a run before it counts as endless. */
 const EVENTS_MAX = 200_000
 
-export interface RunOptions {
-  readonly mutant?: Mutant
-  readonly isTraced?: boolean
+/** Runs one seed: the fault phase, healing, and the final checks. */
+export function runSeed(seed: number, { mutant = NO_MUTANT, isTraced = false }: RunOptions<Mutant> = {}) {
+  return new World(seed, mutant, isTraced).run()
 }
 
-export interface RunReport {
-  readonly seed: number
-  readonly violation: Violation | undefined
-  readonly hash: string
-  readonly eventCount: number
-  readonly chosenCount: number
-  /** Configurations that were begun after the first. */
-  readonly changeCount: number
-  readonly storedCount: number
-  readonly resetCount: number
-  readonly healedAfterMs: number
-  readonly lines: readonly string[]
-}
-
-/** Runs one seed: brokers, clients and faults in virtual time, then healing, then the demand for progress. */
-export async function runSeed(seed: number, options: RunOptions = {}): Promise<RunReport> {
-  const mutant = options.mutant ?? NO_MUTANT
-  const uninstall = mutant.install?.()
-  try {
-    return await new World(seed, mutant, options.isTraced === true).run()
-  } finally {
-    uninstall?.()
-  }
-}
-
-class World implements Scene {
+class World implements CoreContext {
   readonly queue = new EventQueue()
   readonly brokers = new Map<BrokerId, SimulatedBroker>()
   readonly network: Network
   readonly oracles: Oracles
   readonly trace: Trace
+  readonly judge: Judge
   readonly swarm: Swarm
   readonly mutant: Mutant
   readonly configuration: Configuration
   readonly groups: readonly GroupId[]
   readonly membership: Membership
-  readonly atlas: Atlas
+  readonly faultyDisks: FaultyDisks
   isHealed = false
-  private readonly seed: number
   private readonly random: Random
-  private readonly harmRandom: Random
+  private readonly dataLossRandom: Random
   private readonly startDelaysMs: readonly number[]
   private readonly workload: Workload
-  private readonly judge: Judge
-  private failure: unknown
-  private isStirred = false
-  private healedAfterMs = NaN
+  private readonly runner = new Runner(this, () =>
+    this.judge.demand(this.trace.eventCount <= EVENTS_MAX, 'spin', () => `more than ${EVENTS_MAX} events`),
+  )
+  private healedAfterMs = 0
 
   constructor(seed: number, mutant: Mutant, isTraced: boolean) {
-    this.seed = seed
     this.mutant = mutant
     this.random = new Random(crc32(`seed ${seed}`))
     this.swarm = { ...drawSwarm(this.random.fork('swarm')), ...mutant.swarm }
-    this.trace = new Trace(isTraced)
+    this.trace = new Trace(this.queue, isTraced)
     this.judge = new Judge(mutant.ignored)
     this.network = new Network(this.queue, this.random.fork('network'), this.swarm)
     const all: Replica[] = []
@@ -113,92 +86,68 @@ class World implements Scene {
     )
     for (const self of all) {
       const random = this.random.fork(`broker ${self.broker}`)
-      const disk = new Disk(self, this, random.fork('disk'))
-      this.brokers.set(self.broker, new SimulatedBroker({ self, disk, scene: this, random }))
+      this.brokers.set(self.broker, new SimulatedBroker(self, this, random))
     }
     this.membership = new Membership(this, this.random.fork('membership'))
     this.workload = new Workload(this, this.random.fork('workload'))
     const ids = voters.map((voter) => voter.broker)
-    const rotRandom = this.random.fork('victims')
+    const corruptionRandom = this.random.fork('victims')
     this.startDelaysMs = all.map(() => this.random.exponential(20))
-    this.harmRandom = this.random.fork('harm')
-    const drawn = this.harmRandom.pick(ids)
-    const forgetful = this.swarm.harm === 'none' ? undefined : drawn
-    this.atlas = new Atlas(drawRotten(this.swarm, ids, forgetful, rotRandom), forgetful)
+    this.dataLossRandom = this.random.fork('harm')
+    const drawn = this.dataLossRandom.pick(ids)
+    const lossy = this.swarm.dataLoss === 'none' ? undefined : drawn
+    this.faultyDisks = new FaultyDisks(drawCorrupted(this.swarm, ids, lossy, corruptionRandom), lossy)
   }
 
-  rotOf(broker: BrokerId): RotAtRest | undefined {
-    const { rotAtRestMax, isRotOfRecords } = this.swarm
-    return this.atlas.rotten.has(broker)
-      ? { valuesMax: rotAtRestMax, isOfRecords: isRotOfRecords }
+  corruptionOf(broker: BrokerId): OfflineCorruption | undefined {
+    const { offlineCorruptionsMax, corruptsRecords } = this.swarm
+    return this.faultyDisks.corrupted.has(broker)
+      ? { valuesMax: offlineCorruptionsMax, corruptsRecords: corruptsRecords }
       : undefined
   }
 
   failed(error: unknown): void {
-    this.failure ??= error
+    this.runner.failed(error)
   }
 
-  stir(): void {
-    this.isStirred = true
-  }
-
-  async run(): Promise<RunReport> {
-    let violation: Violation | undefined
-    try {
-      // Once a run the event loop gets its turn: timers and signals of whoever runs many seeds.
-      await new Promise<void>((resolve) => setImmediate(resolve))
-      for (const [index, broker] of [...this.brokers.values()].entries())
-        this.queue.after(this.startDelaysMs[index] as number, () => broker.start())
-      new Faults(this, this.random.fork('faults'))
-      letRot(this, this.random.fork('rot'))
-      const { forgetful } = this.atlas
-      if (forgetful !== undefined) new Harming(this, this.harmRandom, this.brokers.get(forgetful)!)
-      await this.until(this.swarm.faultPhaseMs, () => false)
-      this.heal()
-      const deadlineMs = this.queue.nowMs + PROGRESS_MAX_MS
-      const startMs = this.queue.nowMs
-      await this.until(deadlineMs, () => this.hasConverged())
-      this.healedAfterMs = this.queue.nowMs - startMs
-      this.judge.demand(this.hasConverged(), 'progress', () => this.describe())
-      await this.searchDisks()
-      // What a clogged link held up before the healing comes when the clog ends, and is answered.
-      await this.until(this.queue.nowMs + this.swarm.clogMaxMs + IDLE_MAX_MS, () => this.isIdle())
-      this.judge.demand(this.isIdle(), 'idle', () => this.describe())
-    } catch (error) {
-      violation = asViolation(error)
+  async run() {
+    const result = await this.runner.run(this.mutant, () => this.scenario())
+    const groups = this.groups.map((group) => this.oracles.of(group).protocol)
+    const statistics = {
+      'chosen slots': groups.reduce((sum, { chosenThrough }) => sum + chosenThrough, 0),
+      reconfigurations: groups.reduce((sum, { newest }) => sum + newest.number - 1, 0),
+      'requests stored': this.workload.storedCount,
+      resets: this.oracles.resetCount,
+      'ms to converge': this.healedAfterMs,
     }
-    for (const broker of this.brokers.values()) broker.end()
-    return this.report(violation)
+    return { ...result, statistics }
   }
 
-  /** Lets events happen until the time, or until `isDone`, which is asked now and then. */
-  private async until(timeMs: number, isDone: () => boolean): Promise<void> {
-    const { queue, trace } = this
-    let nextLookMs = queue.nowMs
-    let isOver = false
-    queue.after(timeMs - queue.nowMs, () => (isOver = true))
-    while (!isOver) {
-      queue.runNext()
-      if (this.isStirred) {
-        this.isStirred = false
-        await atRest()
-      }
-      if (this.failure !== undefined) throw this.failure
-      if (queue.nowMs < nextLookMs) continue
-      nextLookMs = queue.nowMs + LOOK_EVERY_MS
-      if (trace.eventCount > EVENTS_MAX) throw new Violation('spin', `more than ${EVENTS_MAX} events`)
-      if (isDone()) return
-    }
+  private async scenario(): Promise<void> {
+    const { queue, swarm, runner } = this
+    for (const [index, broker] of [...this.brokers.values()].entries())
+      queue.after(this.startDelaysMs[index] as number, () => broker.start())
+    beginFaults(FAULTS, this, this.random.fork('faults'))
+    const { lossy } = this.faultyDisks
+    if (lossy !== undefined) new DataLossInjector(this, this.dataLossRandom, this.brokers.get(lossy)!)
+    await runner.pass(swarm.faultPhaseMs)
+    this.heal()
+    const startMs = queue.nowMs
+    await runner.until(PROGRESS_MAX_MS, () => this.describeUnless(this.hasConverged()))
+    this.healedAfterMs = queue.nowMs - startMs
+    await this.scrubDisks()
+    // A clogged link can still deliver messages long after healing, and they need responses.
+    await runner.until(swarm.clogMaxMs + IDLE_MAX_MS, () => this.describeUnless(this.isIdle()), 'idle')
   }
 
   /** Ends all faults. In some runs one broker stays away for good. */
   private heal(): void {
     this.isHealed = true
-    this.trace.note(TRACED.FAULT, 0, 1, this.queue.nowMs, () => 'all is healed')
+    this.trace.fault('all faults end')
     this.network.heal()
     // The others have to do without the one whose disk was spoiled, and cannot do without two of four.
-    const { isOneLeftDown, harm, brokerCount } = this.swarm
-    const mayLeave = isOneLeftDown && (harm === 'none' || brokerCount >= 5)
+    const { isOneLeftDown, dataLoss, brokerCount } = this.swarm
+    const mayLeave = isOneLeftDown && (dataLoss === 'none' || brokerCount >= 5)
     const drawn = mayLeave ? this.random.pick([...this.brokers.keys()]) : undefined
     const canSpare = this.groups.every(
       (group) => drawn !== undefined && this.membership.canSpare(group, drawn),
@@ -207,7 +156,7 @@ class World implements Scene {
     this.membership.finish()
     for (const broker of this.brokers.values()) {
       broker.disk.heal()
-      broker.wake()
+      broker.machine.wake()
       if (broker.id === away) broker.leave()
       else broker.start()
     }
@@ -215,22 +164,27 @@ class World implements Scene {
   }
 
   /** Everything that rotted is found and mended; then all disks give back the same. */
-  private async searchDisks(): Promise<void> {
-    if (this.atlas.rotten.size === 0) return
-    const settle = (): Promise<void> =>
-      this.until(this.queue.nowMs + PROGRESS_MAX_MS, () => this.hasConverged() && this.isOnDisk())
+  private async scrubDisks(): Promise<void> {
+    if (this.faultyDisks.corrupted.size === 0) return
+    const settle = async (): Promise<void> => {
+      // Replicas process damage reports in their next turn.
+      await this.runner.pass(1)
+      await this.runner.until(PROGRESS_MAX_MS, () =>
+        this.describeUnless(this.hasConverged() && this.isOnDisk()),
+      )
+    }
     await settle()
     for (const [id, broker] of this.brokers) {
       // A replica that takes part no more asks as well, but what it holds others may have trimmed; perhaps it does not know yet.
-      if (!broker.hosts.every((host) => isVoting(this, id, host))) continue
-      if (this.atlas.rotten.has(id)) await this.searchDisk(id, settle)
-      for (const group of this.groups) await this.finish(readBack(this, id, group))
+      if (!broker.replicas.every((replica) => isVoting(this, id, replica))) continue
+      if (this.faultyDisks.corrupted.has(id)) await this.scrubDisk(id, settle)
+      for (const group of this.groups) await this.runner.finish(readBack(this, id, group))
     }
   }
 
-  private async searchDisk(id: BrokerId, settle: () => Promise<void>): Promise<void> {
+  private async scrubDisk(id: BrokerId, settle: () => Promise<void>): Promise<void> {
     for (let damagedCount = 1, pass = 1; damagedCount > 0; pass++) {
-      damagedCount = await this.finish(scrub(this, id))
+      damagedCount = await this.runner.finish(scrub(this, id))
       const isOver = damagedCount === 0 || pass < SCRUBS_MAX
       this.judge.demand(isOver, 'repair', () => `broker ${id} has ${damagedCount} damaged entries`)
       await settle()
@@ -238,36 +192,23 @@ class World implements Scene {
   }
 
   private isOnDisk(): boolean {
-    return [...this.brokers.values()].every(
-      ({ isUp, hosts }) => isUp && hosts.every((host) => host.pending.length === 0),
-    )
-  }
-
-  /** Lets events happen until the promise is settled. */
-  private async finish<T>(promise: Promise<T>): Promise<T> {
-    let isSettled = false
-    const settle = (): void => void (isSettled = true)
-    promise.then(settle, settle)
-    // It may be settled already, and nothing else stirs in an idle cluster.
-    this.stir()
-    await this.until(this.queue.nowMs + PROGRESS_MAX_MS, () => isSettled)
-    return promise
+    return [...this.brokers.values()].every(({ process }) => process?.pendingCount === 0)
   }
 
   private hasConverged(): boolean {
     if (this.workload.openCount > 0) return false
     return this.groups.every((group) => {
-      const { chosenThrough, newest } = this.oracles.of(group).truth
+      const { chosenThrough, newest } = this.oracles.of(group).protocol
       let leaderCount = 0
       for (const voter of newest.voters) {
         const broker = this.brokers.get(voter.broker) as SimulatedBroker
         // A fenced broker stays as it is until its store is replaced.
-        if (!broker.isUp || broker.isFenced || this.isStranded(broker, voter, group)) continue
-        const paxos = broker.host(group)?.paxos
+        if (!broker.isOn || broker.isFenced || this.isStranded(broker, voter, group)) continue
+        const paxos = broker.replica(group)?.paxos
         if (paxos?.role === 'leader') leaderCount++
         if ((paxos?.damagedCount ?? 0) > 0) return false
-        const isLevel = paxos?.commit === chosenThrough && paxos.lastSlot === chosenThrough
-        if (!isLevel || broker.host(group)?.appliedSlot !== chosenThrough) return false
+        const isCaughtUp = paxos?.commit === chosenThrough && paxos.lastSlot === chosenThrough
+        if (!isCaughtUp || broker.replica(group)?.appliedSlot !== chosenThrough) return false
       }
       return leaderCount === 1
     })
@@ -279,7 +220,7 @@ class World implements Scene {
    */
   private isStranded(broker: SimulatedBroker, { store }: Replica, group: GroupId): boolean {
     if (this.swarm.digestEveryMs !== Infinity || broker.disk.storeId === store) return false
-    const known = broker.host(group)?.paxos.configuration.voters ?? []
+    const known = broker.replica(group)?.paxos.configuration.voters ?? []
     return known.every(({ broker: id }) => id === broker.id || !this.membership.isHolder(group, id))
   }
 
@@ -287,79 +228,35 @@ class World implements Scene {
     for (const broker of this.brokers.values()) {
       // Who has no vote asks for what is chosen, again and again; a fenced broker keeps the end of its log.
       if (hasNewStore(this, broker.id, broker.disk.storeId) || broker.isFenced) continue
-      for (const host of broker.hosts) {
-        const { deadlineMs, memoryBytes } = host.paxos
-        if (isVoting(this, broker.id, host) && (deadlineMs !== undefined || memoryBytes > 0)) return false
+      for (const replica of broker.replicas) {
+        const { deadlineMs, memoryBytes } = replica.paxos
+        if (isVoting(this, broker.id, replica) && (deadlineMs !== undefined || memoryBytes > 0)) return false
       }
     }
     return true
   }
 
-  private describe(): string {
+  private describeUnless(isDone: boolean): string | undefined {
+    if (isDone) return undefined
     const lines = [`${this.workload.openCount} requests are open`]
     for (const group of this.groups) {
       for (const broker of this.brokers.values()) {
-        const host = broker.host(group)
-        if (host === undefined) continue
-        const { role, status, leader, commit, lastSlot, deadlineMs, memoryBytes, configuration } = host.paxos
+        const replica = broker.replica(group)
+        if (replica === undefined) continue
+        const { role, status, leader, commit, lastSlot, deadlineMs, memoryBytes, configuration } =
+          replica.paxos
         const rest =
           deadlineMs === undefined
             ? `idle, ${memoryBytes} bytes`
-            : `next tick in ${(deadlineMs - broker.nowMs()).toFixed(0)} ms`
+            : `next tick in ${(deadlineMs - broker.process!.clock.nowMs()).toFixed(0)} ms`
         lines.push(
           `g${group} broker ${broker.id}: ${role} ${status} in ${configuration.number}, leader ${leader}, commit ${commit}, through ${lastSlot}, ${rest}`,
         )
       }
-      const { chosenThrough, newest } = this.oracles.of(group).truth
+      const { chosenThrough, newest } = this.oracles.of(group).protocol
       const voters = newest.voters.map((voter) => voter.broker).join(' ')
       lines.push(`g${group} chosen ${chosenThrough}, configuration ${newest.number}: ${voters}`)
     }
     return lines.join('; ')
   }
-
-  private report(violation: Violation | undefined): RunReport {
-    let chosenCount = 0
-    let changeCount = 0
-    for (const group of this.groups) {
-      const { chosenThrough, newest } = this.oracles.of(group).truth
-      chosenCount += chosenThrough
-      changeCount += newest.number - 1
-    }
-    const { seed, trace, workload, healedAfterMs } = this
-    return {
-      seed,
-      violation,
-      hash: trace.hash,
-      eventCount: trace.eventCount,
-      chosenCount,
-      changeCount,
-      storedCount: workload.storedCount,
-      resetCount: this.oracles.resetCount,
-      healedAfterMs,
-      lines: trace.lines,
-    }
-  }
-}
-
-/**
- * All that is under way inside the process has come to rest: Node empties the queue of microtasks before it looks at this one.
- * That holds for callers that run in a microtask themselves, as everything behind an "await" does. It costs a fraction of a
- * turn of the event loop.
- */
-function atRest(): Promise<void> {
-  return new Promise((resolve) => process.nextTick(resolve))
-}
-
-/** An invariant of the code under test that breaks is a finding like an oracle's. */
-function asViolation(error: unknown): Violation {
-  if (error instanceof Violation) return error
-  const text =
-    error instanceof InvariantError
-      ? error.message
-      : error instanceof Error
-        ? (error.stack ?? error.message)
-        : String(error)
-  const violation = new Violation('exception', text)
-  if (error instanceof Error && error.stack !== undefined) violation.stack = error.stack
-  return violation
 }

@@ -2,7 +2,7 @@ import type { PaxosEvent } from '../../src/paxos/effects.ts'
 import type { StoreId } from '../../src/types/ids.ts'
 
 /** Whoever is asked for has answered. */
-class Everybody extends Set<StoreId> {
+class AllStores extends Set<StoreId> {
   override has(): boolean {
     return true
   }
@@ -11,5 +11,5 @@ class Everybody extends Set<StoreId> {
 /** The standing of a replica for tests that are about something else: all others have answered, and nobody objects. */
 export const ADMITTED: Extract<PaxosEvent, { kind: 'storeStatus' }> = {
   kind: 'storeStatus',
-  storeStatus: { isFenced: false, answers: new Everybody() },
+  storeStatus: { isFenced: false, answers: new AllStores() },
 }

@@ -1,18 +1,16 @@
 import assert from 'node:assert/strict'
 import type { TestContext } from 'node:test'
-import { memoryShares } from '../../src/config/memory.ts'
-import type { BrokerConfig } from '../../src/config.ts'
 import type { Services } from '../../src/broker/services.ts'
-import type { ErrorCode } from '../../src/errors.ts'
-import { SynodError } from '../../src/errors.ts'
-import type { AppendRequest, ReadRequest } from '../../src/types/log.ts'
+import type { BrokerConfig } from '../../src/config.ts'
+import { SynodError, type ErrorCode } from '../../src/errors.ts'
 import type { StoreTuning } from '../../src/storage/options.ts'
 import { brokerId, type BrokerId } from '../../src/types/ids.ts'
+import type { AppendRequest, ReadRequest } from '../../src/types/log.ts'
 import type { RecordDraft } from '../../src/types/record.ts'
-import type { Topic } from '../../src/types/topic.ts'
 import type { TopicConfig } from '../../src/types/topic-settings.ts'
+import type { Topic } from '../../src/types/topic.ts'
 import { MemoryNetwork } from './memory-transport.ts'
-import { emptyDisk, portOf, TestBroker, type TestDisk } from './test-broker.ts'
+import { emptyDisk, TestBroker, testConfig, type TestDisk } from './test-broker.ts'
 import { turns, VirtualClock } from './virtual-clock.ts'
 
 /** Virtual time that passes between two looks, and turns of the event loop in it. */
@@ -78,7 +76,7 @@ export class TestCluster {
   /** Starts a broker on its disk; it joins in the background. */
   async open(id: number): Promise<TestBroker> {
     const broker = await TestBroker.open({
-      config: this.#config(id),
+      config: { ...testConfig(id, this.ids), ...this.#options.config },
       disk: this.disk(id),
       clock: this.clock,
       network: this.network,
@@ -230,35 +228,6 @@ export class TestCluster {
       .flatMap((batch) => batch.records)
       .filter((record) => record.offset >= from)
       .map((record) => Buffer.from(record.value).toString())
-  }
-
-  #config(id: number): BrokerConfig {
-    return {
-      brokerId: brokerId(id),
-      dataFolder: '',
-      public: { host: '127.0.0.1', port: 0 },
-      internal: { host: '127.0.0.1', port: 0 },
-      publicUrl: undefined,
-      seeds: this.ids.map((seed) => ({ id: brokerId(seed), host: 'memory', port: portOf(seed) })),
-      clusterSecret: undefined,
-      failureDomain: '',
-      autoCreateTopics: false,
-      allowedOrigins: [],
-      anyOriginTopics: [],
-      produceTimeoutMs: 10_000,
-      heartbeatMs: 100,
-      suspectMs: 1_000,
-      scrubIntervalHours: 24,
-      // Tests that move leaders mean them to stay; those of the balance turn it on.
-      leaderBalance: 'off',
-      replaceAfterMs: undefined,
-      upgrade: { hold: false, delayMs: 600_000 },
-      memory: memoryShares(64 * 1024 * 1024),
-      logLevel: 'error',
-      insecure: false,
-      insecureInternal: false,
-      ...this.#options.config,
-    }
   }
 }
 

@@ -13,10 +13,6 @@ export class EventQueue {
   private heap: Scheduled[] = []
   private scheduledCount = 0
 
-  get size(): number {
-    return this.heap.length
-  }
-
   /** Runs `run` after `delayMs` of virtual time. */
   after(delayMs: number, run: () => void): void {
     invariant(delayMs >= 0 && delayMs < Infinity, 'A delay is finite and not negative.', delayMs)
@@ -39,9 +35,15 @@ export class EventQueue {
     if (first === undefined) return false
     const last = this.heap.pop() as Scheduled
     if (this.heap.length > 0) this.sink(last)
-    this.nowMs = first.atMs
+    this.nowMs = Math.max(this.nowMs, first.atMs)
     first.run()
     return true
+  }
+
+  /** Runs all events up to `untilMs`, and moves the time there. */
+  runUntil(untilMs: number): void {
+    while (this.heap[0] !== undefined && this.heap[0].atMs <= untilMs) this.runNext()
+    this.nowMs = untilMs
   }
 
   private sink(event: Scheduled): void {

@@ -52,3 +52,9 @@ export class Random {
     return new Random(Math.imul(hash ^ (hash >>> 15), 0x2c1b3c6d))
   }
 }
+
+/** A repeatable replacement for `Math.random`. */
+export function seeded(seed: number): () => number {
+  const random = new Random(seed)
+  return () => random.next()
+}

@@ -1,19 +1,20 @@
 import { randomUUID } from 'node:crypto'
 import { Composition } from '../../src/broker/composition.ts'
 import type { ControlPlane } from '../../src/broker/control-plane.ts'
-import type { DiskWatch } from '../../src/broker/monitors/disk-watch.ts'
 import type { Engine } from '../../src/broker/engine.ts'
 import type { Membership } from '../../src/broker/membership/membership.ts'
+import type { DiskWatch } from '../../src/broker/monitors/disk-watch.ts'
 import type { Services } from '../../src/broker/services.ts'
 import type { BrokerConfig } from '../../src/config.ts'
-import { NO_STAGES } from '../../src/observability/stages.ts'
+import { memoryShares } from '../../src/config/memory.ts'
 import type { Logger } from '../../src/observability/logger.ts'
+import { NO_STAGES } from '../../src/observability/stages.ts'
 import { Partition } from '../../src/partition/log/partition.ts'
 import { decodeBody, encodeBody, json } from '../../src/partition/routing/call.ts'
 import { MemoryIdentityFile } from '../../src/storage/identity.ts'
-import { MemoryNotes } from '../../src/storage/notes.ts'
 import type { JournaledStore } from '../../src/storage/journaled-store.ts'
 import { openMemoryStore } from '../../src/storage/memory-log-store.ts'
+import { MemoryNotes } from '../../src/storage/notes.ts'
 import type { StoreTuning } from '../../src/storage/options.ts'
 import { brokerId, storeId, type BrokerId, type GroupId } from '../../src/types/ids.ts'
 import type { MemoryNetwork, MemoryTransport } from './memory-transport.ts'
@@ -52,7 +53,7 @@ export interface TestBrokerOptions {
   readonly tuning: Partial<StoreTuning> | undefined
 }
 
-const BASE_PORT = 1_000
+export const BASE_PORT = 1_000
 
 export function portOf(id: number): number {
   return BASE_PORT + id
@@ -184,5 +185,34 @@ export class TestBroker {
       child: () => logger,
     }
     return logger
+  }
+}
+
+/** The configuration of an in-memory broker. */
+export function testConfig(id: number, seeds: readonly number[]): BrokerConfig {
+  return {
+    brokerId: brokerId(id),
+    dataFolder: '',
+    public: { host: '127.0.0.1', port: 0 },
+    internal: { host: '127.0.0.1', port: 0 },
+    publicUrl: undefined,
+    seeds: seeds.map((seed) => ({ id: brokerId(seed), host: 'memory', port: portOf(seed) })),
+    clusterSecret: undefined,
+    failureDomain: '',
+    autoCreateTopics: false,
+    allowedOrigins: [],
+    anyOriginTopics: [],
+    produceTimeoutMs: 10_000,
+    heartbeatMs: 100,
+    suspectMs: 1_000,
+    scrubIntervalHours: 24,
+    // Tests that move leaders mean them to stay; those of the balance turn it on.
+    leaderBalance: 'off',
+    replaceAfterMs: undefined,
+    upgrade: { hold: false, delayMs: 600_000 },
+    memory: memoryShares(64 * 1024 * 1024),
+    logLevel: 'error',
+    insecure: false,
+    insecureInternal: false,
   }
 }

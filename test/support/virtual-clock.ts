@@ -1,72 +1,70 @@
 import type { Moment } from '../../src/paxos/effects.ts'
-import type { Clock } from '../../src/time/clock.ts'
+import type { Clock, Timer } from '../../src/time/clock.ts'
+import { EventQueue } from './event-queue.ts'
 
-interface Timer {
-  readonly atMs: number
-  readonly run: () => void
+/** Lets a simulator control a clock, so that it can drift, pause and stop with its process. */
+interface SimulatedProcess extends Pick<Clock, 'nowMs' | 'random' | 'soon'> {
+  after(delayMs: number, run: () => void): void
 }
 
-/** Time that stands still until a test lets it pass. What runs 'soon' runs in the next turn of the event loop. */
+/** The clock of all tests. Time passes only when the test calls `advance` or a simulator runs the queue. */
 export class VirtualClock implements Clock {
-  readonly #timers = new Set<Timer>()
-  #nowMs = 1_000
-  #seed: number
+  /** Timers that have neither fired nor been cancelled. */
+  timerCount = 0
+  readonly #queue = new EventQueue()
+  readonly #process: SimulatedProcess | undefined
+  #seed = 1
 
-  constructor(seed = 1) {
-    this.#seed = seed
-  }
-
-  get timerCount(): number {
-    return this.#timers.size
+  constructor(process?: SimulatedProcess) {
+    this.#process = process
+    this.#queue.nowMs = 1_000
   }
 
   nowMs(): number {
-    return this.#nowMs
+    return this.#process?.nowMs() ?? this.#queue.nowMs
   }
 
-  /** A linear congruential generator: the same numbers in every run. */
+  /** Returns the same sequence in every run. */
   random(): number {
+    if (this.#process !== undefined) return this.#process.random()
     this.#seed = (Math.imul(this.#seed, 1_664_525) + 1_013_904_223) >>> 0
     return this.#seed / 2 ** 32
   }
 
   moment(): Moment {
-    return { nowMs: this.#nowMs, random: this.random() }
+    return { nowMs: this.nowMs(), random: this.random() }
   }
 
   soon(run: () => void): void {
-    setImmediate(run)
+    if (this.#process === undefined) setImmediate(run)
+    else this.#process.soon(run)
   }
 
-  later(run: () => void, delayMs: number): { cancel(): void } {
-    const timer = { atMs: this.#nowMs + delayMs, run }
-    this.#timers.add(timer)
-    return { cancel: () => void this.#timers.delete(timer) }
-  }
-
-  /** Time passes, and nothing runs: as for a process that is stopped, or gets no processor. */
-  standStill(ms: number): void {
-    this.#nowMs += ms
-  }
-
-  /** Lets time pass, running what is due in its order. */
-  advance(ms: number): void {
-    const untilMs = this.#nowMs + ms
-    for (;;) {
-      const next = this.#firstDue(untilMs)
-      if (next === undefined) break
-      this.#timers.delete(next)
-      this.#nowMs = Math.max(this.#nowMs, next.atMs)
-      next.run()
+  later(run: () => void, delayMs: number): Timer {
+    let isPending = true
+    this.timerCount++
+    const cancel = (): void => {
+      if (isPending) this.timerCount--
+      isPending = false
     }
-    this.#nowMs = untilMs
+    const fire = (): void => {
+      if (!isPending) return
+      cancel()
+      run()
+    }
+    const scheduler = this.#process ?? this.#queue
+    if (delayMs !== Infinity) scheduler.after(Math.max(0, delayMs), fire)
+    return { cancel }
   }
 
-  #firstDue(untilMs: number): Timer | undefined {
-    let first: Timer | undefined
-    for (const timer of this.#timers)
-      if (timer.atMs <= untilMs && (first === undefined || timer.atMs < first.atMs)) first = timer
-    return first
+  /** Advances the time without firing timers, as if the process were paused. */
+  standStill(ms: number): void {
+    this.#queue.nowMs += ms
+  }
+
+  /** Advances the time and fires the due timers in order. */
+  advance(ms: number): void {
+    this.#queue.runUntil(this.#queue.nowMs + ms)
   }
 }
 

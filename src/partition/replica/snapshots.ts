@@ -25,9 +25,11 @@ interface Snapshot {
 export class Snapshots implements TurnTaker {
   readonly #store: Pick<LogStore, 'usage'>
   readonly #loop: Pick<Loop, 'wake'>
+  readonly #partBytesMax: number | undefined
   #waiting: Snapshot[] = []
 
-  constructor(store: Pick<LogStore, 'usage'>, loop: Pick<Loop, 'wake'>) {
+  constructor(store: Pick<LogStore, 'usage'>, loop: Pick<Loop, 'wake'>, partBytesMax?: number) {
+    this.#partBytesMax = partBytesMax
     this.#store = store
     this.#loop = loop
   }
@@ -39,7 +41,7 @@ export class Snapshots implements TurnTaker {
     deliver: (event: Checkpointed) => void,
   ): void {
     const { slot, machine, rows } = mark
-    const rest = encodeRows(rows)[Symbol.iterator]()
+    const rest = encodeRows(rows, this.#partBytesMax)[Symbol.iterator]()
     this.#waiting.push({ owner, event: { kind: 'checkpointed', slot, machine, parts: [] }, rest, deliver })
     this.#loop.wake(this)
   }

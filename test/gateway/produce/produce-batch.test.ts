@@ -224,3 +224,23 @@ test('a batch that expects another offset is refused with the actual one', async
     ['text', 'tombstone'],
   )
 })
+
+test('if several partitions fail, the response reports the failure that may have stored records', async (t) => {
+  const { call, ports } = await openGateway(t)
+  ports.topics.add('t', 3)
+  ports.log.beforeAppend = ({ partition }) => {
+    if (partition === 0) throw new SynodError('internal', 'Something broke.')
+    throw new SynodError('no-leader', 'No leader.')
+  }
+  const records = [
+    { partition: 0, text: 'a' },
+    { partition: 1, text: 'b' },
+  ]
+  const answer = await call('POST', '/v1/topics/t/batches', {
+    body: JSON.stringify({ records }),
+    headers: { 'Content-Type': 'application/json' },
+  })
+  const problem = answer.json() as { readonly code: string; readonly sideEffects: string }
+  assert.equal(problem.sideEffects, 'possible')
+  assert.equal(problem.code, 'internal')
+})

@@ -2,7 +2,10 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { SynodError } from '../../../src/errors.ts'
 import { ALL_ACKS_MAX, AllInSyncAcks } from '../../../src/partition/log/all-in-sync-acks.ts'
-import { VirtualClock } from '../../support/virtual-clock.ts'
+import { brokerId } from '../../../src/types/ids.ts'
+import { turns, VirtualClock } from '../../support/virtual-clock.ts'
+import { batch } from '../entries.ts'
+import { accepted, OnePartition } from '../one-partition.ts'
 
 function open() {
   const clock = new VirtualClock()
@@ -41,4 +44,24 @@ test(`at most ${ALL_ACKS_MAX} appends may want to wait, told before anything is 
   assert.throws(() => acks.reserve(), hasCode('overloaded'))
   acks.release()
   acks.reserve()
+})
+
+test('acks=all is not confirmed by a broker that has just lost its leadership', async () => {
+  const one = await OnePartition.open()
+  const ballot = await one.lead()
+  assert.ok(one.partition.replica.isLeader)
+  let outcome: unknown = 'open'
+  one.partition
+    .append(batch({ values: ['a'] }), { acks: 'all', timeoutMs: 5_000 })
+    .then((stored) => (outcome = stored))
+    .catch((error: unknown) => (outcome = error))
+  await turns(6)
+  assert.equal(one.take('accept').length, 2)
+  // A majority has it and the leadership ends in the same turn; the third replica, in sync, does not have it.
+  const higher = { ...ballot, round: ballot.round + 1, broker: brokerId(3) }
+  await one.receive([2, accepted(ballot, 1)], [3, { kind: 'nack', promised: higher }])
+  assert.ok(!one.partition.replica.isLeader)
+  await turns(4)
+  assert.ok(hasCode('outcome-unknown')(outcome), String(outcome))
+  assert.deepEqual(one.failures, [])
 })

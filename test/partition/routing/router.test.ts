@@ -318,3 +318,19 @@ test('what a broker only heard of a leader it does not tell others', async () =>
   holder.setLeader(2)
   assert.throws(() => holder.registry.leader(GROUP), { facts: { leader: 2 } })
 })
+
+test('a rejection is final only if no earlier attempt was lost', async () => {
+  for (const code of [
+    'producer-fenced',
+    'etag-mismatch',
+    'replica-behind',
+    'overloaded',
+    'disk-full',
+  ] as const) {
+    const { reactions, run } = open({ isHere: false })
+    reactions.push(error(code))
+    assert.equal((await run('idempotent')).outcome, code)
+    reactions.push(new PeerLost('cut'), error(code))
+    assert.equal((await run('idempotent')).outcome, 'outcome-unknown', code)
+  }
+})

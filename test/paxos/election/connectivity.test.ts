@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { majority } from '../../../src/types/majority.ts'
+import { seeded } from '../../support/random.ts'
 import { DetectedCluster, type Reach } from '../detected-cluster.ts'
-import { seeded } from '../random.ts'
 
 /** Virtual milliseconds in which a leader has to stand, and then to stay. */
 const ELECTED_MS = 5000

@@ -12,22 +12,22 @@ export class ConnectionLost extends Error {
 }
 
 /** What a client may conclude from an answer that is no success. */
-export interface Refusal {
+export interface Rejection {
   readonly code: ErrorCode | 'refused' | 'lost'
   /** Nothing was changed, for certain: as `sideEffects` says it. */
-  readonly isCertainNo: boolean
+  readonly isDefinite: boolean
   /** Where a partition begins that was trimmed. */
   readonly logStart?: number | undefined
 }
 
 /** Throws what no client should ever be given. */
-export function refusalOf(error: unknown): Refusal {
-  if (error instanceof ConnectionRefused) return { code: 'refused', isCertainNo: true }
-  if (error instanceof ConnectionLost) return { code: 'lost', isCertainNo: false }
+export function rejectionOf(error: unknown): Rejection {
+  if (error instanceof ConnectionRefused) return { code: 'refused', isDefinite: true }
+  if (error instanceof ConnectionLost) return { code: 'lost', isDefinite: false }
   if (error instanceof SynodError && error.code !== 'internal')
     return {
       code: error.code,
-      isCertainNo: PROBLEMS[error.code].sideEffects === 'none',
+      isDefinite: PROBLEMS[error.code].sideEffects === 'none',
       logStart: typeof error.facts['logStart'] === 'number' ? error.facts['logStart'] : undefined,
     }
   throw error

@@ -25,23 +25,19 @@ import {
 } from '../../../src/transport/transport.ts'
 import type { Digest } from '../../../src/types/digest.ts'
 import { brokerId, type BrokerId, type GroupId } from '../../../src/types/ids.ts'
-import { describeMessage, digestMessage } from '../../sim/broker/describe.ts'
+import { describeMessage, digestMessage } from '../../support/simulation/describe.ts'
 import { TRACED } from '../../support/simulation/trace.ts'
+import { BASE_PORT, portOf } from '../../support/test-broker.ts'
+import type { BrokersContext } from '../context.ts'
 import type { LaneEnd } from './lanes.ts'
-import type { BrokersScene } from '../context.ts'
 
-const BASE_PORT = 1_000
 /** As long as the real transport waits for a founding broker. */
 const HELLO_TIMEOUT_MS = 1_000
-
-export function portOf(id: BrokerId): number {
-  return BASE_PORT + id
-}
 
 /** One process's transport over the simulated lanes. */
 export class SimulatedTransport implements Transport {
   readonly port: number
-  readonly #scene: BrokersScene
+  readonly #context: BrokersContext
   readonly #id: BrokerId
   readonly #process: Pick<LaneEnd, 'inProcess' | 'later'>
   #peers: ReadonlyMap<BrokerId, PeerAddress> = new Map()
@@ -49,8 +45,8 @@ export class SimulatedTransport implements Transport {
   readonly #removed = new Set<BrokerId>()
   #end: LaneEnd | undefined
 
-  constructor(scene: BrokersScene, id: BrokerId, process: Pick<LaneEnd, 'inProcess' | 'later'>) {
-    this.#scene = scene
+  constructor(context: BrokersContext, id: BrokerId, process: Pick<LaneEnd, 'inProcess' | 'later'>) {
+    this.#context = context
     this.#id = id
     this.#process = process
     this.port = portOf(id)
@@ -60,7 +56,7 @@ export class SimulatedTransport implements Transport {
     const { inProcess, later } = this.#process
     const letsIn = (from: BrokerId): boolean => !this.#removed.has(from)
     this.#end = { id: this.#id, handlers, letsIn, inProcess, later }
-    this.#scene.lanes.open(this.#end)
+    this.#context.lanes.open(this.#end)
     return Promise.resolve()
   }
 
@@ -71,7 +67,7 @@ export class SimulatedTransport implements Transport {
   }
 
   sendMessage(to: BrokerId, group: GroupId, message: Message): void {
-    const { swarm, trace, queue } = this.#scene
+    const { swarm, trace } = this.#context
     if (this.#end === undefined || !this.#peers.has(to)) return
     const from = this.#id
     const note = () =>
@@ -79,11 +75,10 @@ export class SimulatedTransport implements Transport {
         TRACED.DELIVER,
         to,
         digestMessage(message),
-        queue.nowMs,
         () => `${from} > ${to}  g${group} ${describeMessage(message)}`,
       )
     if (swarm.isEncoded) return this.#sendFrame(to, encodeMessageFrame(group, message), note)
-    this.#scene.lanes.send(from, to, (end) => {
+    this.#context.lanes.send(from, to, (end) => {
       note()
       end.handlers.onMessage(from, group, message)
     })
@@ -91,14 +86,14 @@ export class SimulatedTransport implements Transport {
 
   sendHeartbeat(to: BrokerId, heartbeat: Heartbeat): void {
     if (this.#end === undefined || !this.#peers.has(to)) return
-    if (this.#scene.swarm.isEncoded) return this.#sendFrame(to, encodeHeartbeatFrame(heartbeat), () => {})
-    this.#scene.lanes.send(this.#id, to, (end) => end.handlers.onHeartbeat(this.#id, heartbeat))
+    if (this.#context.swarm.isEncoded) return this.#sendFrame(to, encodeHeartbeatFrame(heartbeat), () => {})
+    this.#context.lanes.send(this.#id, to, (end) => end.handlers.onHeartbeat(this.#id, heartbeat))
   }
 
   sendDigest(to: BrokerId, digest: Digest): void {
     if (this.#end === undefined || !this.#peers.has(to)) return
-    if (this.#scene.swarm.isEncoded) return this.#sendFrame(to, encodeDigestFrame(digest), () => {})
-    this.#scene.lanes.send(this.#id, to, (end) => end.handlers.onDigest(this.#id, digest))
+    if (this.#context.swarm.isEncoded) return this.#sendFrame(to, encodeDigestFrame(digest), () => {})
+    this.#context.lanes.send(this.#id, to, (end) => end.handlers.onDigest(this.#id, digest))
   }
 
   request(
@@ -108,7 +103,7 @@ export class SimulatedTransport implements Transport {
   ): Promise<Uint8Array> {
     if (this.#end === undefined || !this.#peers.has(to))
       return Promise.reject(new PeerUnreachable(`Broker ${to} is no peer.`))
-    return this.#scene.lanes.request(this.#end, to, request, options)
+    return this.#context.lanes.request(this.#end, to, request, options)
   }
 
   stop(): Promise<void> {
@@ -118,7 +113,7 @@ export class SimulatedTransport implements Transport {
 
   /** The process has ended, in whatever way. */
   halt(): void {
-    if (this.#end !== undefined) this.#scene.lanes.close(this.#end)
+    if (this.#end !== undefined) this.#context.lanes.close(this.#end)
     this.#end = undefined
   }
 
@@ -135,7 +130,7 @@ export class SimulatedTransport implements Transport {
   }
 
   #found<Answer>(to: BrokerId, ask: (end: LaneEnd) => Promise<Answer>): Promise<Answer> {
-    const { lanes, network } = this.#scene
+    const { lanes, network } = this.#context
     const target = lanes.find(to)
     const { inProcess, later } = this.#process
     return new Promise((resolve, reject) => {
@@ -165,7 +160,7 @@ export class SimulatedTransport implements Transport {
   #sendFrame(to: BrokerId, frame: EncodedFrame, note: () => void): void {
     const bytes = Buffer.concat(frame.chunks)
     const from = this.#id
-    this.#scene.lanes.send(from, to, ({ handlers }) => {
+    this.#context.lanes.send(from, to, ({ handlers }) => {
       note()
       for (const { group, type, payload } of framesOf(bytes)) {
         const kind = messageKindOf(type)

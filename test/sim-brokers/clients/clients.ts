@@ -1,30 +1,30 @@
 import type { Ports } from '../../../src/gateway/ports.ts'
 import type { Topic } from '../../../src/types/topic.ts'
 import type { Random } from '../../support/random.ts'
-import { Administrator, PASSING_NAMES } from './administrator.ts'
+import { Administrator, TEMPORARY_NAMES } from './administrator.ts'
 import type { SimulatedBroker } from '../broker/broker.ts'
-import { refusalOf } from '../broker/connection.ts'
+import { rejectionOf } from '../broker/connection.ts'
 import { Consumer } from './consumer.ts'
 import { repair } from '../faults/data-loss.ts'
 import { Histories } from '../oracles/histories.ts'
 import { Operator } from './operator.ts'
 import { Producer } from './producer.ts'
-import { sleep, type BrokersScene } from '../context.ts'
-import { TopicTruth } from '../oracles/topic-oracle.ts'
+import { sleep, type BrokersContext } from '../context.ts'
+import { TopicOracle } from '../oracles/topic-oracle.ts'
 import { Trimmer } from './trimmer.ts'
-import { TrimTruth } from '../oracles/trim-oracle.ts'
+import { TrimOracle } from '../oracles/trim-oracle.ts'
 
 /** Topics that nobody deletes. */
-export const LASTING_NAMES: readonly string[] = ['lasting-0', 'lasting-1']
-export const ALL_NAMES: readonly string[] = [...LASTING_NAMES, ...PASSING_NAMES]
+export const PERMANENT_NAMES: readonly string[] = ['lasting-0', 'lasting-1']
+export const ALL_NAMES: readonly string[] = [...PERMANENT_NAMES, ...TEMPORARY_NAMES]
 const RETRY_MS = 100
 
 /** All who use the cluster in a run, and what they can know of it together. */
 export class Clients {
-  readonly scene: BrokersScene
+  readonly context: BrokersContext
   readonly histories = new Histories()
-  readonly truth: TopicTruth
-  readonly trims: TrimTruth
+  readonly topicOracle: TopicOracle
+  readonly trims: TrimOracle
   readonly operator: Operator | undefined
   /** They finish what they do, and begin nothing more. */
   isOver = false
@@ -32,17 +32,17 @@ export class Clients {
   readonly busy = new Set<string>()
   readonly #random: Random
 
-  constructor(scene: BrokersScene, random: Random) {
-    this.scene = scene
-    this.truth = new TopicTruth(scene.judge)
+  constructor(context: BrokersContext, random: Random) {
+    this.context = context
+    this.topicOracle = new TopicOracle(context.judge)
     this.#random = random
-    const { swarm } = scene
-    this.trims = new TrimTruth({
-      judge: scene.judge,
-      latestWallMs: () => Math.max(...[...scene.brokers.values()].map((broker) => broker.latestWallMs)),
+    const { swarm } = context
+    this.trims = new TrimOracle({
+      judge: context.judge,
+      latestWallMs: () => Math.max(...[...context.brokers.values()].map((broker) => broker.latestWallMs)),
       retentionMs: (topic) => (this.mayBeTrimmed(topic) ? swarm.retentionMs : null),
     })
-    for (const name of LASTING_NAMES) this.#go(name, this.#makeTopic(name))
+    for (const name of PERMANENT_NAMES) this.#go(name, this.#makeTopic(name))
     for (let number = 0; number < swarm.producerCount; number++) {
       const identity = (['key', 'sequence', 'none'] as const)[number % 3]!
       this.#go(
@@ -61,7 +61,7 @@ export class Clients {
 
   /** Of one topic everybody can read everything at the end. */
   mayBeTrimmed(topic: string): boolean {
-    return topic !== LASTING_NAMES[0]
+    return topic !== PERMANENT_NAMES[0]
   }
 
   /** As the broker that is asked knows it: each request names the topic anew, and its replicas may have moved. */
@@ -71,7 +71,7 @@ export class Clients {
   }
 
   anyBroker(random: Random): SimulatedBroker {
-    const { brokers, absent } = this.scene
+    const { brokers, absent } = this.context
     const ids = [...brokers.keys()].filter((id) => !absent.has(id))
     return brokers.get(random.pick(ids)) as SimulatedBroker
   }
@@ -80,7 +80,7 @@ export class Clients {
   anyTopic(random: Random): Promise<Topic | undefined> {
     return this.find(
       this.anyBroker(random),
-      random.pick([...LASTING_NAMES, ...LASTING_NAMES, ...PASSING_NAMES]),
+      random.pick([...PERMANENT_NAMES, ...PERMANENT_NAMES, ...TEMPORARY_NAMES]),
     )
   }
 
@@ -90,17 +90,17 @@ export class Clients {
   }
 
   async find(broker: SimulatedBroker, name: string): Promise<Topic | undefined> {
-    const { queue } = this.scene
+    const { queue } = this.context
     const startMs = queue.nowMs
     const linearizable = this.#random.chance(0.3)
     // A linearizable answer is as good as that of the broker that knows most.
-    const by = linearizable ? undefined : { broker: broker.id, life: broker.life }
+    const by = linearizable ? undefined : { broker: broker.id, incarnation: broker.incarnation }
     try {
       const topic = await broker.ask(({ topics }) => topics.find(name, { linearizable }))
-      this.truth.found(name, topic, { startMs, endMs: queue.nowMs }, by)
+      this.topicOracle.found(name, topic, { startMs, endMs: queue.nowMs }, by)
       return topic
     } catch (error) {
-      refusalOf(error)
+      rejectionOf(error)
       return undefined
     }
   }
@@ -108,14 +108,14 @@ export class Clients {
   async #makeTopic(name: string): Promise<void> {
     const administrator = new Administrator(this, this.#random.fork(name))
     while (!(await administrator.create(this.anyBroker(this.#random), name)))
-      await sleep(this.scene, RETRY_MS)
+      await sleep(this.context, RETRY_MS)
   }
 
   #go(name: string, work: Promise<void>): void {
     this.busy.add(name)
     work.then(
       () => this.busy.delete(name),
-      (error: unknown) => this.scene.failed(error),
+      (error: unknown) => this.context.failed(error),
     )
   }
 }

@@ -2,7 +2,7 @@ import type { Topic } from '../../../src/types/topic.ts'
 import type { Random } from '../../support/random.ts'
 import { TRACED } from '../../support/simulation/trace.ts'
 import type { Clients } from './clients.ts'
-import { refusalOf } from '../broker/connection.ts'
+import { rejectionOf } from '../broker/connection.ts'
 import { seenRecords } from '../oracles/histories.ts'
 import { sleep } from '../context.ts'
 
@@ -23,16 +23,16 @@ export class Consumer {
   }
 
   async run(): Promise<void> {
-    const { scene } = this.#clients
+    const { context } = this.#clients
     while (!this.#clients.isOver) {
-      await sleep(scene, this.#random.exponential(scene.swarm.readEveryMs))
+      await sleep(context, this.#random.exponential(context.swarm.readEveryMs))
       const topic = await this.#clients.anyTopic(this.#random)
       if (topic !== undefined) await this.#follow(topic)
     }
   }
 
   async #follow(topic: Topic): Promise<void> {
-    const { scene, histories } = this.#clients
+    const { context, histories } = this.#clients
     const random = this.#random
     const partition = random.integer(topic.partitions.length)
     const reader = `${this.#name}-${++this.#followedCount}`
@@ -46,7 +46,7 @@ export class Consumer {
       if (next === undefined) return
       if (next === position) broker = this.#clients.anyBroker(random)
       position = next
-      await sleep(scene, random.exponential(scene.swarm.readEveryMs))
+      await sleep(context, random.exponential(context.swarm.readEveryMs))
     }
   }
 
@@ -60,7 +60,7 @@ export class Consumer {
       broker,
     }: { reader: string; position: number; broker: ReturnType<Clients['anyBroker']> },
   ): Promise<number | undefined> {
-    const { scene, histories, truth, trims } = this.#clients
+    const { context, histories, topicOracle, trims } = this.#clients
     const random = this.#random
     const request = {
       partition,
@@ -78,52 +78,51 @@ export class Consumer {
       const next = position + records.length
       const first = records[0]?.[1] ?? position
       histories.saw(topic, reader, records)
-      histories.told(topic, partition, highWatermark)
-      trims.told(topic, partition, logStart)
-      scene.judge.demand(
+      histories.reported(topic, partition, highWatermark)
+      trims.reported(topic, partition, logStart)
+      context.judge.demand(
         first === position && highWatermark >= next,
         'watermark',
         () =>
           `${reader} at ${position} was given ${records.length} records from ${first} on below ${highWatermark}`,
       )
-      scene.trace.note(
+      context.trace.note(
         TRACED.CLIENT,
         broker.id,
         next,
-        scene.queue.nowMs,
         () =>
           `${reader}: ${topic.name}/${partition} at broker ${broker.id} from ${position} to ${next} of ${highWatermark}`,
       )
       return next
     } catch (error) {
-      const { code, logStart } = refusalOf(error)
+      const { code, logStart } = rejectionOf(error)
       if (code === 'topic-deleted') {
-        scene.judge.demand(
-          truth.mayBeDeleted(topic.name),
+        context.judge.demand(
+          topicOracle.mayBeDeleted(topic.name),
           'metadata',
-          () => `${reader} was told that ${topic.name} is deleted, which nobody asked for`,
+          () => `${reader} was reported that ${topic.name} is deleted, which nobody asked for`,
         )
         return undefined
       }
       if (logStart !== undefined && logStart > position) {
-        trims.told(topic, partition, logStart)
+        trims.reported(topic, partition, logStart)
         histories.reads(topic, reader, { [partition]: logStart })
         return logStart
       }
       // All below the position was committed: nobody may say that there is less.
-      scene.judge.demand(
+      context.judge.demand(
         code !== 'offset-out-of-range' && code !== 'offset-trimmed',
         'watermark',
-        () => `${reader} at ${position} of ${topic.name}/${partition} was told ${code}`,
+        () => `${reader} at ${position} of ${topic.name}/${partition} was reported ${code}`,
       )
       return position
     }
   }
 
   async #latest(topic: Topic, partition: number): Promise<number | undefined> {
-    const { scene, histories } = this.#clients
+    const { context, histories } = this.#clients
     const linearizable = this.#random.chance(0.5)
-    const told = histories.knownEnd(topic, partition)
+    const reported = histories.knownEnd(topic, partition)
     try {
       const broker = this.#clients.anyBroker(this.#random)
       const end = await broker.ask(async (ports) =>
@@ -134,14 +133,14 @@ export class Consumer {
           { consistency: linearizable ? 'linearizable' : 'local' },
         ),
       )
-      scene.judge.demand(
-        !linearizable || end >= told,
+      context.judge.demand(
+        !linearizable || end >= reported,
         'watermark',
-        () => `the linearizable end of ${topic.name}/${partition} is ${end}; ${told} was known before`,
+        () => `the linearizable end of ${topic.name}/${partition} is ${end}; ${reported} was known before`,
       )
       return end
     } catch (error) {
-      refusalOf(error)
+      rejectionOf(error)
       return undefined
     }
   }

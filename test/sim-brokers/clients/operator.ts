@@ -5,18 +5,18 @@ import type { Random } from '../../support/random.ts'
 import { TRACED } from '../../support/simulation/trace.ts'
 import type { SimulatedBroker } from '../broker/broker.ts'
 import type { Clients } from './clients.ts'
-import { refusalOf } from '../broker/connection.ts'
+import { rejectionOf } from '../broker/connection.ts'
 import { sleep } from '../context.ts'
 
 /** Replicas of a partition that an operator asks for, at most. */
 const REPLICAS_MAX = 5
-const TAKE_BACK_MS = 200
+const REACTIVATE_EVERY_MS = 200
 
 /** Moves replicas, drains brokers and takes them back, removes them, and cancels what is under way; each request is sent once. */
 export class Operator {
   readonly #clients: Clients
   readonly #random: Random
-  #isResting = false
+  #isStopping = false
   #keepsUntilMs = 0
   /** Operations that were answered as begun. */
   readonly #begun = new Map<string, Operation>()
@@ -27,10 +27,10 @@ export class Operator {
   }
 
   async run(): Promise<void> {
-    const { scene } = this.#clients
+    const { context } = this.#clients
     for (;;) {
-      await sleep(scene, this.#random.exponential(scene.swarm.operateEveryMs))
-      if (this.#isResting) return this.#takeBack()
+      await sleep(context, this.#random.exponential(context.swarm.operateEveryMs))
+      if (this.#isStopping) return this.#reactivate()
       await this.#operate(this.#clients.anyBroker(this.#random))
     }
   }
@@ -39,26 +39,26 @@ export class Operator {
    * Takes no broker away for now. A controller that does not miss a lost store yet would let others go, until the lost one has half
    * of the votes.
    */
-  keepFor(durationMs: number): void {
-    this.#keepsUntilMs = this.#clients.scene.queue.nowMs + durationMs
+  suspendRemovals(durationMs: number): void {
+    this.#keepsUntilMs = this.#clients.context.queue.nowMs + durationMs
   }
 
   /** Begins nothing more. */
-  rest(): void {
-    this.#isResting = true
+  stop(): void {
+    this.#isStopping = true
   }
 
   /** What was begun has ended, as every broker knows. */
   finish(): void {
-    const { scene } = this.#clients
+    const { context } = this.#clients
     if (this.#begun.size === 0) return
-    for (const broker of scene.brokers.values()) {
+    for (const broker of context.brokers.values()) {
       const known = new Map(
         broker.process?.composition.ports.operations.list().map((each) => [each.id, each]),
       )
       for (const { id, subject } of this.#begun.values()) {
         const state = known.get(id)?.state
-        scene.judge.demand(
+        context.judge.demand(
           state !== undefined && state !== 'running',
           'operation',
           () => `${id} (${subject.kind}) was begun; broker ${broker.id} says that it is ${state}`,
@@ -68,11 +68,11 @@ export class Operator {
   }
 
   /** Drained brokers are of use again, or partitions of as many replicas as there are brokers could not be made. */
-  async #takeBack(): Promise<void> {
-    const { scene } = this.#clients
+  async #reactivate(): Promise<void> {
+    const { context } = this.#clients
     for (;;) {
       const at = this.#clients.anyBroker(this.#random)
-      const known = [...scene.brokers.values()].flatMap(
+      const known = [...context.brokers.values()].flatMap(
         ({ process, isReady }) =>
           (isReady ? process?.composition.control?.group.metadata.brokers() : undefined) ?? [],
       )
@@ -81,16 +81,16 @@ export class Operator {
       if (known.length > 0 && drained === undefined) return
       if (drained !== undefined)
         await this.#ask(at, `activate ${drained.id}`, ({ operations }) => activate(operations, drained.id))
-      await sleep(scene, TAKE_BACK_MS)
+      await sleep(context, REACTIVATE_EVERY_MS)
     }
   }
 
   async #operate(at: SimulatedBroker): Promise<void> {
     const random = this.#random
-    const broker = random.pick([...this.#clients.scene.brokers.keys()])
+    const broker = random.pick([...this.#clients.context.brokers.keys()])
     const kind = random.integer(10)
     if (kind < 4) await this.#move(at)
-    else if (kind < 6 && this.#clients.scene.queue.nowMs < this.#keepsUntilMs) return
+    else if (kind < 6 && this.#clients.context.queue.nowMs < this.#keepsUntilMs) return
     else if (kind === 4) await this.#ask(at, `drain ${broker}`, ({ operations }) => operations.drain(broker))
     else if (kind === 5) await this.#remove(at, broker)
     else if (kind < 8)
@@ -110,7 +110,7 @@ export class Operator {
   }
 
   #target(): readonly BrokerId[] {
-    const { brokers, replicasMin } = this.#clients.scene
+    const { brokers, replicasMin } = this.#clients.context
     const random = this.#random
     const left = [...brokers.keys()]
     const count = Math.max(replicasMin, 1 + random.integer(Math.min(left.length, REPLICAS_MAX)))
@@ -122,7 +122,7 @@ export class Operator {
 
   /** Never where a disk rots: the broker that goes may hold the last whole copy of what is damaged. */
   async #remove(at: SimulatedBroker, broker: BrokerId): Promise<void> {
-    if (this.#clients.scene.victims.size > 0) return
+    if (this.#clients.context.victims.size > 0) return
     await this.#ask(at, `remove ${broker}`, ({ operations }) => operations.remove(broker, false))
   }
 
@@ -139,15 +139,15 @@ export class Operator {
     what: string,
     call: (ports: Ports) => Promise<Operation | undefined>,
   ): Promise<void> {
-    const { trace, queue } = this.#clients.scene
+    const { trace } = this.#clients.context
     const note = (how: string): void =>
-      trace.note(TRACED.CLIENT, at.id, how.length, queue.nowMs, () => `${what} at broker ${at.id}: ${how}`)
+      trace.note(TRACED.CLIENT, at.id, how.length, () => `${what} at broker ${at.id}: ${how}`)
     try {
       const operation = await at.ask(call)
       if (operation !== undefined) this.#begun.set(operation.id, operation)
       note(operation === undefined ? 'done' : `${operation.id} is ${operation.state}`)
     } catch (error) {
-      note(refusalOf(error).code)
+      note(rejectionOf(error).code)
     }
   }
 }

@@ -4,17 +4,17 @@ import type { Random } from '../../support/random.ts'
 import type { Clients } from './clients.ts'
 import { Producer } from './producer.ts'
 import { topicsOf } from '../oracles/settled.ts'
-import type { BrokersScene } from '../context.ts'
+import type { BrokersContext } from '../context.ts'
 
 /** While some brokers are away: whether every partition that has a majority without them takes a record, and topics are made. */
 export class Probes {
-  readonly #scene: BrokersScene
+  readonly #context: BrokersContext
   readonly #clients: Clients
   readonly #random: Random
   #open: string[] | undefined
 
-  constructor(scene: BrokersScene, clients: Clients, random: Random) {
-    this.#scene = scene
+  constructor(context: BrokersContext, clients: Clients, random: Random) {
+    this.#context = context
     this.#clients = clients
     this.#random = random
   }
@@ -24,13 +24,13 @@ export class Probes {
     if (this.#open === undefined) return 'no broker is ready'
     return this.#open.length === 0
       ? undefined
-      : `without ${[...this.#scene.absent].join(', ')} nothing is stored in ${this.#open.join(', ')}`
+      : `without ${[...this.#context.absent].join(', ')} nothing is stored in ${this.#open.join(', ')}`
   }
 
   /** One record for each such partition, sent until it is stored. */
   #begin(): string[] | undefined {
-    const ready = [...this.#scene.brokers.values()].find(
-      (broker) => broker.isReady && !this.#scene.absent.has(broker.id),
+    const ready = [...this.#context.brokers.values()].find(
+      (broker) => broker.isReady && !this.#context.absent.has(broker.id),
     )
     if (ready?.process === undefined) return undefined
     const open: string[] = []
@@ -41,7 +41,7 @@ export class Probes {
   }
 
   #hasMajority({ replicas }: PartitionPlacement): boolean {
-    const present = replicas.filter((id) => !this.#scene.absent.has(id)).length
+    const present = replicas.filter((id) => !this.#context.absent.has(id)).length
     return present >= majority(replicas.length)
   }
 
@@ -51,7 +51,7 @@ export class Probes {
     const producer = new Producer(`probe-${group}`, 'key', this.#clients, this.#random.fork(name))
     producer.produce(topic, partition).then(
       () => open.splice(open.indexOf(name), 1),
-      (error: unknown) => this.#scene.failed(error),
+      (error: unknown) => this.#context.failed(error),
     )
   }
 }

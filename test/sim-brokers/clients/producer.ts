@@ -1,14 +1,17 @@
-import type { AppendReceipt } from '../../../src/gateway/ports.ts'
+import type { ErrorCode } from '../../../src/errors.ts'
+import type { AppendReceipt } from '../../../src/types/log.ts'
 import type { Idempotency, RecordDraft } from '../../../src/types/record.ts'
 import type { Topic } from '../../../src/types/topic.ts'
-import type { ErrorCode } from '../../../src/errors.ts'
 import type { Outcome } from '../../history/operation.ts'
+import { textRecord } from '../../support/cluster.ts'
 import type { Random } from '../../support/random.ts'
 import { TRACED } from '../../support/simulation/trace.ts'
-import type { Clients } from './clients.ts'
-import { refusalOf, type Refusal } from '../broker/connection.ts'
 import type { SimulatedBroker } from '../broker/broker.ts'
+import { rejectionOf, type Rejection } from '../broker/connection.ts'
 import { sleep } from '../context.ts'
+import type { Clients } from './clients.ts'
+
+
 
 type Identity = 'key' | 'sequence' | 'none'
 
@@ -58,9 +61,9 @@ export class Producer {
   }
 
   async run(): Promise<void> {
-    const { scene } = this.#clients
+    const { context } = this.#clients
     for (;;) {
-      await sleep(scene, this.#random.exponential(scene.swarm.produceEveryMs))
+      await sleep(context, this.#random.exponential(context.swarm.produceEveryMs))
       if (this.#clients.isOver) return
       const topic = this.#stream?.topic ?? (await this.#clients.anyTopic(this.#random))
       if (topic !== undefined)
@@ -70,16 +73,15 @@ export class Producer {
 
   /** Sends one batch; resolves when its outcome is known as well as it can be. */
   async produce(topic: Topic, partition: number): Promise<void> {
-    const { scene, histories, trims } = this.#clients
+    const { context, histories, trims } = this.#clients
     const batch = this.#batch(topic, partition)
-    const startMs = scene.queue.nowMs
+    const startMs = context.queue.nowMs
     const { outcome, receipt } = await this.#send(batch)
     const base = receipt?.baseOffset
-    scene.trace.note(
+    context.trace.note(
       TRACED.CLIENT,
       batch.partition,
       base ?? batch.values.length,
-      scene.queue.nowMs,
       () =>
         `${this.#name}: ${batch.values.join(' ')} in ${topic.name}/${batch.partition}: ${outcome} ${base}`,
     )
@@ -93,7 +95,7 @@ export class Producer {
       producer: this.#name,
       identity: this.#identity,
       startMs,
-      endMs: scene.queue.nowMs,
+      endMs: context.queue.nowMs,
       outcome,
       records: batch.values.map((value, place) => ({
         value,
@@ -104,32 +106,31 @@ export class Producer {
   }
 
   async #send(batch: Batch): Promise<Result> {
-    const { scene } = this.#clients
+    const { context } = this.#clients
     let isPerhapsStored = false
     for (let tries = 1; ; tries++) {
       const answer = await this.#try(this.#clients.anyBroker(this.#random), batch)
       if ('receipt' in answer) return { outcome: 'ok', receipt: answer.receipt }
-      const { code, isCertainNo } = answer.refusal
-      scene.trace.note(
+      const { code, isDefinite } = answer.rejection
+      context.trace.note(
         TRACED.CLIENT,
         batch.partition,
         tries,
-        scene.queue.nowMs,
         () => `${this.#name}: ${batch.values[0]} in ${batch.topic.name}/${batch.partition}: ${code}`,
       )
-      scene.judge.demand(!WRONG.has(code), 'refusal', () => `${this.#name} was told ${code}`)
-      isPerhapsStored ||= !isCertainNo
+      context.judge.demand(!WRONG.has(code), 'rejection', () => `${this.#name} was reported ${code}`)
+      isPerhapsStored ||= !isDefinite
       const isOver = FINAL.has(code) || (this.#identity === 'none' && isPerhapsStored)
       if (isOver || tries >= batch.tryCountMax)
         return { outcome: isPerhapsStored ? 'unknown' : 'failed', receipt: undefined }
-      await sleep(scene, this.#random.exponential(scene.swarm.retryAfterMs))
+      await sleep(context, this.#random.exponential(context.swarm.retryAfterMs))
     }
   }
 
   async #try(
     broker: SimulatedBroker,
     batch: Batch,
-  ): Promise<{ readonly receipt: AppendReceipt } | { readonly refusal: Refusal }> {
+  ): Promise<{ readonly receipt: AppendReceipt } | { readonly rejection: Rejection }> {
     const { topic, partition, records, idempotency, acks } = batch
     try {
       const receipt = await broker.ask(async (ports) =>
@@ -144,12 +145,12 @@ export class Producer {
       )
       return { receipt }
     } catch (error) {
-      return { refusal: refusalOf(error) }
+      return { rejection: rejectionOf(error) }
     }
   }
 
   #batch(topic: Topic, partition: number): Batch {
-    const { swarm } = this.#clients.scene
+    const { swarm } = this.#clients.context
     const random = this.#random
     const values = Array.from(
       { length: 1 + random.integer(swarm.recordsMax) },
@@ -179,14 +180,3 @@ export class Producer {
 }
 
 const FINGERPRINT = new Uint8Array(32).fill(7)
-
-export function textRecord(text: string): RecordDraft {
-  return {
-    form: 'text',
-    key: undefined,
-    value: Buffer.from(text, 'latin1'),
-    contentType: undefined,
-    timestampMs: undefined,
-    headers: [],
-  }
-}

@@ -1,7 +1,7 @@
 import type { Random } from '../../support/random.ts'
 import { TRACED } from '../../support/simulation/trace.ts'
 import type { Clients } from './clients.ts'
-import { refusalOf } from '../broker/connection.ts'
+import { rejectionOf } from '../broker/connection.ts'
 import { sleep } from '../context.ts'
 
 /** Trims partitions as an operator does, and looks where they begin. */
@@ -15,10 +15,10 @@ export class Trimmer {
   }
 
   async run(): Promise<void> {
-    const { scene, trims } = this.#clients
+    const { context, trims } = this.#clients
     const random = this.#random
     for (;;) {
-      await sleep(scene, random.exponential(scene.swarm.trimEveryMs))
+      await sleep(context, random.exponential(context.swarm.trimEveryMs))
       if (this.#clients.isOver) return
       const topic = await this.#clients.anyTopic(random)
       if (topic === undefined || !this.#clients.mayBeTrimmed(topic.name)) continue
@@ -31,11 +31,10 @@ export class Trimmer {
           trims.ordered(topic, partition, beforeOffset)
           const logStart = await broker.ask(({ topics }) => topics.trim(topic, partition, beforeOffset))
           trims.done(topic, partition, logStart)
-          scene.trace.note(
+          context.trace.note(
             TRACED.CLIENT,
             broker.id,
             logStart,
-            scene.queue.nowMs,
             () => `${topic.name}/${partition} is trimmed below ${beforeOffset}: begins at ${logStart}`,
           )
           continue
@@ -43,14 +42,14 @@ export class Trimmer {
         const logStart = await broker.ask(({ log }) =>
           log.resolve(topic, partition, { kind: 'earliest' }, { consistency: 'linearizable' }),
         )
-        trims.told(topic, partition, logStart)
-        scene.judge.demand(
+        trims.reported(topic, partition, logStart)
+        context.judge.demand(
           logStart >= shownFrom,
           'retention',
           () => `${topic.name}/${partition} begins at ${logStart}, and was trimmed up to ${shownFrom} before`,
         )
       } catch (error) {
-        refusalOf(error)
+        rejectionOf(error)
       }
     }
   }

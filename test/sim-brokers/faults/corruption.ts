@@ -1,10 +1,10 @@
 import type { BrokerId } from '../../../src/types/ids.ts'
 import type { Random } from '../../support/random.ts'
-import type { RotAtRest } from '../../sim/faults/corruption.ts'
+import type { OfflineCorruption } from '../../support/simulation/corruption.ts'
+import { POLL_EVERY_MS, PROGRESS_MAX_MS, type Runner } from '../../support/simulation/runner.ts'
 import type { SimulatedBroker } from '../broker/broker.ts'
+import type { BrokersContext } from '../context.ts'
 import { replicasOf, whyNotConverged } from '../oracles/settled.ts'
-import { LOOK_EVERY_MS, PROGRESS_MAX_MS, type Passage } from '../../support/simulation/runner.ts'
-import type { BrokersScene } from '../context.ts'
 import type { BrokersSwarm } from '../swarm.ts'
 
 /** Passes over a disk that rotted until nothing is found any more. */
@@ -15,16 +15,23 @@ const SCRUBS_MAX = 5
  * is damaged on a majority (the fault atlas): nobody could tell then what stood there. No run has a spoiled store besides.
  */
 export function drawVictims(
-  { rotEveryMs, rotAtRestMax, harm }: BrokersSwarm,
+  { bitFlipEveryMs, offlineCorruptionsMax, dataLoss }: BrokersSwarm,
   ids: readonly BrokerId[],
   random: Random,
 ): ReadonlySet<BrokerId> {
-  return new Set(harm === 'none' && (rotEveryMs < Infinity || rotAtRestMax > 0) ? [random.pick(ids)] : [])
+  return new Set(
+    dataLoss === 'none' && (bitFlipEveryMs < Infinity || offlineCorruptionsMax > 0) ? [random.pick(ids)] : [],
+  )
 }
 
 /** What happens to a journal of a broker that does not run. */
-export function rotAtRestOf({ rotAtRestMax, isRotOfRecords }: BrokersSwarm): RotAtRest | undefined {
-  return rotAtRestMax === 0 ? undefined : { valuesMax: rotAtRestMax, isOfRecords: isRotOfRecords }
+export function offlineCorruptionOf({
+  offlineCorruptionsMax,
+  corruptsRecords,
+}: BrokersSwarm): OfflineCorruption | undefined {
+  return offlineCorruptionsMax === 0
+    ? undefined
+    : { valuesMax: offlineCorruptionsMax, corruptsRecords: corruptsRecords }
 }
 
 /** Searches a broker's whole disk; resolves with how much was found damaged, 0 when the broker is not ready. */
@@ -46,20 +53,20 @@ export function repairedCount({ process }: SimulatedBroker): number {
 }
 
 /** Everything that rotted on a disk is found and mended. */
-export async function searchUntilWhole(
-  scene: BrokersScene,
+export async function scrubUntilClean(
+  context: BrokersContext,
   broker: SimulatedBroker,
-  passage: Passage,
+  runner: Runner,
 ): Promise<void> {
   for (let damagedCount = 1, pass = 1; damagedCount > 0; pass++) {
-    damagedCount = await passage.finish(scrub(broker))
-    scene.judge.demand(
+    damagedCount = await runner.finish(scrub(broker))
+    context.judge.demand(
       damagedCount === 0 || pass < SCRUBS_MAX,
       'repair',
       () => `broker ${broker.id} still has ${damagedCount} damaged entries`,
     )
     // The replicas hear of it in their next turns.
-    await passage.pass(LOOK_EVERY_MS)
-    await passage.until(PROGRESS_MAX_MS, () => whyNotConverged(scene))
+    await runner.pass(POLL_EVERY_MS)
+    await runner.until(PROGRESS_MAX_MS, () => whyNotConverged(context))
   }
 }

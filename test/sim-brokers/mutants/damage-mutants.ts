@@ -1,34 +1,35 @@
-import { DamageWatch } from '../../../src/broker/monitors/damage-watch.ts'
 import { VoteEligibility } from '../../../src/broker/membership/vote-eligibility.ts'
+import { DamageWatch } from '../../../src/broker/monitors/damage-watch.ts'
 import { CallTable } from '../../../src/partition/routing/call-table.ts'
 import { JournaledStore } from '../../../src/storage/journaled-store.ts'
 import { PeerUnreachable } from '../../../src/transport/transport.ts'
-import { replaced, type BrokersMutant } from './mutant.ts'
+import { replaced } from '../../support/simulation/mutant.ts'
 import type { BrokersSwarm } from '../swarm.ts'
+import type { BrokersMutant } from './mutant.ts'
 
 /** One disk rots fast. */
-const ROT: Partial<BrokersSwarm> = {
+const CORRUPTING: Partial<BrokersSwarm> = {
   brokerCount: 3,
   crashEveryMs: 600,
   downMeanMs: 200,
   produceEveryMs: 20,
-  rotEveryMs: 60,
-  rotAtRestMax: 10,
+  bitFlipEveryMs: 60,
+  offlineCorruptionsMax: 10,
   scrubEveryMs: 300,
 }
 
 /** Bugs in what a broker makes of damage on its disk. */
 export const DAMAGE_MUTANTS: readonly BrokersMutant[] = [
   {
-    name: 'keeps-silent',
-    about: 'A broker that finds damage on its disk does not tell its replicas.',
-    swarm: ROT,
+    name: 'damage-not-reported',
+    about: 'A broker that finds damage on its disk does not announce its replicas.',
+    swarm: CORRUPTING,
     install: () => replaced(DamageWatch.prototype, 'met', () => () => {}),
   },
   {
-    name: 'asks-nobody',
+    name: 'no-read-fallback',
     about: 'A broker that cannot read a page asks no other replica for it.',
-    swarm: ROT,
+    swarm: CORRUPTING,
     install: () =>
       replaced(
         CallTable.prototype,
@@ -42,15 +43,15 @@ export const DAMAGE_MUTANTS: readonly BrokersMutant[] = [
       ),
   },
   {
-    name: 'never-noticed',
-    about: 'A broker that is told that its disk has forgotten goes on as if nothing were.',
-    swarm: { brokerCount: 3, harm: 'restore' },
+    name: 'ignores-fencing',
+    about: 'A broker that is reported that its disk has forgotten goes on as if nothing were.',
+    swarm: { brokerCount: 3, dataLoss: 'restore' },
     install: () => replaced(VoteEligibility.prototype, 'forgotten', () => () => {}),
   },
   {
-    name: 'starts-unaware',
+    name: 'recovery-ignores-damage',
     about: 'A start takes damaged entries for whole ones.',
-    swarm: ROT,
+    swarm: CORRUPTING,
     install: () =>
       replaced(
         JournaledStore.prototype,

@@ -1,23 +1,24 @@
-import type { Effect } from '../../../src/paxos/effects.ts'
+import { AppliedWaiters } from '../../../src/controller/applied-waiters.ts'
+import { FormerRequests } from '../../../src/controller/metadata/request-history.ts'
 import { Detector } from '../../../src/detector/detector.ts'
 import { SynodError } from '../../../src/errors.ts'
-import { FormerRequests } from '../../../src/controller/metadata/request-history.ts'
-import { AppliedWaiters } from '../../../src/controller/applied-waiters.ts'
+import type { AnyReplica } from '../../../src/partition/hosting/group-kind.ts'
 import { Heartbeats } from '../../../src/partition/hosting/heartbeats.ts'
 import { Partition } from '../../../src/partition/log/partition.ts'
-import { Proposals } from '../../../src/partition/replica/proposals.ts'
 import { RecordMachine } from '../../../src/partition/records/record-machine.ts'
-import type { AnyReplica } from '../../../src/partition/hosting/group-kind.ts'
+import { Proposals } from '../../../src/partition/replica/proposals.ts'
 import { Replica } from '../../../src/partition/replica/replica.ts'
 import { Router } from '../../../src/partition/routing/router.ts'
+import type { Effect } from '../../../src/paxos/effects.ts'
 import { Paxos } from '../../../src/paxos/paxos.ts'
 import { JournaledStore } from '../../../src/storage/journaled-store.ts'
 import type { AppliedPosition } from '../../../src/types/digest.ts'
 import { groupId } from '../../../src/types/ids.ts'
 import { indexBeforeJournal } from '../../sim/mutants/store-mutants.ts'
-import { DAMAGE_MUTANTS } from './damage-mutants.ts'
-import { replaced, UPHEAVAL, type BrokersMutant } from './mutant.ts'
+import { replaced } from '../../support/simulation/mutant.ts'
 import type { BrokersSwarm } from '../swarm.ts'
+import { DAMAGE_MUTANTS } from './damage-mutants.ts'
+import { LEADER_CHURN, type BrokersMutant } from './mutant.ts'
 import { OPERATION_MUTANTS } from './operation-mutants.ts'
 import { TRIM_MUTANTS } from './trim-mutants.ts'
 
@@ -36,7 +37,7 @@ export const MUTANTS: readonly BrokersMutant[] = [
   ...DAMAGE_MUTANTS,
   ...OPERATION_MUTANTS,
   {
-    name: 'answers-first',
+    name: 'acks-before-append',
     about: 'A partition acknowledges what it has only begun to store.',
     install: () =>
       replaced(
@@ -51,7 +52,7 @@ export const MUTANTS: readonly BrokersMutant[] = [
       ),
   },
   {
-    name: 'tells-ahead',
+    name: 'position-ahead',
     about: 'A start says that it holds what it has yet to apply.',
     swarm: { ...BLACKOUTS, turnDelayMsMax: 50, exchangeMs: 100 },
     install: () => {
@@ -69,10 +70,9 @@ export const MUTANTS: readonly BrokersMutant[] = [
     },
   },
   {
-    name: 'serves-early',
+    name: 'sends-before-durable',
     about: 'What waits for the disk leaves before it is there.',
     swarm: BLACKOUTS,
-    searchedFrom: 58,
     install: () =>
       replaced(
         Paxos.prototype,
@@ -100,9 +100,9 @@ export const MUTANTS: readonly BrokersMutant[] = [
     install: indexBeforeJournal,
   },
   {
-    name: 'forgets-at-start',
-    about: 'A start forgets what the partition knew of its producers.',
-    swarm: UPHEAVAL,
+    name: 'lostWrites-at-start',
+    about: 'A start lostWrites what the partition knew of its producers.',
+    swarm: LEADER_CHURN,
     install: () =>
       replaced(
         RecordMachine.prototype,
@@ -114,9 +114,9 @@ export const MUTANTS: readonly BrokersMutant[] = [
       ),
   },
   {
-    name: 'forgets-at-takeover',
-    about: 'A leader that takes over forgets what the partition knew of its producers.',
-    swarm: UPHEAVAL,
+    name: 'lostWrites-at-takeover',
+    about: 'A leader that takes over lostWrites what the partition knew of its producers.',
+    swarm: LEADER_CHURN,
     install: () =>
       replaced(
         Replica.prototype,
@@ -134,8 +134,8 @@ export const MUTANTS: readonly BrokersMutant[] = [
       ),
   },
   {
-    name: 'certain-no',
-    about: 'Who asked for something that is not decided in time is told that it was not done.',
+    name: 'rejects-unknown-outcome',
+    about: 'Who asked for something that is not decided in time is reported that it was not done.',
     swarm: {
       brokerCount: 3,
       producerCount: 9,
@@ -145,7 +145,6 @@ export const MUTANTS: readonly BrokersMutant[] = [
       partitionMeanMs: 900,
       heldRate: 1,
     },
-    searchedFrom: 68,
     install: () =>
       replaced(
         Proposals.prototype,
@@ -163,8 +162,8 @@ export const MUTANTS: readonly BrokersMutant[] = [
       ),
   },
   {
-    name: 'joined-as-one',
-    about: 'All who were stored in one slot are told the place of the first of them.',
+    name: 'coalesced-same-offset',
+    about: 'All who were stored in one slot are reported the place of the first of them.',
     swarm: { brokerCount: 3, producerCount: 9, produceEveryMs: 5 },
     install: () =>
       replaced(
@@ -185,8 +184,8 @@ export const MUTANTS: readonly BrokersMutant[] = [
   },
   {
     name: 'sends-twice',
-    about: 'The router sends again what may have been done, though doing it twice does harm.',
-    swarm: { ...UPHEAVAL, laneBreakEveryMs: 30 },
+    about: 'The router sends again what may have been done, though doing it twice does dataLoss.',
+    swarm: { ...LEADER_CHURN, laneBreakEveryMs: 30 },
     install: () =>
       replaced(
         Router.prototype,
@@ -198,7 +197,7 @@ export const MUTANTS: readonly BrokersMutant[] = [
       ),
   },
   {
-    name: 'frees-another',
+    name: 'deletes-wrong-group',
     about: 'Deleting a topic frees the data of another group.',
     swarm: { administratorCount: 2, administerEveryMs: 100, crashEveryMs: 500 },
     install: () =>
@@ -227,13 +226,13 @@ export const MUTANTS: readonly BrokersMutant[] = [
     },
   },
   {
-    name: 'not-learned',
+    name: 'responds-before-apply',
     about: 'A broker answers a change of topics before it knows of it itself.',
     swarm: { administratorCount: 2, administerEveryMs: 100 },
     install: () => replaced(AppliedWaiters.prototype, 'reached', () => () => Promise.resolve()),
   },
   {
-    name: 'forgets-requests',
+    name: 'lostWrites-requests',
     about: 'A create or alter that is sent again is known only while nobody changed the topic since.',
     swarm: {
       brokerCount: 3,
@@ -243,14 +242,13 @@ export const MUTANTS: readonly BrokersMutant[] = [
       resignEveryMs: 300,
       laneBreakEveryMs: 20,
     },
-    searchedFrom: 555,
     install: () => replaced(FormerRequests.prototype, 'get', () => () => undefined),
   },
   {
     name: 'no-barrier',
     about: 'A leader says what there is without asking anybody whether it still leads.',
     swarm: {
-      ...UPHEAVAL,
+      ...LEADER_CHURN,
       partitionEveryMs: 400,
       partitionMeanMs: 800,
       readEveryMs: 30,
@@ -297,7 +295,7 @@ export const MUTANTS: readonly BrokersMutant[] = [
       ),
   },
   {
-    name: 'leads-without-room',
+    name: 'leads-with-full-disk',
     about: 'A broker whose disk is full refuses writes and keeps what it leads.',
     swarm: { brokerCount: 3, absence: 'full' },
     install: () => replaced(Heartbeats.prototype, 'mayLead', () => () => false),

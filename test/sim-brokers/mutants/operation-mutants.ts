@@ -2,8 +2,9 @@ import { OperationReconciler } from '../../../src/controller/operations/operatio
 import { Hosting } from '../../../src/partition/hosting/hosting.ts'
 import { Router } from '../../../src/partition/routing/router.ts'
 import type { BrokerId, GroupId } from '../../../src/types/ids.ts'
-import { replaced, type BrokersMutant } from './mutant.ts'
+import { replaced } from '../../support/simulation/mutant.ts'
 import type { BrokersSwarm } from '../swarm.ts'
+import type { BrokersMutant } from './mutant.ts'
 
 /** Replicas move all the time, and controllers die over it. */
 const MOVES: Partial<BrokersSwarm> = {
@@ -18,7 +19,7 @@ const MOVES: Partial<BrokersSwarm> = {
 /** Bugs in long changes. */
 export const OPERATION_MUTANTS: readonly BrokersMutant[] = [
   {
-    name: 'left-lying',
+    name: 'operations-not-resumed',
     about:
       'One process alone carries operations on; when another broker is the controller they lie where they are.',
     swarm: MOVES,
@@ -50,7 +51,7 @@ export const OPERATION_MUTANTS: readonly BrokersMutant[] = [
       ),
   },
   {
-    name: 'believes-itself',
+    name: 'stale-leader-hint',
     about: 'A broker whose replica moved away believes whoever says that it leads.',
     swarm: MOVES,
     install: () => {

@@ -1,10 +1,11 @@
 import { Metadata } from '../../../src/controller/metadata/metadata.ts'
-import { ENTRY_KIND } from '../../../src/paxos/state.ts'
-import { decodeTrim, encodeTrim } from '../../../src/paxos/trim/trim-body.ts'
 import { Partition } from '../../../src/partition/log/partition.ts'
 import { RecordMachine } from '../../../src/partition/records/record-machine.ts'
-import { replaced, UPHEAVAL, type BrokersMutant } from './mutant.ts'
+import { ENTRY_KIND } from '../../../src/paxos/state.ts'
+import { decodeTrim, encodeTrim } from '../../../src/paxos/trim/trim-body.ts'
+import { replaced } from '../../support/simulation/mutant.ts'
 import type { BrokersSwarm } from '../swarm.ts'
+import { LEADER_CHURN, type BrokersMutant } from './mutant.ts'
 
 /** Operators trim often. */
 const TRIMS: Partial<BrokersSwarm> = { trimEveryMs: 40, produceEveryMs: 20, retentionMs: 1_000 }
@@ -55,7 +56,7 @@ export const TRIM_MUTANTS: readonly BrokersMutant[] = [
     },
   },
   {
-    name: 'hides-alone',
+    name: 'replica-local-trim',
     about:
       'Where records are shown from after a trim by age depends on what each replica has trimmed of its own log.',
     swarm: TRIMS,
@@ -72,9 +73,9 @@ export const TRIM_MUTANTS: readonly BrokersMutant[] = [
       ),
   },
   {
-    name: 'trims-alone',
+    name: 'acks-trim-early',
     about: 'A leader answers a trim before the log holds it.',
-    swarm: { ...UPHEAVAL, ...TRIMS },
+    swarm: { ...LEADER_CHURN, ...TRIMS },
     install: () =>
       replaced(
         Partition.prototype,
@@ -87,10 +88,9 @@ export const TRIM_MUTANTS: readonly BrokersMutant[] = [
       ),
   },
   {
-    name: 'shows-again',
-    about: 'A start forgets what an operator trimmed, as far as the log still holds it.',
-    swarm: { ...UPHEAVAL, ...TRIMS },
-    searchedFrom: 127,
+    name: 'forgets-trim',
+    about: 'A start lostWrites what an operator trimmed, as far as the log still holds it.',
+    swarm: { ...LEADER_CHURN, ...TRIMS },
     install: () =>
       replaced(
         RecordMachine.prototype,

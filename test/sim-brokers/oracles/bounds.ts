@@ -2,29 +2,29 @@ import { Partition } from '../../../src/partition/log/partition.ts'
 import { DEFAULT_STORE_TUNING } from '../../../src/storage/options.ts'
 import type { SimulatedBroker } from '../broker/broker.ts'
 import { replicasOf } from './settled.ts'
-import type { BrokersScene } from '../context.ts'
+import type { BrokersContext } from '../context.ts'
 
 /** Undecided entries and the tail for followers, together, as `DEFAULT_TUNING` bounds them. */
 const GROUP_BYTES_MAX = 34 * 1024 * 1024
 
 /** Looks into the brokers now and then: what they hold in memory is bounded, and what is committed never becomes less. */
 export class Bounds {
-  readonly #scene: BrokersScene
+  readonly #context: BrokersContext
   /** A replica that was deleted and made anew begins anew. */
   readonly #seen = new WeakMap<Partition, { readonly highWatermark: number; readonly logStart: number }>()
 
-  constructor(scene: BrokersScene) {
-    this.#scene = scene
+  constructor(context: BrokersContext) {
+    this.#context = context
   }
 
-  look(): void {
-    for (const broker of this.#scene.brokers.values()) this.#lookAt(broker)
+  poll(): void {
+    for (const broker of this.#context.brokers.values()) this.#checkBroker(broker)
   }
 
-  #lookAt(broker: SimulatedBroker): void {
+  #checkBroker(broker: SimulatedBroker): void {
     const { process, id } = broker
     if (process === undefined) return
-    const { judge } = this.#scene
+    const { judge } = this.#context
     const { host, registry, consistencyChecks } = process.composition.engine
     judge.demand(
       consistencyChecks.differenceCount === 0,
@@ -57,7 +57,7 @@ export class Bounds {
       ['high watermark', before.highWatermark, highWatermark],
       ['first offset', before.logStart, logStart],
     ] as const)
-      this.#scene.judge.demand(
+      this.#context.judge.demand(
         to >= from,
         'watermark',
         () => `the ${name} of ${where} fell from ${from} to ${to}`,

@@ -1,14 +1,14 @@
-import type { GroupId, Slot } from '../../../src/types/ids.ts'
-import type { Checkpoint } from '../../../src/paxos/state.ts'
-import type { ReadResult } from '../../../src/gateway/ports.ts'
-import type { Topic } from '../../../src/types/topic.ts'
-import { RecordMachine } from '../../../src/partition/records/record-machine.ts'
 import type { AnyReplica } from '../../../src/partition/hosting/group-kind.ts'
+import { RecordMachine } from '../../../src/partition/records/record-machine.ts'
+import type { Checkpoint } from '../../../src/paxos/state.ts'
+import type { GroupId, Slot } from '../../../src/types/ids.ts'
+import type { ReadResult } from '../../../src/types/log.ts'
+import type { Topic } from '../../../src/types/topic.ts'
 import type { BrokerProcess, SimulatedBroker } from '../broker/broker.ts'
+import { rejectionOf } from '../broker/connection.ts'
 import { ALL_NAMES, type Clients } from '../clients/clients.ts'
-import { refusalOf } from '../broker/connection.ts'
+import type { BrokersContext } from '../context.ts'
 import { seenRecords } from './histories.ts'
-import type { BrokersScene } from '../context.ts'
 import { replicasOf, topicsOf, whyNotConverged } from './settled.ts'
 
 /** More than a run writes. */
@@ -16,13 +16,13 @@ const ALL = 1_000_000_000
 const MARKS_MAX = 1_000_000
 
 /** Holds the replicas of every group against each other: entries, offsets, and the rows of what they made of them. */
-export async function compareReplicas(scene: BrokersScene): Promise<void> {
+export async function compareReplicas(context: BrokersContext): Promise<void> {
   for (;;) {
-    const commits = commitsOf(scene)
-    const difference = await findDifference(scene)
+    const commits = commitsOf(context)
+    const difference = await findDifference(context)
     // Records grow old meanwhile, and the mark that trims them is not everywhere in the same moment.
-    if (whyNotConverged(scene) === undefined && commits === commitsOf(scene)) {
-      scene.judge.demand(difference === undefined, 'replicas', () => difference ?? '')
+    if (whyNotConverged(context) === undefined && commits === commitsOf(context)) {
+      context.judge.demand(difference === undefined, 'replicas', () => difference ?? '')
       return
     }
     // Events go on in turns of the host's loop.
@@ -36,24 +36,24 @@ interface Copied {
   readonly machine: AnyReplica['machine']
 }
 
-function copiesOf(scene: BrokersScene): ReadonlyMap<GroupId, readonly Copied[]> {
+function copiesOf(context: BrokersContext): ReadonlyMap<GroupId, readonly Copied[]> {
   const copies = new Map<GroupId, Copied[]>()
-  for (const broker of scene.brokers.values())
+  for (const broker of context.brokers.values())
     for (const { group, paxos, machine } of replicasOf(broker.process as BrokerProcess))
       copies.set(group, [...(copies.get(group) ?? []), { broker, paxos, machine }])
   return copies
 }
 
-function commitsOf(scene: BrokersScene): string {
-  const commits = [...copiesOf(scene)].map(([group, copies]) => [
+function commitsOf(context: BrokersContext): string {
+  const commits = [...copiesOf(context)].map(([group, copies]) => [
     group,
     copies.map(({ paxos }) => paxos.commit),
   ])
   return JSON.stringify(commits)
 }
 
-async function findDifference(scene: BrokersScene): Promise<string | undefined> {
-  for (const [group, copies] of copiesOf(scene)) {
+async function findDifference(context: BrokersContext): Promise<string | undefined> {
+  for (const [group, copies] of copiesOf(context)) {
     const newest = copies
       .map(({ paxos }) => paxos.logStart)
       .reduce((one, other) => (other.slot > one.slot ? other : one))
@@ -123,14 +123,14 @@ function hex(bytes: Uint8Array): string {
 }
 
 /** Reads every partition of every topic at every broker to its end, as one more reader each. */
-export async function readEverything(scene: BrokersScene, clients: Clients): Promise<void> {
-  const { histories, truth } = clients
-  for (const broker of scene.brokers.values()) {
+export async function readEverything(context: BrokersContext, clients: Clients): Promise<void> {
+  const { histories, topicOracle } = clients
+  for (const broker of context.brokers.values()) {
     const process = broker.process as BrokerProcess
-    const span = { startMs: scene.queue.nowMs, endMs: scene.queue.nowMs }
+    const span = { startMs: context.queue.nowMs, endMs: context.queue.nowMs }
     const topics = topicsOf(process)
     for (const name of ALL_NAMES)
-      truth.found(
+      topicOracle.found(
         name,
         topics.find((topic) => topic.name === name),
         span,
@@ -148,7 +148,7 @@ export async function readEverything(scene: BrokersScene, clients: Clients): Pro
         for (;;) {
           const read = await readFrom(broker, { topic, partition }, position)
           if ('beginsAt' in read) {
-            clients.trims.told(topic, partition, read.beginsAt)
+            clients.trims.reported(topic, partition, read.beginsAt)
             position = read.beginsAt
             begins[partition] = position
             const next = [...ends, ...begins.slice(ends.length)]
@@ -163,7 +163,7 @@ export async function readEverything(scene: BrokersScene, clients: Clients): Pro
         }
         ends.push(position)
       }
-      histories.ends(topic, reader, ends, scene.judge)
+      histories.ends(topic, reader, ends, context.judge)
     }
   }
 }
@@ -186,7 +186,7 @@ async function readFrom(
       }),
     )
   } catch (error) {
-    const { logStart } = refusalOf(error)
+    const { logStart } = rejectionOf(error)
     if (logStart === undefined) throw error
     return { beginsAt: logStart }
   }
@@ -197,12 +197,12 @@ async function beginOf(
   broker: SimulatedBroker,
   topic: Topic,
   partition: number,
-  { scene, trims }: Clients,
+  { context, trims }: Clients,
 ): Promise<number> {
   const logStart = await broker.ask(({ log }) => log.resolve(topic, partition, { kind: 'earliest' }))
-  trims.told(topic, partition, logStart)
+  trims.reported(topic, partition, logStart)
   const shownFrom = trims.shownFrom(topic, partition)
-  scene.judge.demand(
+  context.judge.demand(
     logStart >= shownFrom,
     'retention',
     () =>

@@ -19,7 +19,7 @@ export class Histories {
   produced(topic: Topic, operation: ProduceOperation): void {
     if (operation.outcome === 'ok') this.producedCount += operation.records.length
     for (const { partition, offset } of operation.records)
-      if (partition !== undefined && offset !== undefined) this.told(topic, partition, offset + 1)
+      if (partition !== undefined && offset !== undefined) this.reported(topic, partition, offset + 1)
     this.#of(topic.id).add(operation)
   }
 
@@ -32,7 +32,7 @@ export class Histories {
     if (records.length > 0) this.#of(topic.id).add({ type: 'poll', reader, records })
   }
 
-  told(topic: Topic, partition: number, highWatermark: number): void {
+  reported(topic: Topic, partition: number, highWatermark: number): void {
     const place = `${topic.id} ${partition}`
     this.#watermarks.set(place, Math.max(this.#watermarks.get(place) ?? 0, highWatermark))
   }
@@ -47,11 +47,12 @@ export class Histories {
     const partitions = ends.map((_, partition) => partition)
     this.#of(topic.id).add({ type: 'end', reader, partitions })
     for (const [partition, end] of ends.entries()) {
-      const told = this.knownEnd(topic, partition)
+      const reported = this.knownEnd(topic, partition)
       judge.demand(
-        told <= end,
+        reported <= end,
         'watermark',
-        () => `the high watermark ${told} of ${topic.name}/${partition} was told; there are ${end} records`,
+        () =>
+          `the high watermark ${reported} of ${topic.name}/${partition} was reported; there are ${end} records`,
       )
     }
   }

@@ -3,7 +3,7 @@ import type { Configuration } from '../../../src/paxos/state.ts'
 import { CONTROLLER_GROUP, type BrokerId, type GroupId } from '../../../src/types/ids.ts'
 import type { Topic } from '../../../src/types/topic.ts'
 import type { BrokerProcess } from '../broker/broker.ts'
-import type { BrokersScene } from '../context.ts'
+import type { BrokersContext } from '../context.ts'
 import { changesMembers } from '../swarm.ts'
 
 /** More than a run makes. */
@@ -29,9 +29,9 @@ export function replicasOf({ composition }: BrokerProcess): readonly AnyReplica[
 }
 
 /** Who votes in a group, by the newest configuration that any broker knows; undefined when none has a replica of it. */
-export function votersOf(scene: BrokersScene, group: GroupId): readonly BrokerId[] | undefined {
+export function votersOf(context: BrokersContext, group: GroupId): readonly BrokerId[] | undefined {
   let newest: Configuration | undefined
-  for (const { process } of scene.brokers.values()) {
+  for (const { process } of context.brokers.values()) {
     const configuration = process?.composition.engine.registry.replica(group)?.paxos.configuration
     if (configuration !== undefined && configuration.number > (newest?.number ?? -1)) newest = configuration
   }
@@ -42,24 +42,24 @@ export function votersOf(scene: BrokersScene, group: GroupId): readonly BrokerId
  * Whether each group that this broker votes in has two other voters at least that stay: with fewer the loss of its disk can be a loss
  * for good.
  */
-export function isDispensable(scene: BrokersScene, id: BrokerId): boolean {
+export function isDispensable(context: BrokersContext, id: BrokerId): boolean {
   const groups = new Set<GroupId>()
   const leaving = new Set<BrokerId>()
-  for (const { process } of scene.brokers.values()) {
+  for (const { process } of context.brokers.values()) {
     if (process === undefined) continue
     for (const { group } of replicasOf(process)) groups.add(group)
     for (const { id: broker, membership } of process.composition.control?.group.metadata.brokers() ?? [])
       if (membership !== 'active') leaving.add(broker)
   }
   return [...groups].every((group) => {
-    const voters = votersOf(scene, group) ?? []
+    const voters = votersOf(context, group) ?? []
     return !voters.includes(id) || voters.filter((voter) => voter === id || !leaving.has(voter)).length >= 3
   })
 }
 
 /** Undefined when nothing changes any more who holds replicas, and each broker holds exactly what is placed on it. */
-export function whyNotPlaced(scene: BrokersScene): string | undefined {
-  for (const { id, process, isReady } of scene.brokers.values()) {
+export function whyNotPlaced(context: BrokersContext): string | undefined {
+  for (const { id, process, isReady } of context.brokers.values()) {
     if (process === undefined || !isReady) return `broker ${id} is not ready`
     const { engine, control } = process.composition
     const metadata = control!.group.metadata
@@ -76,11 +76,11 @@ export function whyNotPlaced(scene: BrokersScene): string | undefined {
 }
 
 /** Undefined when every replica of every group holds and has applied the same log; else what is missing. */
-export function whyNotConverged(scene: BrokersScene): string | undefined {
+export function whyNotConverged(context: BrokersContext): string | undefined {
   const lastSlots = new Map<GroupId, number>()
   const leaderCounts = new Map<GroupId, number>()
   const topics = new Set<string>()
-  for (const broker of scene.brokers.values()) {
+  for (const broker of context.brokers.values()) {
     const { process } = broker
     if (process === undefined || !broker.isReady) return `broker ${broker.id} is not ready`
     topics.add(JSON.stringify(topicsOf(process)))
@@ -101,8 +101,8 @@ export function whyNotConverged(scene: BrokersScene): string | undefined {
 }
 
 /** Undefined when nobody has anything left to do: an idle group costs no timer and next to no memory. */
-export function whyNotIdle(scene: BrokersScene): string | undefined {
-  for (const broker of scene.brokers.values()) {
+export function whyNotIdle(context: BrokersContext): string | undefined {
+  for (const broker of context.brokers.values()) {
     const { process } = broker
     if (process === undefined) return `broker ${broker.id} does not run`
     // Who does not vote on the metadata asks for what is new, again and again.
@@ -111,7 +111,7 @@ export function whyNotIdle(scene: BrokersScene): string | undefined {
     for (const { group, paxos } of voting)
       if (paxos.deadlineMs !== undefined || paxos.memoryBytes > 0)
         return `g${group} broker ${broker.id}: ${paxos.role}, tick at ${paxos.deadlineMs}, ${paxos.memoryBytes} bytes`
-    const spare = changesMembers(scene.swarm) ? CHANGE_TIMERS_MAX : 0
+    const spare = changesMembers(context.swarm) ? CHANGE_TIMERS_MAX : 0
     if (process.clock.timerCount > TIMERS_MAX + spare)
       return `broker ${broker.id} has ${process.clock.timerCount} timers`
     if (process.store.isSyncing) return `broker ${broker.id} writes`

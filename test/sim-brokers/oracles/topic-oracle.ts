@@ -9,7 +9,7 @@ interface Span {
 }
 
 interface Deletion extends Span {
-  readonly by: Answerer | undefined
+  readonly by: Responder | undefined
 }
 
 interface KnownTopic {
@@ -23,16 +23,16 @@ interface KnownTopic {
 }
 
 /** Who answered: a broker's process remembers its own answers, another one may be a little behind. */
-export interface Answerer {
+export interface Responder {
   readonly broker: number
-  readonly life: number
+  readonly incarnation: number
 }
 
 /**
  * What may be known of topics, from the answers alone: a topic that was created is found everywhere until somebody may have
  * deleted it; one that was deleted is not found any more where the deletion was answered, and in the end nowhere.
  */
-export class TopicTruth {
+export class TopicOracle {
   readonly #judge: Judge
   readonly #topics = new Map<TopicId, KnownTopic>()
   readonly #deletions = new Map<string, Deletion[]>()
@@ -58,12 +58,12 @@ export class TopicTruth {
   }
 
   /** Nobody knows whether it was created. */
-  perhapsCreated(name: string): void {
+  maybeCreated(name: string): void {
     this.#mayHaveCreated(name)
   }
 
   /** Each alteration makes one revision at most. */
-  perhapsAltered(name: string): void {
+  maybeAltered(name: string): void {
     this.#alterationCounts.set(name, (this.#alterationCounts.get(name) ?? 0) + 1)
   }
 
@@ -71,7 +71,7 @@ export class TopicTruth {
   beginsToDelete(
     name: string,
     startMs: number,
-  ): (done: { readonly endMs: number; readonly by: Answerer } | undefined) => void {
+  ): (done: { readonly endMs: number; readonly by: Responder } | undefined) => void {
     const deletions = this.#deletionsOf(name)
     const deletion: Deletion = { startMs, endMs: Infinity, by: undefined }
     deletions.push(deletion)
@@ -82,7 +82,7 @@ export class TopicTruth {
   }
 
   /** `by`: undefined for a linearizable answer, and when all has healed: nothing older may be told then. */
-  found(name: string, topic: Topic | undefined, { startMs, endMs }: Span, by: Answerer | undefined): void {
+  found(name: string, topic: Topic | undefined, { startMs, endMs }: Span, by: Responder | undefined): void {
     if (topic === undefined) return this.#foundNothing(name, startMs, endMs)
     const known = this.#topics.get(topic.id)
     const gone = this.#deletionsOf(name).find(
@@ -90,7 +90,8 @@ export class TopicTruth {
         known !== undefined &&
         known.knownMs < deletion.startMs &&
         deletion.endMs < startMs &&
-        (by === undefined || (by.broker === deletion.by?.broker && by.life === deletion.by.life)),
+        (by === undefined ||
+          (by.broker === deletion.by?.broker && by.incarnation === deletion.by.incarnation)),
     )
     this.#judge.demand(
       gone === undefined,
@@ -122,7 +123,7 @@ export class TopicTruth {
       const alterationCount = this.#alterationCounts.get(name) ?? 0
       this.#judge.demand(
         count <= alterationCount,
-        'refusal',
+        'rejection',
         () => `'${name}' has ${count} revisions, of ${alterationCount} alterations that were not refused`,
       )
     }
@@ -130,7 +131,7 @@ export class TopicTruth {
       const creationCount = this.#creationCounts.get(name) ?? 0
       this.#judge.demand(
         count <= creationCount,
-        'refusal',
+        'rejection',
         () => `${count} topics '${name}' were seen, of ${creationCount} creations that were not refused`,
       )
     }

@@ -6,33 +6,33 @@ import type { Swarm } from '../swarm.ts'
  * Whose disks are spoiled in a run. They are a minority of every configuration that there is or may be: beyond that no copy of a
  * slot would have to be left, and too few would vote to go on.
  */
-export class Atlas {
+export class FaultyDisks {
   /** Disks that rot, and are repaired. */
-  readonly rotten: ReadonlySet<BrokerId>
+  readonly corrupted: ReadonlySet<BrokerId>
   /** The disk that forgets: it never votes again. */
-  readonly forgetful: BrokerId | undefined
+  readonly lossy: BrokerId | undefined
 
-  constructor(rotten: ReadonlySet<BrokerId>, forgetful: BrokerId | undefined) {
-    this.rotten = rotten
-    this.forgetful = forgetful
+  constructor(corrupted: ReadonlySet<BrokerId>, lossy: BrokerId | undefined) {
+    this.corrupted = corrupted
+    this.lossy = lossy
   }
 
   isMinorityOf(voters: readonly Replica[]): boolean {
-    const spoiled = voters.filter(({ broker }) => broker === this.forgetful || this.rotten.has(broker))
-    return spoiled.length * 2 < voters.length
+    const faulty = voters.filter(({ broker }) => broker === this.lossy || this.corrupted.has(broker))
+    return faulty.length * 2 < voters.length
   }
 }
 
 /** Draws the brokers whose disks rot, of those that vote at the beginning. */
-export function drawRotten(
+export function drawCorrupted(
   swarm: Swarm,
   ids: readonly BrokerId[],
-  forgetful: BrokerId | undefined,
+  lossy: BrokerId | undefined,
   random: Random,
 ): ReadonlySet<BrokerId> {
-  if (swarm.rotAtRestMax === 0) return new Set()
-  const left = ids.filter((id) => id !== forgetful)
-  const countMax = Math.floor((ids.length - 1) / 2) - (forgetful === undefined ? 0 : 1)
+  if (swarm.offlineCorruptionsMax === 0) return new Set()
+  const left = ids.filter((id) => id !== lossy)
+  const countMax = Math.floor((ids.length - 1) / 2) - (lossy === undefined ? 0 : 1)
   if (countMax < 1) return new Set()
   const count = 1 + random.integer(countMax)
   const drawn = Array.from(

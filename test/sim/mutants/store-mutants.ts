@@ -1,12 +1,16 @@
-import { JournalWriter, type JournalItem } from '../../../src/storage/journal/journal-writer.ts'
-import type { Operation } from '../../../src/storage/key-value.ts'
-import { batchKey, BASE_NUMBER, FLOOR_KEY, INDEX_TAG, numberOf, tagRange } from '../../../src/storage/keys.ts'
+import type { Write } from '../../../src/paxos/effects.ts'
 import { LogIndex } from '../../../src/storage/index/log-index.ts'
-import type { MemoryKeyValue } from '../../../src/storage/memory-key-value.ts'
 import { encodeBatch, readBatch, type BatchRow } from '../../../src/storage/index/rows.ts'
+import { JournalWriter, type JournalItem } from '../../../src/storage/journal/journal-writer.ts'
+import { JournaledStore } from '../../../src/storage/journaled-store.ts'
+import type { Operation } from '../../../src/storage/key-value.ts'
+import { BASE_NUMBER, batchKey, FLOOR_KEY, INDEX_TAG, numberOf, tagRange } from '../../../src/storage/keys.ts'
+import type { MemoryKeyValue } from '../../../src/storage/memory-key-value.ts'
+import type { Slot } from '../../../src/types/ids.ts'
+import { replaced } from '../../support/simulation/mutant.ts'
 
 /** J1: puts rows in for the index batches that are missing, by whose gap a start would see it. */
-export async function believeNewestBatch(index: MemoryKeyValue): Promise<void> {
+export async function hideIndexGaps(index: MemoryKeyValue): Promise<void> {
   const pairs = await index.scan({
     ...tagRange(INDEX_TAG.BATCH, INDEX_TAG.BATCH + 1),
     countMax: Number.MAX_SAFE_INTEGER,
@@ -55,4 +59,15 @@ export function collectNewestStates(): () => void {
 /** J4: deletion goes on, its floor does not reach the disk. */
 export function withoutFloor(operations: readonly Operation[]): readonly Operation[] {
   return operations.filter((operation) => Buffer.compare(operation.key, FLOOR_KEY) !== 0)
+}
+
+export function skipTruncation(writes: readonly Write[], lastSlotBefore: number): readonly Write[] {
+  return writes.map((write) => {
+    if (write.kind !== 'state' || write.state.lastSlot >= lastSlotBefore) return write
+    return { kind: 'state', state: { ...write.state, lastSlot: lastSlotBefore as Slot } }
+  })
+}
+
+export function forgetRows(): () => void {
+  return replaced(JournaledStore.prototype, 'recoverRows', () => () => Promise.resolve([]))
 }

@@ -6,17 +6,17 @@ export const EARLY_RULES: ReadonlySet<Rule> = new Set<Rule>([
   'durable',
   'commit',
   'chosen',
-  'I1',
-  'I2',
-  'I3',
-  'I4',
-  'I8',
+  'ballot-order',
+  'one-value-per-ballot',
+  'accepted-prefix',
+  'leader-completeness',
+  'proposal-order',
   'holes',
   'recovery',
 ])
 
 /** Many leaders that lead for a moment only. */
-export const STORMY: Partial<Swarm> = {
+export const LEADER_CHURN: Partial<Swarm> = {
   brokerCount: 3,
   producerCount: 8,
   produceEveryMs: 3,
@@ -24,33 +24,33 @@ export const STORMY: Partial<Swarm> = {
   partitionMeanMs: 100,
   crashEveryMs: 150,
   downMeanMs: 100,
-  rumourEveryMs: 60,
+  wrongViewEveryMs: 60,
   resignEveryMs: 200,
   isOneLeftDown: false,
 }
 
 /** Power cuts that take several at once, on disks that take their time. */
 export const BLACKOUTS: Partial<Swarm> = {
-  ...STORMY,
+  ...LEADER_CHURN,
   diskMeanMs: 40,
   diskMaxMs: 200,
   crashEveryMs: 100,
   togetherRate: 0.6,
   partitionEveryMs: Infinity,
-  rumourEveryMs: 40,
+  wrongViewEveryMs: 40,
   delayMeanMs: 3,
   lossRate: 0,
 }
 
 /** One disk of three that rots with each of many restarts. */
-export const ROTTING: Partial<Swarm> = {
-  ...STORMY,
+export const CORRUPTING: Partial<Swarm> = {
+  ...LEADER_CHURN,
   crashEveryMs: 120,
-  rotEveryMs: 100,
-  rotAtRestMax: 10,
-  isRotOfRecords: false,
+  bitFlipEveryMs: 100,
+  offlineCorruptionsMax: 10,
+  corruptsRecords: false,
   scrubEveryMs: Infinity,
-  harm: 'none',
+  dataLoss: 'none',
   indexLossWeights: [0, 0, 0, 1, 1],
 }
 
@@ -66,7 +66,7 @@ export const TRIMMING: Partial<Swarm> = {
 }
 
 /** Journals that are swept at once, and an index that loses much. */
-export const HARD_ON_STORES: Partial<Swarm> = {
+export const INDEX_LOSS: Partial<Swarm> = {
   crashEveryMs: 300,
   indexLossWeights: [0, 1, 2, 2, 2],
   storeTuning: {
@@ -79,17 +79,17 @@ export const HARD_ON_STORES: Partial<Swarm> = {
 }
 
 /** Voters change all the time. */
-export const CHANGING: Partial<Swarm> = { spareCount: 2, brokerCount: 3, reconfigureEveryMs: 150 }
+export const RECONFIGURING: Partial<Swarm> = { spareCount: 2, brokerCount: 3, reconfigureEveryMs: 150 }
 
 /** Few voters that often change, with slow disks and many ends. */
-export const HASTY: Partial<Swarm> = {
+export const RAPID_RECONFIGURATION: Partial<Swarm> = {
   brokerCount: 1,
   spareCount: 2,
   groupCount: 4,
-  harm: 'none',
+  dataLoss: 'none',
   isOneLeftDown: false,
-  rotEveryMs: Infinity,
-  rotAtRestMax: 0,
+  bitFlipEveryMs: Infinity,
+  offlineCorruptionsMax: 0,
   reconfigureEveryMs: 60,
   diskMeanMs: 40,
   diskMaxMs: 200,
@@ -101,13 +101,17 @@ export const HASTY: Partial<Swarm> = {
 /**
  * Neither brokers that compare what they hold nor the rules of configurations see the harm before a user does.
  */
-export const UNNOTICED: Partial<Swarm> = { digestEveryMs: Infinity, quietMs: 0, reconfigureEveryMs: Infinity }
+export const NO_CROSS_CHECKS: Partial<Swarm> = {
+  digestEveryMs: Infinity,
+  quietMs: 0,
+  reconfigureEveryMs: Infinity,
+}
 
 /** A disk that forgets under a broker that starts again and again, while witnesses come and go. */
-export const RESTLESS: Partial<Swarm> = {
-  ...STORMY,
+export const CRASH_LOOP: Partial<Swarm> = {
+  ...LEADER_CHURN,
   reconfigureEveryMs: Infinity,
-  harm: 'lie',
+  dataLoss: 'truncate',
   groupCount: 2,
   crashEveryMs: 60,
   downMeanMs: 30,

@@ -1,28 +1,17 @@
 import { crc32 } from 'node:zlib'
-import type { AppliedPosition } from '../../../src/types/digest.ts'
-import type { BrokerId, GroupId } from '../../../src/types/ids.ts'
-import { compareBallots, formatBallot, sameBallot, type Ballot } from '../../../src/paxos/ballot.ts'
+import type { AppliedBatch } from '../../../src/partition/records/record-machine.ts'
 import type { Write } from '../../../src/paxos/effects.ts'
-import type { Message, MessageKind } from '../../../src/paxos/messages.ts'
+import type { Message } from '../../../src/paxos/messages.ts'
 import type { Checkpoint, Configuration, Entry } from '../../../src/paxos/state.ts'
 import type { RecoveredGroup } from '../../../src/storage/log-store.ts'
-import type { AppliedBatch } from '../../../src/partition/records/record-machine.ts'
+import type { AppliedPosition } from '../../../src/types/digest.ts'
+import type { BrokerId, GroupId } from '../../../src/types/ids.ts'
 import type { Judge } from '../../support/simulation/judge.ts'
 import { requestOf, type Request } from '../requests.ts'
-import { Shadow, Truth } from './protocol-oracle.ts'
-
-/** What only a store may say that remembers all it said before. */
-const VOTES: ReadonlySet<MessageKind> = new Set<MessageKind>([
-  'preVote',
-  'preVoteGranted',
-  'prepare',
-  'promise',
-  'acceptSync',
-  'accept',
-  'accepted',
-  'nack',
-  'readAck',
-])
+import { checkMessage } from './message-checks.ts'
+import { ProtocolOracle } from './protocol-oracle.ts'
+import { describeRecovery, isFound, shadowOf } from './recovered-state.ts'
+import { ShadowLog } from './shadow-log.ts'
 
 /** What became of one slot when it was applied first; every other replica must get the same. */
 interface Outcome {
@@ -33,7 +22,7 @@ interface Outcome {
 
 /** What is demanded of one group by those who use it, beside what `Truth` demands of the protocol. */
 class GroupOracle {
-  readonly truth: Truth
+  readonly protocol: ProtocolOracle
   readonly outcomes: (Outcome | undefined)[] = [undefined]
   /** Offset of each request that was stored, by the request's id. */
   readonly stored = new Map<number, number>()
@@ -45,7 +34,7 @@ class GroupOracle {
   readonly checkpoints = new Map<string, string>()
 
   constructor(first: Configuration, brokers: readonly BrokerId[], judge: Judge) {
-    this.truth = new Truth(first, brokers, judge)
+    this.protocol = new ProtocolOracle(first, brokers, judge)
   }
 }
 
@@ -70,7 +59,7 @@ export class Oracles {
 
   /** Its disk has lost what it had confirmed. */
   hasLostWrites(broker: BrokerId): boolean {
-    return [...this.groups.values()].some(({ truth }) => truth.hasLostWrites(broker))
+    return [...this.groups.values()].some(({ protocol }) => protocol.hasLostWrites(broker))
   }
 
   /** The highest slot that anybody applied. */
@@ -80,7 +69,7 @@ export class Oracles {
 
   wrote(broker: BrokerId, group: GroupId, writes: readonly Write[]): void {
     const oracle = this.of(group)
-    oracle.truth.wrote(broker, writes)
+    oracle.protocol.wrote(broker, writes)
     for (const write of writes) {
       if (write.kind === 'rows')
         this.mustAgree(oracle, `rows ${write.slot}.${write.part}`, String(crc32(write.bytes)))
@@ -98,11 +87,11 @@ export class Oracles {
   }
 
   madeDurable(broker: BrokerId, group: GroupId, writes: readonly Write[]): void {
-    const { truth, damaged } = this.of(group)
-    truth.madeDurable(broker, writes)
+    const { protocol, damaged } = this.of(group)
+    protocol.madeDurable(broker, writes)
     const slots = damaged.get(broker)
     if (slots === undefined) return
-    const { lastSlot } = truth.durableOf(broker)
+    const { lastSlot } = protocol.durableOf(broker)
     for (const write of writes) {
       if (write.kind === 'rows') continue
       if (write.kind === 'state') {
@@ -115,125 +104,30 @@ export class Oracles {
     }
   }
 
-  /**
-   * A message leaves its broker. Table of docs/protocol.md#messages: what it promises is on disk, what it calls chosen is chosen,
-   * and one ballot says one value a slot (I2).
-   */
-  left(broker: BrokerId, group: GroupId, message: Message): void {
-    const { judge } = this
-    const { truth } = this.of(group)
-    if ('commit' in message) {
-      judge.demand(
-        message.commit <= truth.chosenThrough,
-        'commit',
-        () => `broker ${broker} tells ${message.commit}, chosen is ${truth.chosenThrough}`,
-      )
-    }
-    if (message.kind === 'syncChunk') {
-      for (const entry of message.entries)
-        judge.demand(
-          truth.isChosen(entry),
-          'chosen',
-          () => `broker ${broker} serves slot ${entry.slot}, not chosen`,
-        )
-    }
-    if (message.kind === 'syncReset') {
-      const { slot, chain } = message.checkpoint
-      const isChosen = truth.chosen[slot - 1]?.entry.chain === chain
-      judge.demand(isChosen, 'chosen', () => `broker ${broker} serves a checkpoint at ${slot}, not chosen`)
-    }
-    if (message.kind === 'accept' || message.kind === 'acceptSync') {
-      judge.demand(
-        message.ballot.broker === broker,
-        'I2',
-        () => `broker ${broker} proposes at another's ballot`,
-      )
-      for (const entry of message.entries) {
-        judge.demand(
-          truth.isTold(message.ballot, entry),
-          'I2',
-          () => `broker ${broker} sends another value of its ballot at slot ${entry.slot}`,
-        )
-      }
-    }
-    this.mustVote(broker, truth, message)
-    this.mustBeDurable(broker, truth, message)
-    this.mustBeWhole(broker, group, message)
-    judge.demand(!VOTES.has(message.kind) || !truth.isOutside(broker, configOf(message)), 'fenced', () => {
-      return `broker ${broker}, which has forgotten what it confirmed, sends ${message.kind}`
-    })
-  }
-
-  /** Nobody counts on, or is told to have, what the disk cannot give back and may have been the only one to hold. */
-  private mustBeWhole(broker: BrokerId, group: GroupId, message: Message): void {
-    const slots = this.of(group).damaged.get(broker)
-    if (slots === undefined || slots.size === 0) return
-    const isCounted =
-      (message.kind === 'promise' && !message.nonVoting) ||
-      (message.kind === 'accepted' && [...slots].some((slot) => slot <= message.lastSlot))
-    this.judge.demand(
-      !isCounted,
-      'durable',
-      () =>
-        `${message.kind} of broker ${broker} leaves, though slot ${[...slots].join(', ')} is damaged there`,
-    )
+  sent(broker: BrokerId, group: GroupId, message: Message): void {
+    const { protocol, damaged } = this.of(group)
+    checkMessage({ broker, protocol, damaged: damaged.get(broker), judge: this.judge }, message)
   }
 
   /** A broker finds, or is told, that its disk has forgotten: it must be so. */
-  excluded(broker: BrokerId): void {
-    for (const [group, { truth }] of this.groups)
+  fenced(broker: BrokerId): void {
+    for (const [group, { protocol }] of this.groups)
       this.judge.demand(
-        truth.hasLostWrites(broker),
+        protocol.hasLostWrites(broker),
         'fenced',
         () => `broker ${broker} is fenced in g${group}, and has forgotten nothing`,
       )
   }
 
-  /** Only voters of a ballot's configuration ask for promises, promise or accept in it (docs/protocol.md#reconfiguration step 5). */
-  private mustVote(broker: BrokerId, truth: Truth, message: Message): void {
-    const { kind } = message
-    if (kind !== 'prepare' && kind !== 'promise' && kind !== 'accepted' && kind !== 'acceptSync') return
-    const { config } = message.ballot
-    this.judge.demand(
-      truth.isVoter(broker, config),
-      'configuration',
-      () => `broker ${broker} sends ${kind} in configuration ${config}, in which it does not vote`,
-    )
-  }
-
   /** A broker tells what it holds: it is chosen, and gives the offset that it gave everywhere. */
-  told(broker: BrokerId, place: AppliedPosition): void {
+  reported(broker: BrokerId, place: AppliedPosition): void {
     const outcome = this.of(place.group).outcomes[place.slot]
-    const isSo =
+    const matches =
       place.slot === 0 || (outcome?.chain === place.chain && outcome.nextOffset === place.nextOffset)
-    this.judge.demand(isSo, 'I7', () => `broker ${broker} tells another place at slot ${place.slot}`)
-  }
-
-  private mustBeDurable(broker: BrokerId, truth: Truth, message: Message): void {
-    const durable = truth.durableOf(broker)
-    const promised =
-      message.kind === 'prepare' || message.kind === 'promise'
-        ? message.ballot
-        : message.kind === 'nack'
-          ? message.promised
-          : undefined
-    if (promised !== undefined) {
-      const isHeld = compareBallots(durable.promised, promised) >= 0
-      this.judge.demand(
-        isHeld,
-        'durable',
-        () => `${message.kind} of broker ${broker} leaves before ${formatBallot(promised)} is on disk`,
-      )
-    }
-    if (message.kind !== 'accepted') return
-    const order = compareBallots(durable.accepted, message.ballot)
-    // A learned entry that differs cuts the log without a higher ballot (I5c): then the writes in memory are as short.
-    const isCut = truth.writtenOf(broker).lastSlot < message.lastSlot
-    const isHeld = order > 0 || (order === 0 && (durable.lastSlot >= message.lastSlot || isCut))
     this.judge.demand(
-      isHeld,
-      'durable',
-      () => `accepted of broker ${broker} leaves before slot ${message.lastSlot} is on disk`,
+      matches,
+      'deterministic-apply',
+      () => `broker ${broker} tells another place at slot ${place.slot}`,
     )
   }
 
@@ -243,17 +137,17 @@ export class Oracles {
    */
   recovered(broker: BrokerId, found: RecoveredGroup, pending: readonly (readonly Write[])[]): void {
     const { judge } = this
-    const { truth, outcomes } = this.of(found.group)
-    if (truth.hasLostWrites(broker) && truth.foundAnew(broker, shadowOf(found, truth))) return
-    const expected = truth.durableOf(broker).copy()
+    const { protocol, outcomes } = this.of(found.group)
+    if (protocol.hasLostWrites(broker) && protocol.adoptAfterLoss(broker, shadowOf(found, protocol))) return
+    const expected = protocol.durableOf(broker).copy()
     let count = 0
     while (!isFound(found, expected) && count < pending.length)
-      expected.apply(pending[count++] as readonly Write[], judge, truth.chosen)
+      expected.apply(pending[count++] as readonly Write[], judge, protocol.chosen)
     judge.demand(isFound(found, expected), 'recovery', () =>
-      describeRecovery(broker, found, truth.durableOf(broker), pending.length),
+      describeRecovery(broker, found, protocol.durableOf(broker), pending.length),
     )
-    for (const writes of pending.slice(0, count)) truth.madeDurable(broker, writes)
-    truth.started(broker)
+    for (const writes of pending.slice(0, count)) protocol.madeDurable(broker, writes)
+    protocol.started(broker)
     const { applied } = found
     const damaged = found.damaged.map(({ slot }) => slot as number).filter((slot) => slot > applied.slot)
     this.of(found.group).damaged.set(broker, new Set(damaged))
@@ -268,27 +162,27 @@ export class Oracles {
 
   /** Nothing of a group was found: legal only when nothing of it had become durable. */
   foundNothing(broker: BrokerId, group: GroupId): void {
-    const { truth } = this.of(group)
-    if (truth.foundAnew(broker, new Shadow())) return
-    const durable = truth.durableOf(broker)
+    const { protocol } = this.of(group)
+    if (protocol.adoptAfterLoss(broker, new ShadowLog())) return
+    const durable = protocol.durableOf(broker)
     this.judge.demand(
       durable.promised.round === 0 && durable.lastSlot === 0,
       'recovery',
       () => `broker ${broker} has lost group ${group}`,
     )
-    truth.started(broker)
+    protocol.started(broker)
   }
 
   /** Its replica is gone, durably. */
   dropped(broker: BrokerId, group: GroupId): void {
-    this.of(group).truth.dropped(broker)
+    this.of(group).protocol.dropped(broker)
   }
 
   applied(broker: BrokerId, group: GroupId, entry: Entry, batch: AppliedBatch, nextOffset: number): void {
     const { judge } = this
     const oracle = this.of(group)
     judge.demand(
-      oracle.truth.isChosen(entry),
+      oracle.protocol.isChosen(entry),
       'chosen',
       () => `broker ${broker} applies slot ${entry.slot}, it is not chosen`,
     )
@@ -300,14 +194,14 @@ export class Oracles {
         'agreement',
         () => `broker ${broker} applies another value at slot ${entry.slot}`,
       )
-      judge.demand(known.result === result && known.nextOffset === nextOffset, 'I7', () => {
+      judge.demand(known.result === result && known.nextOffset === nextOffset, 'deterministic-apply', () => {
         return `broker ${broker} applies slot ${entry.slot} as ${result} up to ${nextOffset}, another ${known.result} up to ${known.nextOffset}`
       })
       return
     }
     judge.demand(
       oracle.outcomes.length === entry.slot,
-      'I7',
+      'deterministic-apply',
       () => `slot ${entry.slot} is applied before the slot below it`,
     )
     const before = oracle.outcomes[entry.slot - 1]?.nextOffset ?? 0
@@ -317,11 +211,11 @@ export class Oracles {
   }
 
   /** A state machine goes on from a checkpoint: its offset is what applying all below would have given. */
-  resetTo(group: GroupId, { slot, offset }: Checkpoint): void {
+  resetTo({ group, slot, nextOffset: offset }: AppliedPosition): void {
     this.resetCount++
-    const outcome = this.of(group).outcomes[slot - 1]
+    const outcome = this.of(group).outcomes[slot]
     this.judge.demand(outcome?.nextOffset === offset, 'offsets', () => {
-      return `the checkpoint at ${slot} says offset ${offset}, it is ${outcome?.nextOffset}`
+      return `the checkpoint after slot ${slot} has offset ${offset}, it is ${outcome?.nextOffset}`
     })
   }
 
@@ -399,12 +293,12 @@ export class Oracles {
     { from, to }: { readonly from: number; readonly to: number },
     entries: readonly Entry[],
   ): void {
-    const { truth } = this.of(group)
+    const { protocol } = this.of(group)
     this.judge.demand(entries.length === to + 1 - from, 'repair', () => {
       return `broker ${broker} gives back ${entries.length} of the slots ${from} to ${to}`
     })
     for (const { slot, chain, body } of entries) {
-      const chosen = truth.chosen[slot]?.entry
+      const chosen = protocol.chosen[slot]?.entry
       const isSame = chosen?.chain === chain && Buffer.compare(chosen.body, body) === 0
       this.judge.demand(isSame, 'repair', () => `broker ${broker} gives back another slot ${slot}`)
     }
@@ -424,58 +318,4 @@ function factsOf(checkpoint: Checkpoint): string {
   const { chain, configuration, partCount, offset, lastAppendedAtMs, logBytes } = checkpoint
   // A replica that was made to learn did not know the first configuration by its number.
   return [chain, Math.max(1, configuration.number), partCount, offset, lastAppendedAtMs, logBytes].join(' ')
-}
-
-function checkpointSlots({ state }: RecoveredGroup): readonly number[] {
-  return [state.logStart, ...state.checkpoints].map(({ slot }) => slot)
-}
-
-function isFound(found: RecoveredGroup, expected: Shadow): boolean {
-  const { state } = found
-  if (!sameBallot(state.promised, expected.promised) || !sameBallot(state.acceptedBallot, expected.accepted))
-    return false
-  if (expected.configuration !== undefined && state.configuration.number !== expected.configuration)
-    return false
-  if (lastSlotOf(found) !== expected.lastSlot) return false
-  if (checkpointSlots(found).join() !== expected.checkpoints.join()) return false
-  if (found.chainAtApplied !== expected.chainAt(found.applied.slot)) return false
-  return [...found.tail, ...found.damaged].every(({ slot, chain }) => expected.chainAt(slot) === chain)
-}
-
-function lastSlotOf({ applied, tail, damaged }: RecoveredGroup): number {
-  return applied.slot + tail.length + damaged.filter(({ slot }) => slot > applied.slot).length
-}
-
-/** What a start found, as a shadow of its own: what is applied is chosen. */
-function shadowOf(found: RecoveredGroup, truth: Truth): Shadow {
-  const { state, applied, tail } = found
-  const shadow = new Shadow()
-  shadow.promised = state.promised
-  shadow.accepted = state.acceptedBallot
-  for (let slot = 1; slot <= applied.slot; slot++) shadow.entries.push(truth.chosen[slot]?.entry)
-  shadow.entries.push(...tail)
-  shadow.checkpoints = checkpointSlots(found)
-  return shadow
-}
-
-function describeRecovery(
-  broker: BrokerId,
-  found: RecoveredGroup,
-  durable: Shadow,
-  pendingCount: number,
-): string {
-  const shape = (promised: Ballot, accepted: Ballot, lastSlot: number): string =>
-    `promised ${formatBallot(promised)}, accepted ${formatBallot(accepted)}, through ${lastSlot}`
-  const { state } = found
-  return (
-    `broker ${broker} finds ${shape(state.promised, state.acceptedBallot, lastSlotOf(found))}; ` +
-    `durable was ${shape(durable.promised, durable.accepted, durable.lastSlot)}, ${pendingCount} persists were under way`
-  )
-}
-
-/** The configuration in which a message says something. */
-function configOf(message: Message): number {
-  if ('ballot' in message) return message.ballot.config
-  if ('configNumber' in message) return message.configNumber
-  return message.kind === 'nack' ? message.promised.config : 0
 }

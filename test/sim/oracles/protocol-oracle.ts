@@ -1,87 +1,11 @@
-import type { BrokerId, Replica, StoreId } from '../../../src/types/ids.ts'
-import { compareBallots, formatBallot, NO_BALLOT, sameBallot, type Ballot } from '../../../src/paxos/ballot.ts'
+import { compareBallots, formatBallot, sameBallot, type Ballot } from '../../../src/paxos/ballot.ts'
 import type { Write } from '../../../src/paxos/effects.ts'
 import { FIRST_CHAIN } from '../../../src/paxos/entry.ts'
-import type { Configuration, Entry, StateRecord } from '../../../src/paxos/state.ts'
 import { configurationOf } from '../../../src/paxos/membership/stop-sign.ts'
+import type { Configuration, Entry } from '../../../src/paxos/state.ts'
+import type { BrokerId, Replica, StoreId } from '../../../src/types/ids.ts'
 import type { Judge } from '../../support/simulation/judge.ts'
-
-/** A replica's log as its writes make it: of the writes handed to the store, or of those that are durable. */
-export class Shadow {
-  promised: Ballot = NO_BALLOT
-  accepted: Ballot = NO_BALLOT
-  /** Undefined before the first record: a start may find that one though nobody was told that it is durable. */
-  configuration: number | undefined
-  /** By slot; index 0 is unused. */
-  entries: (Entry | undefined)[] = [undefined]
-  /** Slots of the checkpoint at which the log begins and of those behind it. */
-  checkpoints: readonly number[] = [1]
-
-  get lastSlot(): number {
-    return this.entries.length - 1
-  }
-
-  chainAt(slot: number): number | undefined {
-    return slot === 0 ? FIRST_CHAIN : this.entries[slot]?.chain
-  }
-
-  /** A state record cuts the log, an entry drops what stands above its slot (docs/protocol.md#replica-state, rule J5). */
-  apply(writes: readonly Write[], judge: Judge, chosen: readonly (Chosen | undefined)[]): void {
-    for (const write of writes) {
-      if (write.kind === 'state') {
-        this.promised = write.state.promised
-        this.accepted = write.state.acceptedBallot
-        this.configuration = write.state.configuration.number
-        this.begin(write.state, judge, chosen)
-        if (write.state.lastSlot < this.lastSlot) this.entries.length = write.state.lastSlot + 1
-      } else if (write.kind === 'repair') {
-        const { slot, chain } = write.entry
-        judge.demand(
-          this.entries[slot]?.chain === chain,
-          'repair',
-          () => `slot ${slot} is repaired by another value`,
-        )
-      } else if (write.kind === 'entry') {
-        const { slot } = write.entry
-        judge.demand(
-          slot <= this.lastSlot + 1,
-          'holes',
-          () => `slot ${slot} is written above ${this.lastSlot}`,
-        )
-        this.entries.length = slot
-        this.entries.push(write.entry)
-      }
-    }
-  }
-
-  /** What is trimmed stays known here. A log that goes on from a checkpoint holds by it all that is chosen below. */
-  private begin(
-    { logStart, checkpoints }: StateRecord,
-    judge: Judge,
-    chosen: readonly (Chosen | undefined)[],
-  ): void {
-    this.checkpoints = [logStart.slot, ...checkpoints.map(({ slot }) => slot)]
-    const last = logStart.slot - 1
-    const below = chosen[last]?.entry.chain ?? (last === 0 ? FIRST_CHAIN : undefined)
-    judge.demand(
-      below === logStart.chain,
-      'chosen',
-      () => `the checkpoint at ${logStart.slot} is not of what is chosen`,
-    )
-    if (this.chainAt(last) === logStart.chain) return
-    this.entries = chosen.slice(0, logStart.slot).map((one) => one?.entry)
-  }
-
-  copy(): Shadow {
-    const copy = new Shadow()
-    copy.promised = this.promised
-    copy.accepted = this.accepted
-    copy.configuration = this.configuration
-    copy.entries = this.entries.slice()
-    copy.checkpoints = this.checkpoints
-    return copy
-  }
-}
+import { ShadowLog, type Chosen } from './shadow-log.ts'
 
 /** The log that the leader of one ballot told others: at most one value a slot (I2). */
 interface Ledger {
@@ -95,27 +19,21 @@ interface Ledger {
   readonly entries: Map<number, Entry>
 }
 
-export interface Chosen {
-  readonly entry: Entry
-  /** The ballot at which a majority had it on disk. */
-  readonly ballot: Ballot
-}
-
 /**
  * What is true of one group, seen from above: it knows what is on every disk, so it knows that a slot is chosen before
  * any replica does. The rules I1 to I4 and I8 of docs/protocol.md#invariants are checked here, at the moment when they would break.
  */
-export class Truth {
+export class ProtocolOracle {
   readonly chosen: (Chosen | undefined)[] = [undefined]
-  private readonly written = new Map<BrokerId, Shadow>()
-  private readonly durable = new Map<BrokerId, Shadow>()
+  private readonly written = new Map<BrokerId, ShadowLog>()
+  private readonly durable = new Map<BrokerId, ShadowLog>()
   /**
    * Brokers whose disk has forgotten: what they write is held against it, and counts for nothing unless it is another store
    * that was given a vote.
    */
-  private readonly outside = new Map<
+  private readonly fenced = new Map<
     BrokerId,
-    { written: Shadow; durable: Shadow; isNew: boolean; store: StoreId | undefined }
+    { written: ShadowLog; durable: ShadowLog; isNew: boolean; store: StoreId | undefined }
   >()
   private readonly ledgers = new Map<string, Ledger>()
   /** By number; a configuration is here when its stop-sign is chosen. */
@@ -129,8 +47,8 @@ export class Truth {
     this.newest = first
     this.configurations.set(first.number, first)
     for (const broker of brokers) {
-      this.written.set(broker, new Shadow())
-      this.durable.set(broker, new Shadow())
+      this.written.set(broker, new ShadowLog())
+      this.durable.set(broker, new ShadowLog())
     }
   }
 
@@ -146,20 +64,25 @@ export class Truth {
     return this.chosen.length - 1
   }
 
-  durableOf(broker: BrokerId): Shadow {
-    return this.outside.get(broker)?.durable ?? (this.durable.get(broker) as Shadow)
+  durableOf(broker: BrokerId): ShadowLog {
+    return this.fenced.get(broker)?.durable ?? (this.durable.get(broker) as ShadowLog)
   }
 
-  writtenOf(broker: BrokerId): Shadow {
-    return this.outside.get(broker)?.written ?? (this.written.get(broker) as Shadow)
+  writtenOf(broker: BrokerId): ShadowLog {
+    return this.fenced.get(broker)?.written ?? (this.written.get(broker) as ShadowLog)
   }
 
   /**
    * The disk of a broker loses something. What it confirmed before counts as it did, because it votes no more; whatever it
    * is found to hold now is taken as it is.
    */
-  forgets(broker: BrokerId, replacedBy?: StoreId): void {
-    this.outside.set(broker, { written: new Shadow(), durable: new Shadow(), isNew: true, store: replacedBy })
+  lostWrites(broker: BrokerId, replacedBy?: StoreId): void {
+    this.fenced.set(broker, {
+      written: new ShadowLog(),
+      durable: new ShadowLog(),
+      isNew: true,
+      store: replacedBy,
+    })
   }
 
   /** A store that came in place of a lost one has a vote of its own in this configuration. */
@@ -168,21 +91,21 @@ export class Truth {
   }
 
   /** It may say nothing that counts: it has forgotten, and nobody gave its new store a vote in the configuration. */
-  isOutside(broker: BrokerId, configuration: number): boolean {
-    const outside = this.outside.get(broker)
-    if (outside === undefined) return false
-    return outside.store === undefined || !this.isGivenVote({ broker, store: outside.store }, configuration)
+  isFenced(broker: BrokerId, configuration: number): boolean {
+    const fenced = this.fenced.get(broker)
+    if (fenced === undefined) return false
+    return fenced.store === undefined || !this.isGivenVote({ broker, store: fenced.store }, configuration)
   }
 
   hasLostWrites(broker: BrokerId): boolean {
-    return this.outside.has(broker)
+    return this.fenced.has(broker)
   }
 
   /** The first start on such a disk. False for every other start, which has to find what was durable. */
-  foundAnew(broker: BrokerId, found: Shadow): boolean {
-    const outside = this.outside.get(broker)
-    if (outside?.isNew !== true) return false
-    this.outside.set(broker, { ...outside, written: found.copy(), durable: found, isNew: false })
+  adoptAfterLoss(broker: BrokerId, found: ShadowLog): boolean {
+    const fenced = this.fenced.get(broker)
+    if (fenced?.isNew !== true) return false
+    this.fenced.set(broker, { ...fenced, written: found.copy(), durable: found, isNew: false })
     return true
   }
 
@@ -194,20 +117,20 @@ export class Truth {
 
   /** Its replica is gone: nothing of it is on the disk, and what it is made of anew is written first. */
   dropped(broker: BrokerId): void {
-    const outside = this.outside.get(broker)
-    if (outside !== undefined) {
-      outside.written = new Shadow()
-      outside.durable = new Shadow()
+    const fenced = this.fenced.get(broker)
+    if (fenced !== undefined) {
+      fenced.written = new ShadowLog()
+      fenced.durable = new ShadowLog()
       return
     }
-    this.written.set(broker, new Shadow())
-    this.durable.set(broker, new Shadow())
+    this.written.set(broker, new ShadowLog())
+    this.durable.set(broker, new ShadowLog())
   }
 
   /** A start: what is written is what was found. */
   started(broker: BrokerId): void {
-    const outside = this.outside.get(broker)
-    if (outside !== undefined) outside.written = outside.durable.copy()
+    const fenced = this.fenced.get(broker)
+    if (fenced !== undefined) fenced.written = fenced.durable.copy()
     else this.written.set(broker, this.durableOf(broker).copy())
   }
 
@@ -221,29 +144,29 @@ export class Truth {
     this.checkConfiguration(broker, writes)
     judge.demand(
       compareBallots(promised, shadow.promised) <= 0,
-      'I1',
+      'ballot-order',
       () => `broker ${broker} lowers its promise`,
     )
     judge.demand(
       compareBallots(accepted, shadow.promised) <= 0,
-      'I1',
+      'ballot-order',
       () => `broker ${broker} accepts above its promise`,
     )
     judge.demand(
       compareBallots(before, accepted) <= 0,
-      'I1',
+      'ballot-order',
       () => `broker ${broker} lowers its accepted ballot`,
     )
     const isRaised = !sameBallot(accepted, before)
     // Who learns takes up configurations as well, by a ballot that nobody campaigns with.
     const isVote = isRaised && accepted.round > 0
-    judge.demand(!isVote || !this.isOutside(broker, accepted.config), 'fenced', () => {
+    judge.demand(!isVote || !this.isFenced(broker, accepted.config), 'fenced', () => {
       return `broker ${broker}, which has forgotten, accepts ${formatBallot(accepted)}`
     })
     if (isRaised && accepted.broker === broker) this.adopt(accepted, shadow)
     const ledger = this.ledgers.get(formatBallot(accepted))
     if (isRaised && ledger !== undefined) {
-      judge.demand(shadow.lastSlot >= ledger.adopted, 'I3', () => {
+      judge.demand(shadow.lastSlot >= ledger.adopted, 'accepted-prefix', () => {
         return `broker ${broker} accepts ${formatBallot(accepted)} up to ${shadow.lastSlot}, its leader adopted ${ledger.adopted}`
       })
     }
@@ -270,7 +193,7 @@ export class Truth {
   madeDurable(broker: BrokerId, writes: readonly Write[]): void {
     const shadow = this.durableOf(broker)
     shadow.apply(writes, this.judge, this.chosen)
-    if (this.isOutside(broker, shadow.accepted.config)) return
+    if (this.isFenced(broker, shadow.accepted.config)) return
     const ledger = this.ledgers.get(formatBallot(shadow.accepted))
     if (ledger !== undefined) this.count(ledger)
   }
@@ -280,18 +203,18 @@ export class Truth {
   }
 
   /** Is the entry this ballot's value at its slot? */
-  isTold(ballot: Ballot, entry: Entry): boolean {
+  isProposed(ballot: Ballot, entry: Entry): boolean {
     const ledger = this.ledgers.get(formatBallot(ballot))
     return ledger !== undefined && this.chainOf(ledger, entry.slot) === entry.chain
   }
 
-  private adopt(ballot: Ballot, shadow: Shadow): void {
+  private adopt(ballot: Ballot, shadow: ShadowLog): void {
     const { judge } = this
     const chains = new Map<number, number>()
     for (const entry of shadow.entries) if (entry !== undefined) chains.set(entry.slot, entry.chain)
     judge.demand(
       !this.ledgers.has(formatBallot(ballot)),
-      'I2',
+      'one-value-per-ballot',
       () => `ballot ${formatBallot(ballot)} leads twice`,
     )
     this.ledgers.set(formatBallot(ballot), {
@@ -304,7 +227,7 @@ export class Truth {
     let slot = this.chosenThrough
     while (slot > 0 && compareBallots((this.chosen[slot] as Chosen).ballot, ballot) >= 0) slot--
     const chain = this.chosen[slot]?.entry.chain ?? FIRST_CHAIN
-    judge.demand(shadow.chainAt(slot) === chain, 'I4', () => {
+    judge.demand(shadow.chainAt(slot) === chain, 'leader-completeness', () => {
       return `ballot ${formatBallot(ballot)} adopts a log up to ${shadow.lastSlot} without the chosen slot ${slot}`
     })
   }
@@ -312,14 +235,14 @@ export class Truth {
   /** What a replica writes is its ballot's log, or chosen. */
   private checkEntry(ledger: Ledger | undefined, broker: BrokerId, entry: Entry): void {
     if (this.isChosen(entry)) return
-    const told = ledger === undefined ? undefined : this.chainOf(ledger, entry.slot)
+    const reported = ledger === undefined ? undefined : this.chainOf(ledger, entry.slot)
     const isOwnProposal = ledger?.ballot.broker === broker && sameBallot(entry.origin, ledger.ballot)
-    if (isOwnProposal && told === undefined) ledger.chains.set(entry.slot, entry.chain)
+    if (isOwnProposal && reported === undefined) ledger.chains.set(entry.slot, entry.chain)
     else
       this.judge.demand(
-        told === entry.chain,
-        'I3',
-        () => `broker ${broker} writes slot ${entry.slot}, neither told nor chosen`,
+        reported === entry.chain,
+        'accepted-prefix',
+        () => `broker ${broker} writes slot ${entry.slot}, neither reported nor chosen`,
       )
   }
 
@@ -350,10 +273,10 @@ export class Truth {
   /** What the voter's disk holds now, if that is of this ballot. */
   private note(ledger: Ledger, voter: Replica): void {
     const { ballot, held, entries } = ledger
-    const outside = this.outside.get(voter.broker)
+    const fenced = this.fenced.get(voter.broker)
     // A disk that forgot since had it when it said so: that vote was counted, and its store casts no other.
     const shadow =
-      outside?.store === voter.store ? outside.durable : (this.durable.get(voter.broker) as Shadow)
+      fenced?.store === voter.store ? fenced.durable : (this.durable.get(voter.broker) as ShadowLog)
     const { accepted, lastSlot } = shadow
     if (!sameBallot(accepted, ballot) || lastSlot <= (held.get(voteOf(voter)) ?? 0)) return
     if (shadow.chainAt(lastSlot) !== this.chainOf(ledger, lastSlot)) return
@@ -380,7 +303,7 @@ export class Truth {
       (before !== undefined && sameBallot(before.entry.origin, origin))
     this.judge.demand(
       isNext,
-      'I8',
+      'proposal-order',
       () => `slot ${slot} of ${formatBallot(origin)} is chosen without the proposal before it`,
     )
     for (const ledger of this.ledgers.values()) {
@@ -388,7 +311,7 @@ export class Truth {
       const isAdopted = ledger.adopted >= slot && this.chainOf(ledger, slot) === entry.chain
       this.judge.demand(
         isAdopted,
-        'I4',
+        'leader-completeness',
         () => `slot ${slot} is chosen at ${formatBallot(ballot)}, ${formatBallot(ledger.ballot)} lacks it`,
       )
     }

@@ -1,53 +1,75 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { parseArgs } from 'node:util'
+import { NO_MUTANT, type SharedMutant } from './mutant.ts'
+import type { RunOptions, RunResult } from './runner.ts'
 
-/** A deliberate bug that a simulator may be run with. */
-interface NamedMutant {
-  readonly name: string
-  readonly about: string
-}
-
-export interface SeedArguments<Mutant> {
+interface SeedArguments {
   readonly first: number
   readonly count: number
-  readonly mutant: Mutant
+  readonly mutant: SharedMutant
   readonly isTraced: boolean
   readonly processCount: number
 }
 
-interface Command<Mutant> {
-  /** As one types it. */
-  readonly line: string
-  readonly mutants: readonly Mutant[]
-  readonly noMutant: Mutant
+/** Runs one seed. The summary line shows the mean of each statistic. */
+type Simulate = (
+  seed: number,
+  options: RunOptions<SharedMutant>,
+) => Promise<RunResult & { readonly statistics: Record<string, number> }>
+
+/** The command line of a simulator. Prints a line for each failing seed and a summary, and returns the exit code. */
+export async function runCommand(
+  usage: string,
+  simulate: Simulate,
+  mutants: readonly SharedMutant[],
+): Promise<number> {
+  const given = seedArguments(usage, mutants)
+  if (given.processCount > 1) return inProcesses(given)
+  const { first, count } = given
+  const sums = new Map<string, number>()
+  let failedCount = 0
+  for (let seed = first; seed < first + count; seed++) {
+    const startMs = performance.now()
+    const { violation, lines, eventCount, statistics } = await simulate(seed, given)
+    for (const [name, value] of Object.entries({
+      ms: performance.now() - startMs,
+      events: eventCount,
+      ...statistics,
+    }))
+      sums.set(name, (sums.get(name) ?? 0) + value)
+    for (const line of lines) console.log(line)
+    if (violation === undefined) continue
+    failedCount++
+    console.log(`seed ${seed}  ${violation.rule === 'exception' ? violation.stack : violation.message}`)
+  }
+  const means = [...sums].map(([name, sum]) => `${(sum / count).toFixed(1)} ${name}`)
+  console.log(`${count} seeds, ${failedCount} failed; each: ${means.join(', ')}`)
+  return failedCount > 0 ? 1 : 0
 }
 
 /** Reads `SEED [COUNT] [--trace] [--mutant NAME] [--processes N]`; anything else ends the program with what there is. */
-export function seedArguments<Mutant extends NamedMutant>(command: Command<Mutant>): SeedArguments<Mutant> {
-  const { noMutant, mutants } = command
+function seedArguments(usage: string, mutants: readonly SharedMutant[]): SeedArguments {
   try {
     const { values, positionals } = parseArgs({
       allowPositionals: true,
       options: {
         trace: { type: 'boolean', default: false },
-        mutant: { type: 'string', default: noMutant.name },
+        mutant: { type: 'string', default: NO_MUTANT.name },
         processes: { type: 'string', default: '1' },
       },
     })
     const [first, count = 1] = positionals.map(Number)
     const processCount = Number(values.processes)
-    const mutant = [noMutant, ...mutants].find(({ name }) => name === values.mutant)
+    const mutant = [NO_MUTANT, ...mutants].find(({ name }) => name === values.mutant)
     const areWhole = [first, count, processCount].every((each) => Number.isSafeInteger(each))
     if (first !== undefined && areWhole && count >= 1 && processCount >= 1 && mutant !== undefined)
       return { first, count, mutant, isTraced: values.trace, processCount }
   } catch {
     // An option that nobody knows: what there is is said below.
   }
-  const names = mutants.map(({ name, about }) => `\n  ${name.padEnd(20)} ${about}`).join('')
-  console.error(
-    `${command.line} -- SEED [COUNT] [--trace] [--mutant NAME] [--processes N]\nmutants: ${names}`,
-  )
+  const names = mutants.map(({ name, about }) => `\n  ${name.padEnd(36)} ${about}`).join('')
+  console.error(`${usage} -- SEED [COUNT] [--trace] [--mutant NAME] [--processes N]\nmutants: ${names}`)
   process.exit(2)
 }
 
@@ -55,13 +77,7 @@ export function seedArguments<Mutant extends NamedMutant>(command: Command<Mutan
 const YOUNG_GENERATION = ['--min-semi-space-size=64', '--max-semi-space-size=64']
 
 /** Runs this same program for a share of the seeds in each of some processes; 1 if one of them failed. */
-export async function inProcesses({
-  first,
-  count,
-  mutant,
-  isTraced,
-  processCount,
-}: SeedArguments<NamedMutant>): Promise<number> {
+async function inProcesses({ first, count, mutant, isTraced, processCount }: SeedArguments): Promise<number> {
   const codes: number[] = []
   const ends: Promise<void>[] = []
   for (let index = 0; index < Math.min(processCount, count); index++) {

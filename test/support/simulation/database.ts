@@ -14,8 +14,6 @@ export interface DatabaseTiming {
   afterWrite(run: () => void): void
   /** Lets the process go on; not while it is paused. */
   resume(run: () => void): void
-  /** A promise of this database was made or resolved. */
-  stir(): void
 }
 
 export interface DatabaseOptions {
@@ -28,7 +26,7 @@ export interface DatabaseOptions {
 }
 
 /** What lies on the disk beyond any power cut. */
-export interface Platter {
+export interface DurableData {
   contents: MemoryKeyValue
 }
 
@@ -37,7 +35,7 @@ export interface Platter {
  * not synced a crash keeps only some.
  */
 export class FaultyDatabase implements KeyValue {
-  private readonly platter: Platter
+  private readonly durable: DurableData
   private readonly live: MemoryKeyValue
   /** Batches that are not safe yet, in order; the last ones may still be under way. */
   private unsafe: { readonly operations: readonly Operation[]; readonly bytes: number }[] = []
@@ -52,9 +50,9 @@ export class FaultyDatabase implements KeyValue {
   /** A write was told so. */
   private hasFailed = false
 
-  constructor(platter: Platter, timing: DatabaseTiming, options: DatabaseOptions) {
-    this.platter = platter
-    this.live = platter.contents.copy()
+  constructor(durable: DurableData, timing: DatabaseTiming, options: DatabaseOptions) {
+    this.durable = durable
+    this.live = durable.contents.copy()
     this.timing = timing
     this.options = options
   }
@@ -71,7 +69,6 @@ export class FaultyDatabase implements KeyValue {
     const written = { operations, bytes }
     unsafe.push(written)
     this.unsafeBytes += bytes
-    timing.stir()
     return new Promise((resolve, reject) => {
       timing.afterWrite(() => {
         if (this.isDead) return
@@ -82,31 +79,24 @@ export class FaultyDatabase implements KeyValue {
         if (sync && !options.isLying) this.settle(this.unsafe.indexOf(written) + 1)
         while (this.unsafe[0] !== undefined && this.unsafeBytes - this.unsafe[0].bytes >= options.settleBytes)
           this.settle(1)
-        timing.resume(() => {
-          timing.stir()
-          resolve()
-        })
+        timing.resume(resolve)
       })
     })
   }
 
   get(key: Uint8Array): Promise<Uint8Array | undefined> {
-    this.timing.stir()
     return this.live.get(key)
   }
 
   getMany(keys: readonly Uint8Array[]): Promise<readonly (Uint8Array | undefined)[]> {
-    this.timing.stir()
     return this.live.getMany(keys)
   }
 
   scan(scan: Scan): Promise<readonly Pair[]> {
-    this.timing.stir()
     return this.live.scan(scan)
   }
 
   sizeOf(range: KeyRange): Promise<number> {
-    this.timing.stir()
     return this.live.sizeOf(range)
   }
 
@@ -115,16 +105,12 @@ export class FaultyDatabase implements KeyValue {
     const { timing, writtenCount } = this
     if (this.isDead) return new Promise(() => {})
     const last = this.unsafe[writtenCount - 1]
-    timing.stir()
     return new Promise((resolve, reject) => {
       timing.afterWrite(() => {
         if (this.isDead) return
         if (this.failure !== undefined) return this.reject(reject)
         if (last !== undefined) this.settle(this.unsafe.indexOf(last) + 1)
-        timing.resume(() => {
-          timing.stir()
-          resolve()
-        })
+        timing.resume(resolve)
       })
     })
   }
@@ -132,8 +118,8 @@ export class FaultyDatabase implements KeyValue {
   async close(): Promise<void> {}
 
   /** A value on the disk changes by itself. */
-  async rot(operation: Operation): Promise<void> {
-    for (const database of [this.platter.contents, this.live])
+  async corrupt(operation: Operation): Promise<void> {
+    for (const database of [this.durable.contents, this.live])
       if ((await database.get(operation.key)) !== undefined) await database.batch([operation], { sync: true })
   }
 
@@ -143,13 +129,13 @@ export class FaultyDatabase implements KeyValue {
   }
 
   /** Writes that are not through yet go through, unless one has failed: then the store has stopped for good. */
-  repair(): void {
+  cancelFailure(): void {
     if (!this.hasFailed) this.failure = undefined
   }
 
   /** A power cut: of what was not safe the batches stay that `isKept` names. */
   crash(isKept: (index: number) => boolean): void {
-    const { contents } = this.platter
+    const { contents } = this.durable
     this.unsafe.forEach(({ operations }, index) => {
       if (isKept(index)) void contents.batch(operations, { sync: true })
     })
@@ -160,16 +146,13 @@ export class FaultyDatabase implements KeyValue {
   private reject(reject: (error: Error | undefined) => void): void {
     const { timing, failure } = this
     this.hasFailed = true
-    timing.resume(() => {
-      timing.stir()
-      reject(failure)
-    })
+    timing.resume(() => reject(failure))
   }
 
   private settle(count: number): void {
     this.writtenCount -= count
     for (const { operations, bytes } of this.unsafe.splice(0, count)) {
-      void this.platter.contents.batch(operations, { sync: true })
+      void this.durable.contents.batch(operations, { sync: true })
       this.unsafeBytes -= bytes
     }
   }

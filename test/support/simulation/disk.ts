@@ -1,30 +1,28 @@
-import { storeId, type BrokerId, type Replica, type StoreId } from '../../../src/types/ids.ts'
 import { MemoryIdentityFile } from '../../../src/storage/identity.ts'
-import { MemoryNotes } from '../../../src/storage/notes.ts'
 import { JournaledStore } from '../../../src/storage/journaled-store.ts'
 import { JOURNAL_TAG, numberOf, recordKey, tagRange } from '../../../src/storage/keys.ts'
 import type { DamageReport } from '../../../src/storage/log-store.ts'
 import { MemoryKeyValue } from '../../../src/storage/memory-key-value.ts'
-import { FaultyDatabase, type DatabaseTiming, type Platter } from './database.ts'
+import { MemoryNotes } from '../../../src/storage/notes.ts'
+import { storeId, type BrokerId, type Replica, type StoreId } from '../../../src/types/ids.ts'
 import type { EventQueue } from '../event-queue.ts'
-import type { Mutant } from '../../sim/mutants/mutants.ts'
 import type { Random } from '../random.ts'
-import { operationOf, rotBody, rotRecord, type RotAtRest } from '../../sim/faults/corruption.ts'
-import type { Swarm } from '../../sim/swarm.ts'
+import { operationOf, corruptBody, corruptRecord, type OfflineCorruption } from './corruption.ts'
+import { FaultyDatabase, type DatabaseTiming, type DurableData } from './database.ts'
+import type { SharedMutant } from './mutant.ts'
+import type { SharedSwarm } from './swarm.ts'
 import { TRACED, type Trace } from './trace.ts'
 
 /** What a disk needs of the run that it is part of. */
-export interface DiskScene {
+export interface DiskContext {
   readonly queue: EventQueue
   readonly trace: Trace
-  readonly swarm: Pick<Swarm, 'storeTuning' | 'indexLossWeights' | 'diskMeanMs' | 'diskMaxMs'>
-  readonly mutant: Pick<Mutant, 'tampersIndex' | 'isDiskLying' | 'altersJournal'>
+  readonly swarm: SharedSwarm
+  readonly mutant: SharedMutant
   /** The phase of faults is over for this disk. */
   readonly isHealed: boolean
   /** How a disk rots between a crash and a start; left out: not at all. */
-  readonly rotOf?: (broker: BrokerId) => RotAtRest | undefined
-  /** Something asynchronous was begun or answered: it has to come to rest before the next event. */
-  stir(): void
+  readonly corruptionOf?: (broker: BrokerId) => OfflineCorruption | undefined
 }
 
 /** What the disk needs of the process that uses it. */
@@ -47,12 +45,12 @@ const INDEX_LOSSES = ['nothing', 'end', 'holes', 'unsynced', 'everything'] as co
  */
 export class Disk {
   private readonly self: Replica
-  private readonly scene: DiskScene
+  private readonly context: DiskContext
   private readonly random: Random
   private identity = new MemoryIdentityFile()
   private notes = new MemoryNotes()
-  private readonly journal: Platter = { contents: new MemoryKeyValue() }
-  private readonly index: Platter = { contents: new MemoryKeyValue() }
+  private readonly journal: DurableData = { contents: new MemoryKeyValue() }
+  private readonly index: DurableData = { contents: new MemoryKeyValue() }
   private databases: { readonly journal: FaultyDatabase; readonly index: FaultyDatabase } | undefined
   private stalledUntilMs = 0
   private copied:
@@ -62,21 +60,20 @@ export class Disk {
   /** Drawn when it was formatted. */
   storeId: StoreId
 
-  constructor(self: Replica, scene: DiskScene, random: Random) {
+  constructor(self: Replica, context: DiskContext, random: Random) {
     this.self = self
-    this.scene = scene
+    this.context = context
     this.random = random
     this.storeId = self.store
   }
 
   async open(user: DiskUser): Promise<JournaledStore> {
-    const { scene, self } = this
-    const { swarm, mutant } = scene
+    const { context, self } = this
+    const { swarm, mutant } = context
     const { indexSettleBytes } = swarm.storeTuning
-    scene.stir()
     if (mutant.tampersIndex !== undefined) await mutant.tampersIndex(this.index.contents)
-    const rot = scene.rotOf?.(self.broker)
-    if (rot !== undefined && !scene.isHealed) await this.rotAtRest(rot)
+    const corruption = context.corruptionOf?.(self.broker)
+    if (corruption !== undefined && !context.isHealed) await this.corruptOffline(corruption)
     const journal = new FaultyDatabase(this.journal, this.timing(user), {
       settleBytes: Infinity,
       isLying: mutant.isDiskLying === true,
@@ -105,36 +102,34 @@ export class Disk {
 
   /** Writes of the next `durationMs` come to their end after it. */
   stall(durationMs: number): void {
-    this.stalledUntilMs = Math.max(this.stalledUntilMs, this.scene.queue.nowMs + durationMs)
+    this.stalledUntilMs = Math.max(this.stalledUntilMs, this.context.queue.nowMs + durationMs)
   }
 
   /** A bit flips in some body that is on the disk. */
-  rotLive(): void {
-    const { databases, journal, random, scene } = this
-    scene.stir()
-    void rotBody(journal.contents, random).then((rotten) => {
-      if (rotten !== undefined) void databases?.journal.rot(operationOf(rotten))
+  flipBit(): void {
+    const { databases, journal, random } = this
+    void corruptBody(journal.contents, random).then((corrupted) => {
+      if (corrupted !== undefined) void databases?.journal.corrupt(operationOf(corrupted))
     })
   }
 
-  private async rotAtRest({ valuesMax, isOfRecords }: RotAtRest): Promise<void> {
-    const { random, journal, index, self, scene } = this
-    let rottenCount = 0
+  private async corruptOffline({ valuesMax, corruptsRecords }: OfflineCorruption): Promise<void> {
+    const { random, journal, index, self, context } = this
+    let corruptedCount = 0
     for (let left = random.integer(valuesMax + 1); left > 0; left--) {
-      const rotten =
-        isOfRecords && random.chance(0.5)
-          ? await rotRecord({ journal: journal.contents, index: index.contents }, random)
-          : await rotBody(journal.contents, random)
-      if (rotten === undefined) continue
-      await journal.contents.batch([operationOf(rotten)], { sync: true })
-      rottenCount++
+      const corrupted =
+        corruptsRecords && random.chance(0.5)
+          ? await corruptRecord({ journal: journal.contents, index: index.contents }, random)
+          : await corruptBody(journal.contents, random)
+      if (corrupted === undefined) continue
+      await journal.contents.batch([operationOf(corrupted)], { sync: true })
+      corruptedCount++
     }
-    scene.trace.note(
+    context.trace.note(
       TRACED.FAULT,
       self.broker,
-      rottenCount,
-      scene.queue.nowMs,
-      () => `${rottenCount} values rot on the disk of broker ${self.broker}`,
+      corruptedCount,
+      () => `${corruptedCount} values corruption on the disk of broker ${self.broker}`,
     )
   }
 
@@ -148,18 +143,18 @@ export class Disk {
   /** A disk that was to fail a write and has not yet does so no more: after healing nothing new breaks. */
   heal(): void {
     this.stalledUntilMs = 0
-    this.databases?.journal.repair()
-    this.databases?.index.repair()
+    this.databases?.journal.cancelFailure()
+    this.databases?.index.cancelFailure()
   }
 
   crash(): void {
-    const { databases, random, scene, self } = this
+    const { databases, random, context, self } = this
     this.databases = undefined
     if (databases === undefined) return
     const { journal, index } = databases
     const keptOfJournal = random.integer(journal.unsafeCount + 1)
     const loss = this.drawIndexLoss()
-    scene.trace.note(TRACED.CRASH, self.broker, keptOfJournal, scene.queue.nowMs, () => {
+    context.trace.note(TRACED.CRASH, self.broker, keptOfJournal, () => {
       return `the disk of broker ${self.broker} keeps ${keptOfJournal} of ${journal.unsafeCount} journal batches; of ${index.unsafeCount} index batches it loses: ${loss}`
     })
     journal.crash((batch) => batch < keptOfJournal)
@@ -231,9 +226,9 @@ export class Disk {
   }
 
   private drawIndexLoss(): (typeof INDEX_LOSSES)[number] {
-    const { indexLossWeights } = this.scene.swarm
+    const { indexLossWeights } = this.context.swarm
     // Which records rotted is known from the index alone: without it the whole store would be damaged.
-    const mayLoseAll = this.scene.rotOf?.(this.self.broker)?.isOfRecords !== true
+    const mayLoseAll = this.context.corruptionOf?.(this.self.broker)?.corruptsRecords !== true
     let left = this.random.next() * indexLossWeights.reduce((sum, weight) => sum + weight, 0)
     for (const [place, loss] of INDEX_LOSSES.entries()) {
       left -= indexLossWeights[place] ?? 0
@@ -244,17 +239,18 @@ export class Disk {
 
   /** Each database writes one batch after the other. */
   private timing(user: DiskUser): DatabaseTiming {
-    const { scene, random } = this
-    const { queue, swarm } = scene
+    const { context, random } = this
+    const { queue, swarm } = context
     let freeAtMs = 0
     return {
       afterWrite: (run) => {
-        const latencyMs = scene.isHealed ? 1 : Math.min(swarm.diskMaxMs, random.exponential(swarm.diskMeanMs))
-        freeAtMs = Math.max(freeAtMs, queue.nowMs + latencyMs, scene.isHealed ? 0 : this.stalledUntilMs)
+        const latencyMs = context.isHealed
+          ? 1
+          : Math.min(swarm.diskMaxMs, random.exponential(swarm.diskMeanMs))
+        freeAtMs = Math.max(freeAtMs, queue.nowMs + latencyMs, context.isHealed ? 0 : this.stalledUntilMs)
         queue.after(freeAtMs - queue.nowMs, run)
       },
       resume: (run) => user.whenAwake(run),
-      stir: () => scene.stir(),
     }
   }
 }

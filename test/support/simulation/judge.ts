@@ -1,5 +1,5 @@
 /** What a user would notice. */
-type OutwardRule =
+type ClientRule =
   | 'agreement'
   | 'acknowledged'
   | 'refused'
@@ -13,16 +13,26 @@ type OutwardRule =
 
 /** What the protocol promises itself (docs/protocol.md#invariants); a break is seen before anybody is harmed by it. */
 type ProtocolRule =
-  'fenced' | 'I1' | 'I2' | 'I3' | 'I4' | 'I7' | 'I8' | 'chosen' | 'commit' | 'holes' | 'configuration'
+  | 'fenced'
+  | 'ballot-order'
+  | 'one-value-per-ballot'
+  | 'accepted-prefix'
+  | 'leader-completeness'
+  | 'deterministic-apply'
+  | 'proposal-order'
+  | 'chosen'
+  | 'commit'
+  | 'holes'
+  | 'configuration'
 
 /** What a host and its disk owe the core, and what must not happen to any program. */
-type DutyRule = 'durable' | 'recovery' | 'spin' | 'exception'
+type HostRule = 'durable' | 'recovery' | 'spin' | 'exception'
 
 /** What the clients of whole brokers see, and what whole brokers owe each other. */
 type BrokerRule =
   | 'history'
   | 'operation'
-  | 'refusal'
+  | 'rejection'
   | 'metadata'
   | 'watermark'
   | 'retention'
@@ -30,7 +40,7 @@ type BrokerRule =
   | 'bounds'
   | 'answer'
 
-export type Rule = OutwardRule | ProtocolRule | DutyRule | BrokerRule
+export type Rule = ClientRule | ProtocolRule | HostRule | BrokerRule
 
 /** An oracle found what must not be. */
 export class Violation extends Error {

@@ -1,41 +1,71 @@
-import type { EventQueue } from '../event-queue.ts'
+import type { Random } from '../random.ts'
+import { VirtualClock } from '../virtual-clock.ts'
+import type { SimulationContext } from './context.ts'
 
-/** What a stopped process (SIGSTOP) does: nothing, until it goes on; then all that came meanwhile, in order. */
-export class Pausable {
-  private readonly queue: EventQueue
-  private pausedUntilMs = 0
-  private deferred: (() => void)[] = []
+/** The wall clocks start at 2026-01-01. */
+export const WALL_START_MS = 1_767_225_600_000
 
-  constructor(queue: EventQueue) {
-    this.queue = queue
+/** The computer of one broker. It has a drifting clock and runs one process at a time, which can be paused. */
+export class Machine {
+  readonly clockRate: number
+  /** Increases when a process starts or ends. Callbacks of an earlier incarnation never run. */
+  incarnation = 0
+  readonly #context: SimulationContext
+  readonly #random: Random
+  readonly #clockStartMs: number
+  #pausedUntilMs = 0
+  #deferred: (() => void)[] = []
+
+  constructor(context: SimulationContext, random: Random) {
+    this.#context = context
+    this.#random = random
+    this.#clockStartMs = random.between(0, 1e6)
+    this.clockRate = 1 + random.between(-1, 1) * context.swarm.clockDrift
   }
 
-  pause(durationMs: number): void {
-    const { queue } = this
-    const untilMs = Math.max(this.pausedUntilMs, queue.nowMs + durationMs)
-    this.pausedUntilMs = untilMs
-    queue.after(untilMs - queue.nowMs, () => {
-      if (this.pausedUntilMs <= queue.nowMs) this.wake()
+  /** Creates the clock of the current process. */
+  newClock(): VirtualClock {
+    const { incarnation, clockRate } = this
+    const { queue, swarm } = this.#context
+    const random = this.#random.fork(`process ${incarnation}`)
+    const delays = this.#random.fork(`turns ${incarnation}`)
+    const after = (delayMs: number, run: () => void) =>
+      queue.after(delayMs, () => this.inProcess(incarnation, run))
+    return new VirtualClock({
+      nowMs: () => this.#clockStartMs + queue.nowMs * clockRate,
+      random: () => random.next(),
+      soon: (run) => after(this.#context.isHealed ? 0 : delays.between(0, swarm.turnDelayMsMax), run),
+      // Fire slightly late, so that rounding never makes a timer early.
+      after: (delayMs, run) => after(delayMs / clockRate + 0.001, run),
     })
   }
 
-  /** Ends a pause early. */
-  wake(): void {
-    this.pausedUntilMs = 0
-    const deferred = this.deferred
-    this.deferred = []
-    for (const run of deferred) this.whenAwake(run)
-  }
-
-  /** Runs now, or at the end of the pause. */
-  whenAwake(run: () => void): void {
-    if (this.pausedUntilMs > this.queue.nowMs) this.deferred.push(run)
+  /** Runs the callback now, or after the current pause. Drops it if that process has ended. */
+  inProcess(incarnation: number, run: () => void): void {
+    if (this.incarnation !== incarnation) return
+    if (this.#pausedUntilMs > this.#context.queue.nowMs)
+      this.#deferred.push(() => this.inProcess(incarnation, run))
     else run()
   }
 
-  /** The process is gone, and what it would have done. */
-  clear(): void {
-    this.pausedUntilMs = 0
-    this.deferred = []
+  /** Like SIGSTOP: the disk and the network continue to work. */
+  pause(durationMs: number): void {
+    const { queue } = this.#context
+    this.#pausedUntilMs = Math.max(this.#pausedUntilMs, queue.nowMs + durationMs)
+    queue.after(this.#pausedUntilMs - queue.nowMs, () => {
+      if (this.#pausedUntilMs <= queue.nowMs) this.wake()
+    })
+  }
+
+  /** Ends a pause and runs the deferred callbacks in order. */
+  wake(): void {
+    this.#pausedUntilMs = 0
+    for (const run of this.#deferred.splice(0)) run()
+  }
+
+  endProcess(): void {
+    this.incarnation++
+    this.#pausedUntilMs = 0
+    this.#deferred = []
   }
 }

@@ -1,8 +1,6 @@
 import type { EventQueue } from '../event-queue.ts'
 import type { Random } from '../random.ts'
-import type { Swarm } from '../../sim/swarm.ts'
-
-type NetworkSwarm = Pick<Swarm, 'delayMeanMs' | 'lossRate' | 'duplicateRate' | 'isOrdered' | 'heldRate'>
+import type { SharedSwarm } from './swarm.ts'
 
 interface Held {
   readonly link: number
@@ -26,35 +24,26 @@ export class Network {
   private isHealed = false
   private readonly queue: EventQueue
   private readonly random: Random
-  /** Apart, so that digests do not shift the other draws of a seed. */
-  private readonly digests: Random
-  private readonly swarm: NetworkSwarm
+  private readonly swarm: SharedSwarm
 
-  constructor(queue: EventQueue, random: Random, swarm: NetworkSwarm) {
+  constructor(queue: EventQueue, random: Random, swarm: SharedSwarm) {
     this.queue = queue
     this.random = random
-    this.digests = random.fork('digests')
     this.swarm = swarm
   }
 
   send(from: number, to: number, deliver: () => void): void {
-    this.dispatch(from * STRIDE + to, deliver, this.random)
-  }
-
-  sendDigest(from: number, to: number, deliver: () => void): void {
-    this.dispatch(from * STRIDE + to, deliver, this.digests)
-  }
-
-  private dispatch(link: number, deliver: () => void, random: Random): void {
+    const { random } = this
+    const link = from * STRIDE + to
     if (!this.isHealed && random.chance(this.swarm.lossRate)) return
-    this.travel(link, deliver, random)
-    if (!this.isHealed && random.chance(this.swarm.duplicateRate)) this.travel(link, deliver, random)
+    this.travel(link, deliver)
+    if (!this.isHealed && random.chance(this.swarm.duplicateRate)) this.travel(link, deliver)
   }
 
   /** As `send`, for what a connection carries: never repeated, and lost only when the connection is. */
   sendOnce(from: number, to: number, deliver: () => void): void {
     if (this.isHealed || !this.random.chance(this.swarm.lossRate / 4))
-      this.travel(from * STRIDE + to, deliver, this.random)
+      this.travel(from * STRIDE + to, deliver)
   }
 
   isCut(from: number, to: number): boolean {
@@ -66,7 +55,7 @@ export class Network {
   }
 
   /** Ends every partition; what they held back is on its way again. */
-  repair(): void {
+  reconnect(): void {
     this.cutLinks.clear()
     const held = this.held
     this.held = []
@@ -81,10 +70,11 @@ export class Network {
   heal(): void {
     this.isHealed = true
     this.clogUntilMs.clear()
-    this.repair()
+    this.reconnect()
   }
 
-  private travel(link: number, deliver: () => void, random = this.random): void {
+  private travel(link: number, deliver: () => void): void {
+    const { random } = this
     const { nowMs } = this.queue
     const delayMs = random.exponential(
       this.isHealed ? Math.min(5, this.swarm.delayMeanMs) : this.swarm.delayMeanMs,

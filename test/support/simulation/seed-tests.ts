@@ -1,13 +1,68 @@
-/**
- * A seed is the same run on every version of Node, so a simulator is judged once. `.ci/run` sets FEW_SEEDS where it tests all the
- * rest.
- */
-const areFew = process.env['FEW_SEEDS'] !== undefined
+import assert from 'node:assert/strict'
+import { readFileSync } from 'node:fs'
+import { test } from 'node:test'
+import type { SharedMutant } from './mutant.ts'
+import type { RunOptions, RunResult } from './runner.ts'
 
-/** How many seeds a test runs: all of them, or one of fifty with FEW_SEEDS. */
-export function seedCount(usual: number): number {
-  return areFew ? Math.ceil(usual / 50) : usual
+type Simulate = (seed: number, options?: RunOptions<SharedMutant>) => Promise<RunResult>
+
+/** The short suite sets FEW_SEEDS. It runs one seed in fifty and skips the other simulator tests. */
+const areFew = process.env['FEW_SEEDS'] !== undefined
+const timeout = 900_000
+
+export const SKIPPED_WITH_FEW_SEEDS = areFew ? 'skipped with FEW_SEEDS' : false
+const LONG = { skip: SKIPPED_WITH_FEW_SEEDS, timeout }
+
+export function seedsFrom(first: number, count: number): number[] {
+  return Array.from({ length: count }, (_, index) => first + index)
 }
 
-/** Why a test of a simulator is left out with FEW_SEEDS. */
-export const SKIPPED_WITH_FEW_SEEDS = areFew ? 'left out with FEW_SEEDS' : false
+export async function assertPasses(simulate: Simulate, seeds: readonly number[]): Promise<void> {
+  const failures: string[] = []
+  for (const seed of seeds) {
+    const { violation } = await simulate(seed)
+    if (violation !== undefined) failures.push(`seed ${seed}: ${violation.message}`)
+  }
+  assert.deepEqual(failures, [])
+}
+
+export function testSeeds(simulate: Simulate, first: number, count: number): void {
+  const seeds = seedsFrom(first, areFew ? Math.ceil(count / 50) : count)
+  test(`seeds ${first} to ${seeds.at(-1)} violate no rule`, { timeout }, () => assertPasses(simulate, seeds))
+}
+
+/** `path` is relative to the repository root, because the build does not copy text files. */
+export function testRegressionSeeds(simulate: Simulate, path: string): void {
+  test('seeds that failed in the past violate no rule', LONG, () =>
+    assertPasses(simulate, readFileSync(path, 'utf8').match(/^\d+/gm)!.map(Number)),
+  )
+}
+
+export function testDeterminism(simulate: Simulate): void {
+  test('the same seed gives the same trace, and a different seed a different one', LONG, async () => {
+    for (const seed of seedsFrom(1, 5)) {
+      const first = await simulate(seed)
+      const second = await simulate(seed)
+      const other = await simulate(seed + 1000)
+      assert.equal(second.hash, first.hash, `seed ${seed}`)
+      assert.equal(second.eventCount, first.eventCount)
+      assert.notEqual(other.hash, first.hash)
+    }
+  })
+}
+
+/** Any change to the code changes which seeds catch a mutant, so `seedsMax` must be far above the usual need. */
+export function testMutants(simulate: Simulate, mutants: readonly SharedMutant[], seedsMax: number): void {
+  for (const mutant of mutants) {
+    test(`catches ${mutant.name}: ${mutant.about}`, LONG, async (t) => {
+      for (const seed of seedsFrom(1, seedsMax)) {
+        const { violation } = await simulate(seed, { mutant })
+        if (violation !== undefined) return t.diagnostic(`seed ${seed}, rule '${violation.rule}'`)
+      }
+      assert.fail(`None of ${seedsMax} seeds catches ${mutant.name}.`)
+    })
+  }
+  test('the first seeds pass after the mutants are removed', LONG, () =>
+    assertPasses(simulate, seedsFrom(1, 20)),
+  )
+}

@@ -1,3 +1,5 @@
+import type { EventQueue } from '../event-queue.ts'
+
 /**
  * What happened in a run: a running hash of it always, the lines themselves only when somebody wants to read them.
  * Two runs of one seed have equal hashes, or something in them is not a function of the seed.
@@ -7,19 +9,26 @@ export class Trace {
   private low = 0x811c9dc5
   private high = 0x1234567
   eventCount = 0
-  readonly isKept: boolean
+  private readonly queue: EventQueue
+  private readonly isKept: boolean
 
-  constructor(isKept: boolean) {
+  constructor(queue: EventQueue, isKept: boolean) {
+    this.queue = queue
     this.isKept = isKept
   }
 
   /** Counts an event by numbers. `line` is called only when lines are kept. */
-  note(kind: number, broker: number, detail: number, nowMs: number, line: () => string): void {
+  note(kind: number, broker: number, detail: number, line: () => string): void {
+    const { nowMs } = this.queue
     this.eventCount++
     this.mix(kind * 0x10000 + broker)
     this.mix(detail)
     this.mix(Math.floor(nowMs * 1024))
     if (this.isKept) this.lines.push(`${nowMs.toFixed(1).padStart(9)}  ${line()}`)
+  }
+
+  fault(text: string): void {
+    this.note(TRACED.FAULT, 0, text.length, () => text)
   }
 
   get hash(): string {
@@ -37,13 +46,10 @@ export class Trace {
 /** What a trace line is about. The numbers go into the hash. */
 export const TRACED = {
   DELIVER: 1,
-  SEND: 2,
-  DURABLE: 3,
   CRASH: 4,
   START: 5,
   APPLY: 6,
   ROLE: 7,
   FAULT: 8,
   CLIENT: 9,
-  TICK: 10,
 } as const

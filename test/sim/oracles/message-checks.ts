@@ -1,0 +1,134 @@
+import { compareBallots, formatBallot } from '../../../src/paxos/ballot.ts'
+import type { Message, MessageKind } from '../../../src/paxos/messages.ts'
+import type { BrokerId } from '../../../src/types/ids.ts'
+import type { Judge } from '../../support/simulation/judge.ts'
+import type { ProtocolOracle } from './protocol-oracle.ts'
+
+/** What only a store may say that remembers all it said before. */
+const VOTES: ReadonlySet<MessageKind> = new Set<MessageKind>([
+  'preVote',
+  'preVoteGranted',
+  'prepare',
+  'promise',
+  'acceptSync',
+  'accept',
+  'accepted',
+  'nack',
+  'readAck',
+])
+
+interface Sender {
+  readonly broker: BrokerId
+  readonly protocol: ProtocolOracle
+  /** The sender's unapplied slots that are damaged on disk. */
+  readonly damaged: ReadonlySet<number> | undefined
+  readonly judge: Judge
+}
+
+/**
+ * A message leaves its broker. Table of docs/protocol.md#messages: what it promises is on disk, what it calls chosen is chosen,
+ * and one ballot says one value a slot (I2).
+ */
+export function checkMessage(sender: Sender, message: Message): void {
+  const { broker, protocol, judge } = sender
+  if ('commit' in message) {
+    judge.demand(
+      message.commit <= protocol.chosenThrough,
+      'commit',
+      () => `broker ${broker} tells ${message.commit}, chosen is ${protocol.chosenThrough}`,
+    )
+  }
+  if (message.kind === 'syncChunk') {
+    for (const entry of message.entries)
+      judge.demand(
+        protocol.isChosen(entry),
+        'chosen',
+        () => `broker ${broker} serves slot ${entry.slot}, not chosen`,
+      )
+  }
+  if (message.kind === 'syncReset') {
+    const { slot, chain } = message.checkpoint
+    const isChosen = protocol.chosen[slot - 1]?.entry.chain === chain
+    judge.demand(isChosen, 'chosen', () => `broker ${broker} serves a checkpoint at ${slot}, not chosen`)
+  }
+  if (message.kind === 'accept' || message.kind === 'acceptSync') {
+    judge.demand(
+      message.ballot.broker === broker,
+      'one-value-per-ballot',
+      () => `broker ${broker} proposes at another's ballot`,
+    )
+    for (const entry of message.entries) {
+      judge.demand(
+        protocol.isProposed(message.ballot, entry),
+        'one-value-per-ballot',
+        () => `broker ${broker} sends another value of its ballot at slot ${entry.slot}`,
+      )
+    }
+  }
+  mustVote(sender, message)
+  mustBeDurable(sender, message)
+  mustBeIntact(sender, message)
+  judge.demand(!VOTES.has(message.kind) || !protocol.isFenced(broker, configOf(message)), 'fenced', () => {
+    return `broker ${broker}, which has forgotten what it confirmed, sends ${message.kind}`
+  })
+}
+
+/** Nobody counts on, or is told to have, what the disk cannot give back and may have been the only one to hold. */
+function mustBeIntact({ broker, damaged: slots, judge }: Sender, message: Message): void {
+  if (slots === undefined || slots.size === 0) return
+  const isCounted =
+    (message.kind === 'promise' && !message.nonVoting) ||
+    (message.kind === 'accepted' && [...slots].some((slot) => slot <= message.lastSlot))
+  judge.demand(
+    !isCounted,
+    'durable',
+    () => `${message.kind} of broker ${broker} leaves, though slot ${[...slots].join(', ')} is damaged there`,
+  )
+}
+
+/** Only voters of a ballot's configuration ask for promises, promise or accept in it (docs/protocol.md#reconfiguration step 5). */
+function mustVote({ broker, protocol, judge }: Sender, message: Message): void {
+  const { kind } = message
+  if (kind !== 'prepare' && kind !== 'promise' && kind !== 'accepted' && kind !== 'acceptSync') return
+  const { config } = message.ballot
+  judge.demand(
+    protocol.isVoter(broker, config),
+    'configuration',
+    () => `broker ${broker} sends ${kind} in configuration ${config}, in which it does not vote`,
+  )
+}
+
+function mustBeDurable({ broker, protocol, judge }: Sender, message: Message): void {
+  const durable = protocol.durableOf(broker)
+  const promised =
+    message.kind === 'prepare' || message.kind === 'promise'
+      ? message.ballot
+      : message.kind === 'nack'
+        ? message.promised
+        : undefined
+  if (promised !== undefined) {
+    const isHeld = compareBallots(durable.promised, promised) >= 0
+    judge.demand(
+      isHeld,
+      'durable',
+      () => `${message.kind} of broker ${broker} leaves before ${formatBallot(promised)} is on disk`,
+    )
+  }
+  if (message.kind !== 'accepted') return
+  const order = compareBallots(durable.accepted, message.ballot)
+  // A learned entry that differs cuts the log without a higher ballot (I5c): then the writes in memory are as short.
+  const isCut = protocol.writtenOf(broker).lastSlot < message.lastSlot
+  const isHeld = order > 0 || (order === 0 && (durable.lastSlot >= message.lastSlot || isCut))
+  judge.demand(
+    isHeld,
+    'durable',
+    () => `accepted of broker ${broker} leaves before slot ${message.lastSlot} is on disk`,
+  )
+}
+
+/** The configuration in which a message says something. */
+function configOf(message: Message): number {
+  if ('ballot' in message) return message.ballot.config
+  if ('configNumber' in message) return message.configNumber
+  return message.kind === 'nack' ? message.promised.config : 0
+}
