@@ -12,6 +12,7 @@ const GATEWAY_BASE = [
 const GATEWAY_RECORDS = [...GATEWAY_BASE, 'gateway/server', 'gateway/records']
 const GATEWAY_SHARED = [...GATEWAY_RECORDS, 'gateway/follow', 'gateway/api']
 const GATEWAY_ENDPOINTS = ['gateway/produce', 'gateway/read', 'gateway/admin', 'gateway/ws']
+const HOST = [...BASE, 'observability', 'paxos', 'storage', 'partition/errors.ts']
 
 /**
  * What each part of `src` may import besides itself. Keys and values are folders or files below `src`.
@@ -33,6 +34,11 @@ export const LAYERS = {
   transport: [...BASE, ...PAXOS_TYPES, 'detector/heartbeat.ts'],
 
   partition: [...BASE, 'observability', 'paxos', 'detector', 'storage', 'transport'],
+  // These three serve every kind of group, so they know nothing about records.
+  'partition/replica': HOST,
+  'partition/hosting': [...HOST, 'detector', 'partition/replica'],
+  'partition/routing': [...HOST, 'transport', 'partition/hosting'],
+  'partition/records': [...HOST, 'partition/replica'],
   controller: [...BASE, 'observability', 'partition'],
 
   'gateway/ports.ts': BASE,

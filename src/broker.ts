@@ -1,5 +1,6 @@
 import { randomUUID } from 'node:crypto'
 import { uptime } from 'node:os'
+import { EventEmitter } from 'node:events'
 import { IncompatibleVersionError } from './types/feature-level.ts'
 import { httpUrl } from './types/http-url.ts'
 import type { BrokerId } from './types/ids.ts'
@@ -22,25 +23,23 @@ import { VERSION } from './version.ts'
 
 export { recoverUnsafely, type UnsafeRecovery } from './broker/recovery/unsafe-recovery.ts'
 
-/** A broker that serves. `done` resolves after `stop`, and rejects with the reason when the broker had to end itself. */
+/** `done` resolves after `stop`, and rejects if the broker stopped itself because of an error. */
 export interface RunningBroker {
   readonly id: BrokerId
   readonly publicUrl: string
   readonly publicPort: number
   readonly internalPort: number
-  /** Resolves once the broker belongs to a cluster and has told a controller where it is. */
+  /** Resolves once the broker has registered with the controller. */
   readonly ready: Promise<void>
   stop(): Promise<void>
   readonly done: Promise<void>
-  /** The cluster has removed this broker: it stops by itself, and is not to be started again on its folder. */
+  /** The cluster has removed this broker. It stops by itself, and must not be restarted with the same folder. */
   readonly isRemoved: boolean
 }
 
 /**
- * Builds a broker on this machine and starts it: the composition (`src/broker/composition.ts`) on LevelDB, HTTP and the
- * system's clock, with the gateway in front and metrics beside.
- * Resolves when it listens; `ready` follows when the cluster is formed. Rejects when it cannot start: a taken port, a damaged
- * or locked folder (one clear sentence each).
+ * Starts a broker on this machine: a `Composition` on LevelDB, HTTP and the system clock, with a gateway and metrics.
+ * Resolves when it listens. Rejects with one sentence if a port is in use, or the folder is damaged or locked.
  */
 export async function startBroker(config: BrokerConfig): Promise<RunningBroker> {
   const broker = await Broker.open(config)
@@ -54,9 +53,10 @@ export async function startBroker(config: BrokerConfig): Promise<RunningBroker> 
   return broker
 }
 
-/** What is there before the broker: its store tells it of failures. */
+/** These exist before the broker, because opening the store is asynchronous. */
 interface Parts {
   readonly store: LevelLogStore
+  readonly storeEvents: EventEmitter<{ failure: [unknown]; idle: []; damage: [DamageReport] }>
   readonly logger: Logger
   readonly metrics: Metrics
   readonly stages: Stages
@@ -79,7 +79,7 @@ class Broker implements RunningBroker {
   #markDone: (error?: unknown) => void = () => {}
 
   static async open(config: BrokerConfig): Promise<Broker> {
-    const opened: { broker?: Broker } = {}
+    const storeEvents: Parts['storeEvents'] = new EventEmitter()
     const logger = createLogger({ level: config.logLevel, facts: { broker: config.brokerId } })
     const metrics = createMetrics({ withProcess: true })
     const stages = countStages(metrics)
@@ -90,17 +90,16 @@ class Broker implements RunningBroker {
       canBeRebuilt: (clusterId) => findWorkingCluster({ ...foundingCalls(config), seeds, clusterId, warn }),
       warn,
       brokerId: config.brokerId,
-      onFailure: (error) => opened.broker?.fail(error),
-      onIdle: () => opened.broker?.writerIdle(),
+      onFailure: (error) => storeEvents.emit('failure', error),
+      onIdle: () => storeEvents.emit('idle'),
       onSync: ({ durationMs }) => stages.journal(durationMs),
       onWarning: warn,
-      onDamaged: (report) => opened.broker?.damaged(report),
+      onDamaged: (report) => storeEvents.emit('damage', report),
     })
-    opened.broker = new Broker(config, { store, logger, metrics, stages })
-    return opened.broker
+    return new Broker(config, { store, storeEvents, logger, metrics, stages })
   }
 
-  constructor(config: BrokerConfig, { store, logger, metrics, stages }: Parts) {
+  constructor(config: BrokerConfig, { store, storeEvents, logger, metrics, stages }: Parts) {
     this.id = config.brokerId
     this.#config = config
     this.#logger = logger
@@ -137,7 +136,10 @@ class Broker implements RunningBroker {
         this.#markDone(error)
       },
     })
-    const { engine, disk } = this.#composition
+    const { engine, disk, damage } = this.#composition
+    storeEvents.on('failure', (error) => this.#composition.fail(error))
+    storeEvents.on('idle', () => this.#composition.writerIdle())
+    storeEvents.on('damage', (report) => damage.met(report))
     this.#gateway = this.#buildGateway()
     describeMetrics(this.#metrics, { engine, transport, disk })
   }
@@ -154,28 +156,16 @@ class Broker implements RunningBroker {
     return this.#config.publicUrl ?? httpUrl({ host: this.#config.public.host, port: this.publicPort })
   }
 
-  /** Opens both listeners, so that a taken port is told before anything else happens. */
+  /** Opens both listeners first, so that a port conflict fails the start at once. */
   async listen(): Promise<void> {
     await this.#composition.listen()
     const { port } = await this.#gateway.listen(this.#config.public)
     this.#publicPort = port
   }
 
-  /** Goes on in the background: becomes part of the cluster, opens its groups, and tells the cluster where it is. */
+  /** Joins the cluster in the background. */
   join(): void {
-    this.#join().catch((error: unknown) => this.fail(error))
-  }
-
-  writerIdle(): void {
-    this.#composition.writerIdle()
-  }
-
-  damaged(report: DamageReport): void {
-    this.#composition.damage.met(report)
-  }
-
-  fail(error: unknown): void {
-    this.#composition.fail(error)
+    this.#join().catch((error: unknown) => this.#composition.fail(error))
   }
 
   stop(): Promise<void> {
@@ -184,7 +174,7 @@ class Broker implements RunningBroker {
   }
 
   async #stop(): Promise<void> {
-    this.#logger.info({}, 'The broker stops.')
+    this.#logger.info({}, 'The broker is shutting down.')
     await this.#composition.leave()
     await this.#gateway.close({ drainMs: 1_000 })
     await this.#composition.stop()

@@ -23,27 +23,24 @@ import { DuplicateIdDetector } from './monitors/duplicate-id-detector.ts'
 import { buildWatches, type Watches } from './monitors/watches.ts'
 
 export interface CompositionOptions extends Environment {
-  /** How founding brokers talk before there is a cluster. */
+  /** The requests with which seeds bootstrap a cluster. */
   readonly founding: Pick<MembershipOptions, 'askHello' | 'tellFormation'>
-  /** Where clients reach this broker; asked when it tells the cluster. */
+  /** Where clients reach this broker. It is known only once the gateway listens. */
   readonly publicUrl: () => string
-  /** The cluster removed this broker: its process is to stop, and not to start again. */
+  /** The cluster removed this broker. Its process must stop and not restart. */
   readonly onRemoved: () => void
-  /** Called once, with the reason: the broker does and acknowledges nothing any more, and its process has to end. */
+  /** Called at most once. The broker no longer acknowledges anything, and its process must exit. */
   readonly onFatal: (error: unknown) => void
 }
 
-/** Who still asks this broker hears who leads now, before it is gone; groups that nobody could take over are elected for. */
+/** A leaving broker keeps responding for this long, so that callers learn the new leaders from it. */
 const DRAIN_MS = 100
-/** How long a message typed by hand waits for the core's answer. */
+/** How long a Paxos message that was sent as JSON waits for the replica's reply. */
 const TYPED_WAIT_MS = 1_000
 
 /**
- * A whole broker but for its public listener: every part that decides anything, in touch with the others. What it needs of
- * the machine comes in as ports, so that the same composition runs on LevelDB, HTTP and real time in a process
- * (`src/broker.ts`), and on disks, a network and clocks that a simulator rules. What clients ask goes through `ports`.
- *
- * In order: `listen`, `join`, and at the end `leave` (or `fail` instead), then `stop`.
+ * The life cycle of a broker without its gateway: `listen`, `join`, then `leave` or `fail`, then `stop`. The same code
+ * runs in a real process (src/broker.ts) and in the simulator; only the `Environment` differs.
  */
 export class Composition {
   readonly engine: Engine
@@ -52,8 +49,7 @@ export class Composition {
   readonly disk: DiskWatch
   readonly damage: DamageWatch
   readonly #watches: Watches
-  readonly #twin = new DuplicateIdDetector()
-  /** What the gateway needs; it answers that the broker is starting until it belongs to a cluster. */
+  readonly #duplicateId = new DuplicateIdDetector()
   readonly ports: Ports
   readonly #options: CompositionOptions
   #control: ControlPlane | undefined
@@ -95,7 +91,7 @@ export class Composition {
     })
   }
 
-  /** What exists once the broker belongs to a cluster. */
+  /** Undefined until the broker belongs to a cluster. */
   get control(): ControlPlane | undefined {
     return this.#control
   }
@@ -113,15 +109,12 @@ export class Composition {
     await this.engine.transport.start(this.#handlers())
   }
 
-  /**
-   * Reads the store, becomes part of the cluster, opens the groups and tells the cluster where this broker is. Resolves when
-   * it is ready, or was stopped before. Rejects with what must end it.
-   */
+  /** Recovers the store, joins the cluster, starts the replicas and registers. A rejection is fatal. */
   async join(): Promise<void> {
     try {
       await this.#join()
     } catch (error) {
-      // A store that is damaged as a whole is not used again: the next start goes on with an empty one, and without a vote.
+      // The next start sets a fenced store aside, and rebuilds the data from the peers.
       const hasPeers = this.membership.seedAddresses.size > 0
       if (error instanceof DamagedStoreError && hasPeers)
         await this.engine.voteEligibility.fence(error.message)
@@ -167,13 +160,11 @@ export class Composition {
   }
 
   #registrationOf(control: ControlPlane): Registration {
-    const { publicUrl, logger, clock } = this.#options
-    const internal = ownAddress(this.#options.config, this.engine.transport.port)
+    const { publicUrl, config, transport } = this.#options
+    const internal = ownAddress(config, transport.port)
     this.#registration = new Registration({
+      ...this.engine,
       control,
-      voteEligibility: this.engine.voteEligibility,
-      clock,
-      logger,
       addresses: () => ({ publicUrl: publicUrl(), internal }),
       onRemoved: () => this.#removedBefore(),
       isStopped: () => this.#isStopped,
@@ -187,7 +178,7 @@ export class Composition {
     this.engine.loop.writerIdle()
   }
 
-  /** Something that must never be ignored: nothing is acknowledged from here on. */
+  /** Stops the broker after an error that makes it unsafe to acknowledge anything. */
   fail(error: unknown): void {
     if (this.#isStopped) return
     this.halt()
@@ -195,7 +186,7 @@ export class Composition {
     this.#options.onFatal(error)
   }
 
-  /** Takes no more turns and says nothing more, to nobody. */
+  /** Stops all background work at once, without notifying the peers. */
   halt(): void {
     this.#isStopped = true
     this.engine.loop.stop()
@@ -205,7 +196,7 @@ export class Composition {
     for (const watch of Object.values(this.#watches)) watch.stop()
   }
 
-  /** Hands every leadership over and goes on answering until all of them have others. New work is taken no more then. */
+  /** Transfers all leaderships, and keeps serving requests until the new leaders are in place. */
   async leave(): Promise<void> {
     const { heartbeats, registry } = this.engine
     if (this.#control !== undefined && !this.#isStopped) {
@@ -219,29 +210,25 @@ export class Composition {
     for (const watch of Object.values(this.#watches)) watch.stop()
   }
 
-  /** Answers all who still wait, and closes the store. After `leave`, when no client asks any more. */
+  /** Rejects all pending calls and closes the store. Call it after the gateway has closed. */
   async stop(): Promise<void> {
     const { transport, voteEligibility } = this.engine
     this.halt()
-    this.#control?.stop(new SynodError('draining', 'The broker stops.', { retryAfterMs: 500 }))
+    this.#control?.stop(new SynodError('draining', 'The broker is shutting down.', { retryAfterMs: 500 }))
     await transport.stop()
     await this.hosting.settled()
     await voteEligibility.stop()
     await this.#options.store.close()
   }
 
-  /**
-   * Who is started by mistake under the id of another broker would wait until that one is restarted, and take its votes. One that
-   * is part of the cluster goes on: then it is the other one that has to end.
-   */
+  /** Another process uses this broker id. Exit if not joined yet, instead of waiting to take over its votes. */
   #refusedAsDuplicate(detail: string): void {
-    if (this.#isReady || !this.#twin.refused(this.#options.clock.nowMs())) return
-    const hint =
-      'Stop that process if it is not wanted; else give this broker an id and a data folder of its own.'
+    if (this.#isReady || !this.#duplicateId.refused(this.#options.clock.nowMs())) return
+    const hint = 'Stop that process, or give this broker an id and a data folder of its own.'
     this.fail(new SynodError('invalid-config', detail, { hint }))
   }
 
-  /** The cluster removed this broker while it was down: it hears of that now, and is as one that runs when it is removed. */
+  /** The cluster removed this broker while it was down. */
   #removedBefore(): void {
     this.#isRemoved = true
     this.#options.onRemoved()
@@ -260,7 +247,7 @@ export class Composition {
   }
 
   #whyNotReady(): string | undefined {
-    if (this.#isStopped || this.#isDraining) return 'The broker stops.'
+    if (this.#isStopped || this.#isDraining) return 'The broker is shutting down.'
     const reason = this.engine.voteEligibility.reason ?? this.#watches.seeds.conflict
     if (reason !== undefined) return reason
     if (this.#isReady) return undefined

@@ -19,23 +19,23 @@ interface ControlPlaneOptions {
   readonly engine: Engine
   readonly hosting: Hosting
   readonly watches: Watches
-  /** The cluster removed this broker: it is to stop. */
+  /** The cluster removed this broker, which must now stop. */
   onRemoved(): void
   readonly addresses: PeerAddresses
 }
 
-/** How long a broker that was removed hears of the cluster: it has to learn of it. */
+/** A removed broker still receives the metadata for this long, so that it learns of its removal. */
 const LEAVING_MS = 30_000
 
-/** What a broker has once it belongs to a cluster: its replica of the metadata, the controller's work, and the services. */
+/** Runs this broker's replica of the metadata, and keeps the broker's partitions and peers in line with it. */
 export class ControlPlane {
   readonly group: MetadataGroup
   readonly services: Services
   readonly #options: ControlPlaneOptions
   readonly #duties: ReturnType<typeof controllerDuties>
-  /** Brokers that were removed while this process ran: who comes back under such an id is let in. */
+  /** Brokers that were removed while this process ran. They may rejoin with a new store. */
   readonly #formerPeers = new Map<BrokerId, PeerAddress>()
-  /** Those among them that have to hear of their removal yet. */
+  /** Removed brokers that may not know it yet. */
   readonly #leaving = new Set<BrokerId>()
 
   constructor(stored: StoredGroup, options: ControlPlaneOptions) {
@@ -61,12 +61,12 @@ export class ControlPlane {
     return this.#options.engine.self.broker
   }
 
-  /** Whom this broker hears; undefined before it has listened. */
+  /** The failure detector's view. Undefined until it has one. */
   get links(): LinkView | undefined {
     return this.#options.engine.heartbeats.view
   }
 
-  /** Opens this broker's replicas, and begins to take part. */
+  /** Starts this broker's replicas and the controller's background work. */
   open(): void {
     const { engine, hosting } = this.#options
     engine.registry.addReplica(this.group.replica)
@@ -79,7 +79,9 @@ export class ControlPlane {
     for (const duty of this.#duties) duty.start()
   }
 
-  /** Tells the cluster where this broker is reached. Errors: 'no-leader', 'no-quorum' until there is a controller. */
+  /**
+   * Records this broker's addresses in the metadata. Errors: 'no-leader' or 'no-quorum' until there is a controller.
+   */
   async register(
     addresses: { readonly publicUrl: string; readonly internal: PeerAddress },
     { isUnheard = false } = {},
@@ -99,7 +101,7 @@ export class ControlPlane {
     await this.services.directory.register(info, isUnheard)
   }
 
-  /** Asks for the votes of the registered store. Errors: as `register`. */
+  /** Asks the controller to replace this broker's registered store with the current one. Errors: as `register`. */
   async replaceStore(): Promise<void> {
     const { broker, store } = this.#options.engine.self
     await this.services.directory.replaceStore(broker, store)
@@ -111,7 +113,6 @@ export class ControlPlane {
     this.group.stop(error)
   }
 
-  /** What a command of the controller means for this broker. */
   #carryOut(event: MetadataEvent): void {
     const { hosting } = this.#options
     switch (event.kind) {
@@ -135,12 +136,11 @@ export class ControlPlane {
     }
   }
 
-  /** This broker may have been removed itself: then it has no place here any more. */
   #removed(broker: Member): void {
     const { engine, onRemoved } = this.#options
     const { self } = engine
     if (broker.id === self.broker) {
-      // Another store that waits for the votes of the one that was removed registers as a new broker.
+      // If only an earlier store of this broker was removed, the current one registers as a new broker.
       if (broker.store === self.store) onRemoved()
       return
     }
@@ -167,8 +167,8 @@ export class ControlPlane {
   }
 
   /**
-   * Every broker has the metadata: who does not vote on it learns it, a new one before it is known, and one that was removed until
-   * it stops, for it has to hear of that. Told again at each change of the leader: who votes no more has to be named anew.
+   * Every broker that does not vote on the metadata learns it, including unregistered and leaving brokers. This runs
+   * again at each leader change, because a reconfiguration may have turned a voter into a learner.
    */
   #setLearners(): void {
     const { self } = this.#options.engine

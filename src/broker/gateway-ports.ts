@@ -7,8 +7,8 @@ import type { GroupState } from '../partition/routing/inspect.ts'
 import type { Services } from './services.ts'
 
 /**
- * The gateway's ports, filled by the broker's parts. The public listener is open from the beginning, so that a taken port is
- * told at once and probes are answered; until the services exist every call says that the broker is starting.
+ * Connects the gateway to the services. The gateway listens before they exist, so that it can respond to probes. Until
+ * then, each call reports that the broker is starting.
  */
 export function gatewayPorts(options: {
   readonly self: BrokerId
@@ -106,7 +106,7 @@ function describe(topic: Topic, states: readonly (GroupState | undefined)[]): re
   })
 }
 
-/** What a broker does that has no services yet. `clusterId`: '' before it is part of a cluster. */
+/** Completes the sentence 'The broker …' during startup. `clusterId` is empty until the broker has joined a cluster. */
 export function startupPhase(clusterId: string): string {
   return clusterId === '' ? 'is not part of a cluster yet' : 'still reads its data folder'
 }

@@ -8,7 +8,6 @@ import { ownAddress } from './membership/peer-addresses.ts'
 
 const HELLO_TIMEOUT_MS = 1_000
 
-/** The transport between brokers as a configuration wants it. */
 export function buildTransport(
   config: BrokerConfig,
   parts: { readonly bootId: string; readonly clusterId: () => string; readonly logger: Logger },
@@ -30,7 +29,7 @@ export function buildTransport(
   })
 }
 
-/** How founding brokers talk before there is a cluster. */
+/** The requests with which seeds bootstrap a cluster. */
 export function foundingCalls(config: BrokerConfig): Pick<MembershipOptions, 'askHello' | 'tellFormation'> {
   const options = { self: config.brokerId, secret: config.clusterSecret, timeoutMs: HELLO_TIMEOUT_MS }
   return {

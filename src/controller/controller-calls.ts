@@ -7,10 +7,10 @@ import type { MetadataGroup } from './metadata/metadata-group.ts'
 import type { ControllerAnswer, ControllerRequest } from './requests.ts'
 
 const CONTROLLER_TIMEOUT_MS = 6_000
-/** How long an answer waits for this broker to learn what the controller decided. */
+/** How long a reply waits for this broker to apply the controller's decision. */
 const LEARN_TIMEOUT_MS = 3_000
 
-/** Asks the controller, whichever broker that is. */
+/** Sends requests to the controller, and serves them while this broker is the controller. */
 export class ControllerCalls {
   readonly #group: MetadataGroup
   readonly #request: Call<ControllerRequest, ControllerAnswer>
@@ -35,14 +35,14 @@ export class ControllerCalls {
     })
   }
 
-  /** Asks for a change; resolves when this broker knows of it too, so that the next request here finds it. */
+  /** Resolves when this broker has applied the change too, so that its next request sees it. */
   async change(request: ControllerRequest): Promise<ControllerAnswer> {
     return this.#learned(await this.#ask(request))
   }
 
   /**
-   * The same from a broker that the cluster does not know yet, or no more: nobody sends it heartbeats, so each voter that it knows
-   * of is asked, whether it is alive or not. They pass it on: others may vote by now, and the controller may be one of those.
+   * Like `change`, for a broker that the cluster does not know. Such a broker gets no heartbeats, so it tries every
+   * voter that it knows, alive or not. The voter forwards the request, because the controller may be a newer broker.
    */
   async introduce(request: ControllerRequest): Promise<ControllerAnswer> {
     const { calls } = this.#router
@@ -57,26 +57,30 @@ export class ControllerCalls {
         reason = error
       }
     }
-    throw new SynodError('no-leader', 'No controller answers this broker yet.', { cause: reason })
+    throw new SynodError('no-leader', 'This broker cannot reach a controller yet.', { cause: reason })
   }
 
   async #learned(answer: ControllerAnswer): Promise<ControllerAnswer> {
     try {
       await this.#group.reached(answer.slot, LEARN_TIMEOUT_MS)
     } catch (error) {
-      // The cluster has decided it: whatever keeps this broker from knowing, it must not be told as undone.
-      throw new SynodError('outcome-unknown', 'The change is made, but this broker has not learned it yet.', {
-        hint: 'Look in a moment whether it is there, or ask another broker.',
-        retryAfterMs: 1_000,
-        cause: error,
-      })
+      // The command is committed, so this must never be reported as a failure.
+      throw new SynodError(
+        'outcome-unknown',
+        'The change is committed, but this broker has not applied it yet.',
+        {
+          hint: 'Check again in a moment, or ask another broker.',
+          retryAfterMs: 1_000,
+          cause: error,
+        },
+      )
     }
     return answer
   }
 
   /**
-   * Asks how far the controller is, and waits until this broker is as far. Those who come while a question is under way share
-   * the next one: an answer given before they asked could be too old for them.
+   * Waits until this broker has applied all that the controller had committed at the time of the call. Callers that
+   * arrive during a request share the next one, because the current reply could be too old for them.
    */
   catchUp(): Promise<void> {
     const asking = this.#asking
@@ -101,7 +105,7 @@ export class ControllerCalls {
   }
 }
 
-/** A delete that is sent again could delete a topic that was made anew in between. */
+/** A repeated delete could hit a new topic of the same name. */
 function effectOf({ kind }: ControllerRequest): CallEffect {
   if (kind === 'position') return 'read-only'
   return kind === 'deleteTopic' ? 'not-idempotent' : 'idempotent'

@@ -8,7 +8,7 @@ import type { Router } from '../partition/routing/router.ts'
 import type { LeadershipReport, NonPreferredLeader } from './placement/leader-moves.ts'
 import type { Metadata } from './metadata/metadata.ts'
 
-/** Strays in one report: the controller moves no more than ten a second in all. */
+/** Limits the size of a report. The controller moves at most ten leaders per second anyway. */
 const STRAYS_MAX = 20
 
 interface Parts {
@@ -61,7 +61,7 @@ export class Leaderships {
     }
   }
 
-  /** The preferred leader of a group that this broker leads, when that is another one that could lead now. */
+  /** The preferred leader, if that is another broker and it could take over now. */
   #waitingLeader(replica: AnyReplica): BrokerId | undefined {
     const { router, metadata, heartbeats, clock } = this.#parts
     const preferred = metadata.partition(replica.group)?.placement.replicas[0]

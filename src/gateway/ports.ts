@@ -7,8 +7,8 @@ import type { Log } from '../types/log.ts'
 export type * from '../types/log.ts'
 
 /**
- * All that the gateway needs of the broker. Nothing inner is imported: `broker.ts` hands in what fulfils these, tests hand
- * in fakes. Errors are SynodErrors. Each call works on any broker: who does not lead forwards.
+ * Everything that the gateway needs from the broker; tests pass fakes. Each call works at any broker, which forwards it
+ * to the leader if necessary. Errors are SynodErrors.
  */
 export interface Ports {
   readonly log: Log
@@ -25,17 +25,17 @@ export interface TopicSpec {
 
 export interface Topics {
   /**
-   * Asks the controller before it says undefined, so that a topic made a moment ago on another broker is found; linearizable:
-   * asks it in any case, so that one deleted a moment ago is not. Errors of asking: 'no-leader', 'no-quorum'.
+   * Asks the controller if the name is unknown here, so that it finds a topic that was just created. With
+   * `linearizable` it always asks, so that it also notices a deletion. Errors: 'no-leader', 'no-quorum'.
    */
   find(name: string, options?: { readonly linearizable: boolean }): Promise<Topic | undefined>
   /** In name order, names above `after` only. */
   list(query: { readonly prefix: string; readonly after: string; readonly limit: number }): readonly Topic[]
-  /** A near name that exists. */
+  /** An existing topic with a similar name. */
   suggest(name: string): string | undefined
   /** Errors: 'topic-config-differs' {differences}, 'not-enough-brokers', 'invalid-config'. */
   create(name: string, spec: TopicSpec): Promise<{ readonly topic: Topic; readonly created: boolean }>
-  /** `ifRevision`: only if nothing changed since ('etag-mismatch'). More partitions, never fewer. */
+  /** Partitions can only be added. Errors: 'etag-mismatch' if the topic has changed since `ifRevision`. */
   alter(
     name: string,
     change: { readonly config: Partial<TopicConfig>; readonly partitions: number | undefined },
@@ -43,20 +43,20 @@ export interface Topics {
   ): Promise<Topic>
   /** Error: 'topic-not-found'. */
   delete(name: string, ifRevision: number | undefined): Promise<void>
-  /** Each partition's live state, asked of its leader where another broker leads; unknown parts are undefined. */
+  /** The live state of each partition, from its leader. Unknown fields are undefined. */
   describe(topic: Topic): Promise<readonly PartitionState[]>
   /**
-   * Orders a partition's leader to hand over; resolves when that has begun. Errors: 'not-a-replica', 'not-enough-in-sync' when
-   * the broker cannot lead now, 'overloaded', 'no-leader', 'no-quorum'.
+   * Resolves when the transfer has begun. Errors: 'not-a-replica', 'not-enough-in-sync' if `to` cannot lead now,
+   * 'overloaded', 'no-leader', 'no-quorum'.
    */
   moveLeader(topic: Topic, partition: number, to: BrokerId): Promise<void>
   /**
-   * Shows no records below `beforeOffset` any more, rounded down to where a batch begins; resolves with the first offset that
-   * is shown. Errors: 'offset-out-of-range' {highWatermark}, 'no-leader', 'no-quorum', 'not-enough-in-sync', 'overloaded',
-   * 'draining', 'replica-damaged', 'outcome-unknown'.
+   * Removes the records below `beforeOffset`, rounded down to the start of a batch, and resolves with the new start of
+   * the log. Errors: 'offset-out-of-range' {highWatermark}, 'no-leader', 'no-quorum', 'not-enough-in-sync',
+   * 'overloaded', 'draining', 'replica-damaged', 'outcome-unknown'.
    */
   trim(topic: Topic, partition: number, beforeOffset: number): Promise<number>
-  /** How a partition decides, by its leader if reachable, else by this broker's own replica. */
+  /** The Paxos state at the leader, or at the local replica if the leader is unreachable. */
   paxos(topic: Topic, partition: number): Promise<PaxosState>
 }
 
@@ -70,7 +70,6 @@ export interface PartitionState {
   readonly sizeBytes: number | undefined
 }
 
-/** Slots are numbers, ballots strings. */
 export interface PaxosState {
   readonly answeredBy: BrokerId
   readonly ballot: string
@@ -81,7 +80,7 @@ export interface PaxosState {
   readonly acceptedSlot: number
   readonly chosen: number
   readonly highWatermark: number
-  /** Of the leader's view; only itself when a follower answers. */
+  /** A leader lists all replicas, a follower only itself. */
   readonly replicas: readonly ReplicaState[]
 }
 
@@ -97,13 +96,13 @@ export interface ReplicaState {
 export interface ClusterView {
   readonly broker: BrokerId
   readonly clusterId: string
-  /** Who leads the controller's group, as far as this broker knows. */
+  /** The controller, as far as this broker knows. */
   controller(): BrokerId | undefined
   featureLevel(): number | undefined
   brokers(): readonly BrokerState[]
-  /** The same after asking each of them what it leads. */
+  /** Like `brokers`, but asks each broker for its exact `leaderCount`. */
   describe(): Promise<readonly BrokerState[]>
-  /** Recovered, member of a cluster and in touch with a controller at least once. */
+  /** A broker is ready once it has recovered its store and registered with the controller. */
   health(): {
     readonly live: boolean
     readonly ready: boolean
@@ -117,21 +116,24 @@ export interface BrokerState extends Member {
   readonly state: 'alive' | 'draining' | 'dead' | 'fenced'
   /** Why it is fenced, in a sentence. */
   readonly reason?: string | undefined
-  /** Of `brokers`: as far as this broker has heard. */
+  /** From `brokers()`, this counts only the leaders that this broker knows of. */
   readonly leaderCount: number
   readonly replicaCount: number
-  /** Free bytes of the disk; only known of this broker. */
+  /** Known only for this broker. */
   readonly diskFreeBytes: number | undefined
   readonly disk?: 'ok' | 'full' | 'stalled' | undefined
-  /** Of its replica that is furthest behind, among those of partitions that this broker leads. */
+  /** The lag of that broker's slowest replica, among the partitions that this broker leads. */
   readonly lag?: { readonly slots: number; readonly ms: number } | undefined
 }
 
-/** Long changes. Each call resolves when the operation has begun; errors besides 'no-leader', 'no-quorum', 'outcome-unknown': */
+/**
+ * Long-running changes. Each call resolves when its operation has begun. Besides the listed errors, each can fail with
+ * 'no-leader', 'no-quorum' or 'outcome-unknown'.
+ */
 export interface OperationsPort {
   /** The newest first, as far as this broker knows; at most `limit`. */
   list(limit?: number): readonly Operation[]
-  /** Asks the controller before it says undefined. */
+  /** Asks the controller if the id is unknown here. */
   find(id: string): Promise<Operation | undefined>
   /** 'reassignment-in-progress', 'not-enough-brokers', 'invalid-config', 'topic-not-found'. */
   moveReplicas(topic: Topic, partition: number, target: readonly BrokerId[]): Promise<Operation>
@@ -139,7 +141,7 @@ export interface OperationsPort {
   drain(broker: BrokerId): Promise<Operation>
   /** The same, and 'invalid-parameter' for a broker that is alive and needs no force. */
   remove(broker: BrokerId, isForced: boolean): Promise<Operation>
-  /** Takes a drained broker back. 'not-found', 'reassignment-in-progress'. */
+  /** Returns a drained broker to service. 'not-found', 'reassignment-in-progress'. */
   activate(broker: BrokerId): Promise<void>
   /** 'not-found', 'operation-ended'. */
   cancel(id: string): Promise<Operation>

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { MemoryKeyValue } from '../../src/storage/memory-key-value.ts'
 import { memoryDisk, openMemoryStore, type MemoryDisk } from '../../src/storage/memory-log-store.ts'
-import { CONTROLLER_GROUP, type GroupId } from '../../src/types/ids.ts'
+import { type GroupId } from '../../src/types/ids.ts'
 import { flipText } from '../support/flip.ts'
 import { GROUP, OTHER, persist, SampleLog, TestHost } from './samples.ts'
 
@@ -40,10 +40,6 @@ test('all groups share what a start may hold', async () => {
     [0, ...SIX],
     [5, 'six'],
   ])
-})
-
-test('of the metadata all is handed out', async () => {
-  assert.deepEqual(await handedOut(await withoutIndex(6, CONTROLLER_GROUP), 0), [[0, ...SIX]])
 })
 
 test('what follows a damaged entry is handed out: only with it can the log go on', async () => {

@@ -15,9 +15,9 @@ type GroupClass<Group> = abstract new (...parameters: never[]) => Group
 export class Registry {
   readonly #replicas = new Map<GroupId, AnyReplica>()
   readonly #partitions = new Map<GroupId, HostedGroup>()
-  /** Who waits for a group to get a leader. */
+  /** Callers that wait for a group to get a leader. */
   readonly leaderChanges = new Waiters<GroupId>({ wakeMax: WATCHERS_MAX })
-  /** Of replicas that are gone: what was counted counts on. */
+  /** Repairs by replicas that were removed. They are kept so that the counter never falls. */
   #formerRepairedCount = 0
   #links: LinkView | undefined
   #storeStatus: StoreStatus | undefined
@@ -32,14 +32,14 @@ export class Registry {
     return count
   }
 
-  /** Entries that replicas here cannot read, as far as they know. */
+  /** Corrupt entries that were found and are not repaired yet. */
   get damagedCount(): number {
     let count = 0
     for (const replica of this.#replicas.values()) count += replica.paxos.damagedCount
     return count
   }
 
-  /** Entries that were damaged and are whole again, of all replicas that are or were here. */
+  /** Entries repaired since the broker started. */
   get repairedCount(): number {
     let count = this.#formerRepairedCount
     for (const replica of this.#replicas.values()) count += replica.repairedCount
@@ -100,7 +100,7 @@ export class Registry {
     return this.#partitions.values()
   }
 
-  /** All of them, the controller's among them. */
+  /** Includes the replica of the metadata. */
   replicas(): IterableIterator<AnyReplica> {
     return this.#replicas.values()
   }
@@ -109,12 +109,12 @@ export class Registry {
     return this.#replicas.get(group)
   }
 
-  /** Frames of groups that this broker does not hold are dropped (architecture, 'Group ids'). */
+  /** Drops messages for unknown groups: only the metadata creates replicas, and Paxos tolerates the loss. */
   receive(from: BrokerId, group: GroupId, message: Message): void {
     this.#replicas.get(group)?.receive(from, message)
   }
 
-  /** The detector's view changed. Only groups with a changed broker among their voters and learners hear of it. */
+  /** Passes a new view of the peers to the groups that have a replica on a changed broker. */
   linksChanged(links: LinkView, changed: ReadonlySet<BrokerId> | 'self'): void {
     this.#links = links
     for (const replica of this.#replicas.values()) {
@@ -123,13 +123,13 @@ export class Registry {
     }
   }
 
-  /** Who vouches for the own store, or that it has forgotten: it concerns every group. */
+  /** Notifies every replica, because the status of the store decides whether it may vote. */
   storeStatusChanged(storeStatus: StoreStatus): void {
     this.#storeStatus = storeStatus
     for (const replica of this.#replicas.values()) replica.onStoreStatus(storeStatus)
   }
 
-  /** All groups that this broker leads, the controller's among them. */
+  /** The groups that this broker leads, including the metadata. */
   led(): readonly AnyReplica[] {
     return [...this.#replicas.values()].filter((replica) => replica.isLeader)
   }

@@ -13,7 +13,7 @@ import type { QueuedBytes, Waiting } from './proposals.ts'
 import type { Snapshots } from './snapshots.ts'
 import type { StateMachine } from './state-machine.ts'
 
-/** What all replicas of one broker share. */
+/** The resources that all replicas of one broker share. */
 export interface ReplicaHost {
   readonly loop: Loop
   readonly store: LogStore
@@ -24,27 +24,27 @@ export interface ReplicaHost {
   readonly queued: QueuedBytes
   readonly stages: Pick<Stages, 'queue' | 'replication' | 'apply'>
   send(to: BrokerId, group: GroupId, message: Message): void
-  /** The detector's view as of now; undefined before its first one. */
+  /** The failure detector's current view. Undefined until it has one. */
   links(): LinkView | undefined
-  /** A replica stands here now; it is still in the middle of its step. */
+  /** A replica has applied an entry. It calls this in the middle of a step. */
   applied(position: AppliedPosition): void
-  /** A broken invariant or a damaged entry: the broker stops with this sentence. */
+  /** Stops the broker, for example after a broken invariant. */
   fatal(error: unknown): void
 }
 
-/** What a group's owner wants to hear. All calls are synchronous and come from the loop. */
+/** Hooks for the owner of a replica. The loop calls them synchronously. */
 export interface ReplicaListener<Result> {
-  /** What waits together, about to be proposed: the owner may make fewer values of it that answer for all. */
+  /** May merge queued proposals into fewer entries, just before they are proposed. */
   join?(waiting: readonly Waiting<Result>[]): readonly Waiting<Result>[]
   /** Before a proposal is appended: the last chance to write the leader's time into its body. */
   stamp?(body: Uint8Array): void
   applied(entry: Entry, result: Result): void
-  /** Everything that this turn applied has been told. */
+  /** Runs after the last `applied` of a turn. */
   turnEnded(): void
   roleChanged(role: Role, ballot: Ballot, leader: BrokerId | undefined): void
-  /** The machine went on from a checkpoint: what was told of entries below is of a log that is not held any more. */
+  /** The state machine was restored from a checkpoint, and the log before that is gone. */
   wasReset?(): void
-  /** When the owner wants a turn to end by itself, monotonic milliseconds; undefined: when something happens. */
+  /** When the owner needs its next `turnEnded` at the latest, in monotonic milliseconds. */
   dueMs?(): number | undefined
 }
 

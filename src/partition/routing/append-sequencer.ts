@@ -1,112 +1,111 @@
 import { Waiters } from '../../time/waiters.ts'
 import type { BrokerId, GroupId } from '../../types/ids.ts'
 
-/** An append that is on its way. */
-export interface Sending {
-  readonly line: Line
+/** One pending append. */
+interface Ticket {
+  readonly queue: Queue
   readonly number: number
-  /** With whom it is; with nobody while it waits to be sent, or sent again. */
-  at: Stay | undefined
-  /** When it was held up first by what another broker works on. */
+  /** Undefined while the append waits to be sent. */
+  reservation: Reservation | undefined
+  /** When it began to wait for earlier appends at another broker. */
   heldUpSinceMs: number | undefined
 }
 
-/** Appends of a group that a broker works on, all that went there without any going elsewhere in between. */
-interface Stay {
+/** Counts consecutive appends that are in flight to the same broker. */
+interface Reservation {
   readonly broker: BrokerId
   count: number
 }
 
-/** All appends of a group that are on their way. */
-interface Line {
+/** All pending appends of one group. */
+interface Queue {
   readonly group: GroupId
-  /** Those that wait to be sent, in the order in which they came. */
-  readonly waiting: Sending[]
-  /** Where the last one went. */
-  stay: Stay | undefined
+  /** Those that wait to be sent, oldest first. */
+  readonly waiting: Ticket[]
+  /** The reservation of the append that was sent last. */
+  reservation: Reservation | undefined
   count: number
   lastNumber: number
 }
 
-/** How long an append waits for those before it that another broker works on, all together: they may have been stored there. */
+/** How long an append waits for the former leader to reply to earlier appends. */
 const HOLD_UP_MS = 250
 
 /**
- * Keeps the order of appends that are sent without waiting for the answers to those before. While a leadership moves, the old
- * leader refuses what then goes to the next one, and nothing that came later may be there first. Thousands may be on their way
- * then: each is woken when its own turn comes.
+ * Keeps pipelined appends in order across a leader change. The old leader rejects some appends, and later ones must not reach
+ * the new leader before those are sent again. Thousands may be waiting, so only the next one is woken.
  */
 export class AppendSequencer {
-  /** Who waits for its turn is woken when it may have come. */
-  readonly turns = new Waiters<Sending>()
-  readonly #lines = new Map<GroupId, Line>()
+  /** Wakes an append when it may be able to go. */
+  readonly turns = new Waiters<Ticket>()
+  readonly #queues = new Map<GroupId, Queue>()
   readonly #isReachable: (broker: BrokerId) => boolean
 
   constructor(isReachable: (broker: BrokerId) => boolean) {
     this.#isReachable = isReachable
   }
 
-  enter(group: GroupId): Sending {
-    let line = this.#lines.get(group)
-    if (line === undefined) {
-      line = { group, waiting: [], stay: undefined, count: 0, lastNumber: 0 }
-      this.#lines.set(group, line)
+  enter(group: GroupId): Ticket {
+    let queue = this.#queues.get(group)
+    if (queue === undefined) {
+      queue = { group, waiting: [], reservation: undefined, count: 0, lastNumber: 0 }
+      this.#queues.set(group, queue)
     }
-    line.count++
-    const sending: Sending = {
-      line,
-      number: ++line.lastNumber,
-      at: undefined,
+    queue.count++
+    const ticket: Ticket = {
+      queue,
+      number: ++queue.lastNumber,
+      reservation: undefined,
       heldUpSinceMs: undefined,
     }
-    line.waiting.push(sending)
-    return sending
+    queue.waiting.push(ticket)
+    return ticket
   }
 
-  /** Whether none of those before it waits to be sent. */
-  isNext(sending: Sending): boolean {
-    return sending.line.waiting[0] === sending
+  /** Whether no earlier append waits to be sent. */
+  isNext(ticket: Ticket): boolean {
+    return ticket.queue.waiting[0] === ticket
   }
 
-  /** Whether the next one may go to this broker now; then it counts as sent. */
-  mayGo(sending: Sending, to: BrokerId, nowMs: number): boolean {
-    const { line } = sending
-    if (line.stay?.broker !== to) {
-      if (line.stay !== undefined && this.#holdsUp(line.stay, sending, nowMs)) return false
-      line.stay = { broker: to, count: 0 }
+  /** Whether the next append may go to this broker now. If so, it counts as sent. */
+  mayGo(ticket: Ticket, to: BrokerId, nowMs: number): boolean {
+    const { queue } = ticket
+    if (queue.reservation?.broker !== to) {
+      if (queue.reservation !== undefined && this.#holdsUp(queue.reservation, ticket, nowMs)) return false
+      queue.reservation = { broker: to, count: 0 }
     }
-    line.stay.count++
-    sending.at = line.stay
-    line.waiting.shift()
-    this.#wakeNext(line)
+    queue.reservation.count++
+    ticket.reservation = queue.reservation
+    queue.waiting.shift()
+    this.#wakeNext(queue)
     return true
   }
 
-  /** It was not taken, and is to be sent again. */
-  refused(sending: Sending): void {
-    const { waiting } = sending.line
-    if (sending.at !== undefined) sending.at.count--
-    sending.at = undefined
-    let place = waiting.length
-    while (place > 0 && waiting[place - 1]!.number > sending.number) place--
-    waiting.splice(place, 0, sending)
-    this.#wakeNext(sending.line)
+  /** The append was rejected, and returns to its position in the queue. */
+  refused(ticket: Ticket): void {
+    const { waiting } = ticket.queue
+    if (ticket.reservation !== undefined) ticket.reservation.count--
+    ticket.reservation = undefined
+    let index = waiting.length
+    while (index > 0 && waiting[index - 1]!.number > ticket.number) index--
+    waiting.splice(index, 0, ticket)
+    this.#wakeNext(ticket.queue)
   }
 
-  /** It was answered or given up. */
-  leave(sending: Sending): void {
-    const { line, at } = sending
-    if (at === undefined) line.waiting.splice(line.waiting.indexOf(sending), 1)
-    else at.count--
-    if (--line.count === 0) this.#lines.delete(line.group)
-    this.#wakeNext(line)
+  /** The append has succeeded or finally failed. */
+  leave(ticket: Ticket): void {
+    const { queue, reservation } = ticket
+    if (reservation === undefined) queue.waiting.splice(queue.waiting.indexOf(ticket), 1)
+    else reservation.count--
+    if (--queue.count === 0) this.#queues.delete(queue.group)
+    this.#wakeNext(queue)
   }
 
-  #wakeNext({ waiting }: Line): void {
+  #wakeNext({ waiting }: Queue): void {
     if (waiting[0] !== undefined) this.turns.wake(waiting[0])
   }
 
-  #holdsUp({ broker, count }: Stay, next: Sending, nowMs: number): boolean {
+  #holdsUp({ broker, count }: Reservation, next: Ticket, nowMs: number): boolean {
     if (count === 0 || !this.#isReachable(broker)) return false
     next.heldUpSinceMs ??= nowMs
     return nowMs - next.heldUpSinceMs < HOLD_UP_MS

@@ -11,16 +11,16 @@ import type { Registry } from '../hosting/registry.ts'
 import { json, type Call } from './call.ts'
 import type { RoutedGroup, Router } from './router.ts'
 
-/** A partition's live state, as its leader (or, failing that, this broker's own replica) tells it. */
+/** The live state of a group at one replica. */
 export interface GroupState {
   readonly answeredBy: BrokerId
   readonly ballot: string
-  /** Number of the configuration in force here, and who votes in it. */
+  /** The number of the configuration that is in force at this replica. */
   readonly configuration: number
   readonly voters: readonly Replica[]
-  /** It leads, elected in that configuration: whoever votes in it no more is not needed any more. */
+  /** This replica was elected leader in that configuration, so the former voters are no longer needed. */
   readonly isElected: boolean
-  /** Undefined when who answers misses it: without a majority a replica goes on following a leader that is dead. */
+  /** Undefined if the leader is suspected. Without a majority, a replica keeps following a dead leader. */
   readonly leader: BrokerId | undefined
   readonly role: Role
   readonly promised: string
@@ -34,10 +34,10 @@ export interface GroupState {
 }
 
 const STATE_TIMEOUT_MS = 1_000
-/** Groups asked of one broker in one request. */
+/** The maximum number of groups in one request. */
 const GROUPS_MAX = 1_000
 
-/** Looks into partitions for people: who leads, who is in sync, how far everybody is. Never used for safety. */
+/** Reports the leader of a group and the progress of its replicas. */
 export class Inspector {
   readonly #self: BrokerId
   readonly #registry: Registry
@@ -66,7 +66,7 @@ export class Inspector {
     })
   }
 
-  /** This broker's own view of a group, undefined when it holds no replica of it. */
+  /** The state of the local replica, if there is one. */
   here(group: GroupId): GroupState | undefined {
     const replica = this.#registry.replica(group)
     if (replica === undefined) return undefined
@@ -98,13 +98,13 @@ export class Inspector {
   }
 
   /**
-   * One state a partition of the topic, in order; each asked of the broker that leads it, one request a broker. Who was asked
-   * and does not lead may name the leader, which is then asked; only once, for that may change all the time.
+   * The state of each partition, from its leader if possible. It follows a redirect only once, because leaders may keep
+   * changing.
    */
   async topic(topic: Topic): Promise<readonly (GroupState | undefined)[]> {
     const states: (GroupState | undefined)[] = topic.partitions.map((placement) => this.here(placement.group))
     await this.#askEach(topic, states, (placement) => this.#router.firstToAsk(placement))
-    // Whoever was believed to lead may hold no replica any more.
+    // The broker that was asked may no longer hold a replica.
     await this.#askEach(topic, states, (placement) =>
       states[placement.partition] === undefined ? this.#router.firstToAsk(placement) : undefined,
     )

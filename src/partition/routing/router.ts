@@ -1,3 +1,4 @@
+import { setMaxListeners } from 'node:events'
 import type { Clock } from '../../time/clock.ts'
 import type { BrokerId, GroupId } from '../../types/ids.ts'
 import { majority } from '../../types/majority.ts'
@@ -5,29 +6,27 @@ import { isTransient, SynodError, type ErrorCode } from '../../errors.ts'
 import { PeerLost, PeerUnreachable } from '../../transport/transport.ts'
 import type { CallTable } from './call-table.ts'
 import type { Call, CallEffect } from './call.ts'
-import { PeerAbortSignals } from './peer-abort-signals.ts'
 import type { Registry } from '../hosting/registry.ts'
 import { AppendSequencer } from './append-sequencer.ts'
 
-/** A group as a caller knows it: its id and who holds it, the preferred leader first. */
+/** A group and the brokers that hold it, the preferred leader first. */
 export interface RoutedGroup {
   readonly group: GroupId
   readonly replicas: readonly BrokerId[]
 }
 
-/** How long a call that was not yet appended waits for a leader (api.md). */
+/** How long a call waits for a leader to be elected. */
 const LEADER_WAIT_MS = 1_500
-/** Pause before the next broker is asked when nobody is known to lead. */
+/** The pause between two attempts. */
 const RETRY_MS = 50
-/** What the answer of a remote call may take longer than the call. */
+/** Added to the timeout of a remote call, for the way there and back. */
 const HOP_MS = 500
-/** Hints for groups that this broker holds no replica of. */
+/** The router remembers the leaders of at most this many groups that have no replica here. */
 const HINTS_MAX = 100_000
 
 /**
- * What the log itself decided, which tells of an earlier attempt as well. Whatever else a later one is refused with says nothing of it:
- * it was not taken, or refused by what is so now, and what was sent first may reach the log later, when it is so no more (broker seed
- * 4593), or was carried out and is the very reason for the refusal (broker seed 42102).
+ * The log itself decides these errors, so they also hold for an earlier attempt whose reply was lost. No other
+ * rejection does: the earlier attempt may still reach the log, or it may have succeeded and caused the rejection.
  */
 const DECIDED: ReadonlySet<ErrorCode> = new Set([
   'sequence-gap',
@@ -36,20 +35,20 @@ const DECIDED: ReadonlySet<ErrorCode> = new Set([
   'idempotency-key-reused',
 ])
 
-/** What the attempts so far came to. */
+/** The state of one call across its attempts. */
 interface Search {
   readonly tried: Set<BrokerId>
   /** When to stop looking for a leader; the time that a leader worked on the call does not count. */
   giveUpMs: number
-  /** An attempt was lost, and may have been carried out. */
+  /** Set if an attempt may have succeeded, but its reply was lost. */
   lost: Error | undefined
-  /** The last reason of a replica that leads and takes no calls for now. */
+  /** The last rejection by a leader that has too few replicas in sync. */
   refusal: SynodError | undefined
 }
 
 /**
- * Finds a group's leader and has a call carried out there: here if this broker leads, else by one hop. A call is sent again
- * only when it provably never entered the leader's log, or when repeating it is harmless.
+ * Runs calls at the leader of a group, which is this broker or one hop away. It retries a call only if the call
+ * certainly never entered the log, or if repeating it is harmless.
  */
 export class Router {
   readonly calls: CallTable
@@ -58,7 +57,8 @@ export class Router {
   readonly #clock: Clock
   readonly #isAlive: (broker: BrokerId) => boolean
   readonly #hints = new Map<GroupId, BrokerId>()
-  readonly #abortSignals = new PeerAbortSignals()
+  /** One per peer, aborted when the peer is suspected: a network partition does not close TCP connections. */
+  readonly #aborts = new Map<BrokerId, AbortController>()
   readonly #order = new AppendSequencer((broker) => this.#reaches(broker))
 
   constructor(options: {
@@ -75,21 +75,35 @@ export class Router {
   }
 
   /**
-   * The detector's view changed: what was asked of a broker that it misses is asked of its successor, if that is harmless.
-   * What is not waits for its answer to the end: a pause may be all it was.
+   * Aborts repeatable calls to brokers that are now suspected, so that they are retried at the next leader. Other calls
+   * keep waiting for their reply, because the broker may only be paused.
    */
   linksChanged(): void {
-    this.#abortSignals.cut(this.#isAlive)
+    for (const [broker, abort] of this.#aborts) {
+      if (this.#isAlive(broker)) continue
+      this.#aborts.delete(broker)
+      abort.abort()
+    }
   }
 
-  /** Who leads, as far as this broker knows. A hint, never used for safety. */
+  #abortSignal(broker: BrokerId): AbortSignal {
+    let abort = this.#aborts.get(broker)
+    if (abort === undefined) {
+      this.#aborts.set(broker, (abort = new AbortController()))
+      // Each pending call listens to it, and the transport limits their number.
+      setMaxListeners(0, abort.signal)
+    }
+    return abort.signal
+  }
+
+  /** The leader as far as this broker knows. It is only a hint, and safety never depends on it. */
   leaderOf(group: GroupId): BrokerId | undefined {
     const replica = this.#registry.replica(group)
     if (replica?.paxos.isVoter === true) return replica.paxos.leader
-    return replica?.paxos.leader ?? this.#heard(group)
+    return replica?.paxos.leader ?? this.#hinted(group)
   }
 
-  /** Whether a leader is known here that this broker does not miss. */
+  /** Whether this broker knows a leader and does not suspect it. */
   reachesLeader(group: GroupId): boolean {
     const leader = this.leaderOf(group)
     return leader !== undefined && this.#reaches(leader)
@@ -99,28 +113,24 @@ export class Router {
     return broker === this.#self || this.#isAlive(broker)
   }
 
-  /** Who does not vote does not lead, though others may still say so whom it led before its replica moved away. */
-  #heard(group: GroupId): BrokerId | undefined {
+  /** Ignores hints that name this broker: it is not a voter, so it cannot lead. */
+  #hinted(group: GroupId): BrokerId | undefined {
     const leader = this.#hints.get(group)
     return leader === this.#self ? undefined : leader
   }
 
-  /**
-   * Who can tell most of a group now: the leader, if one is known here that is not missed; else some replica that is not, unless
-   * this broker votes in the group and would hear of a leader itself.
-   */
+  /** The broker that a call would try first. Undefined if the call would wait for an election. */
   firstToAsk(routed: RoutedGroup): BrokerId | undefined {
     return this.#target(routed, new Set())
   }
 
-  /** Whom this broker heard to lead says that it does not. */
   forgetLeader(group: GroupId): void {
     this.#hints.delete(group)
   }
 
   /**
-   * Carries `call` out at the leader. `timeoutMs` bounds the call itself; the wait for a leader is bounded apart.
-   * Errors: 'no-leader', 'no-quorum', 'not-enough-in-sync' (certainly not done), 'outcome-unknown', and the call's own.
+   * `timeoutMs` limits the call itself, not the wait for a leader. `signal` only reaches a call that runs here.
+   * Errors: 'no-leader', 'no-quorum', 'not-enough-in-sync' (nothing was done), 'outcome-unknown', and the call's own.
    */
   async atLeader<Request, Reply>(
     routed: RoutedGroup,
@@ -149,7 +159,7 @@ export class Router {
             const reply = await this.calls.at(target, call, request, {
               group,
               timeoutMs: attemptMs + HOP_MS,
-              signal: effect === 'not-idempotent' ? undefined : this.#abortSignals.of(target),
+              signal: effect === 'not-idempotent' ? undefined : this.#abortSignal(target),
             })
             this.#hint(group, target)
             return reply
@@ -160,7 +170,7 @@ export class Router {
           }
         }
         const leftMs = Math.min(search.giveUpMs, endMs) - this.#clock.nowMs()
-        if (leftMs <= 0) throw this.#givenUp(routed, search)
+        if (leftMs <= 0) throw this.#finalError(routed, search)
         const waitMs = isNext ? Math.min(leftMs, RETRY_MS) : leftMs
         if (ticket !== undefined && (isHeldUp || !isNext))
           await this.#order.turns.next(ticket, waitMs, this.#clock)
@@ -173,10 +183,10 @@ export class Router {
 
   #target(routed: RoutedGroup, tried: Set<BrokerId>): BrokerId | undefined {
     const leader = this.leaderOf(routed.group)
-    // Nothing is sent to a leader that the detector misses: what it would answer could not be known for seconds.
+    // A call to a suspected leader would leave its outcome unknown for seconds.
     if (leader !== undefined && this.#reaches(leader)) return leader
     if (this.#registry.replica(routed.group)?.paxos.isVoter === true) return undefined
-    // This broker holds no replica that would hear of a leader: ask those who do, one after the other.
+    // Without a voter here, this broker would not notice an election, so it asks the replicas in turn.
     const next = routed.replicas.find((broker) => !tried.has(broker) && this.#isAlive(broker))
     if (next === undefined) tried.clear()
     else tried.add(next)
@@ -186,7 +196,7 @@ export class Router {
   #throwUnlessRetryable(error: unknown, routed: RoutedGroup, effect: CallEffect, search: Search): void {
     if (isUnknown(error)) {
       this.#hints.delete(routed.group)
-      if (effect === 'not-idempotent') throw mayBeDone(error)
+      if (effect === 'not-idempotent') throw outcomeUnknown(error)
       if (effect === 'idempotent') search.lost = error
     } else if (error instanceof PeerUnreachable) {
       this.#hints.delete(routed.group)
@@ -197,7 +207,7 @@ export class Router {
       else if (error.code !== 'not-enough-in-sync') this.#hints.delete(routed.group)
     } else {
       const isDecided = error instanceof SynodError && DECIDED.has(error.code)
-      throw search.lost === undefined || isDecided ? error : mayBeDone(search.lost)
+      throw search.lost === undefined || isDecided ? error : outcomeUnknown(search.lost)
     }
   }
 
@@ -206,8 +216,8 @@ export class Router {
     this.#hints.set(group, leader)
   }
 
-  #givenUp(routed: RoutedGroup, search: Search): SynodError {
-    if (search.lost !== undefined) return mayBeDone(search.lost)
+  #finalError(routed: RoutedGroup, search: Search): SynodError {
+    if (search.lost !== undefined) return outcomeUnknown(search.lost)
     if (search.refusal !== undefined) return search.refusal
     const alive = routed.replicas.filter((broker) => this.#reaches(broker)).length
     const needed = majority(routed.replicas.length)
@@ -228,18 +238,18 @@ export class Router {
   }
 }
 
-/** The call may have been carried out, or may still be. */
+/** The call may have run, or may still run. */
 function isUnknown(error: unknown): error is Error {
   return error instanceof PeerLost || (error instanceof SynodError && error.code === 'outcome-unknown')
 }
 
-function mayBeDone(cause: Error): SynodError {
+function outcomeUnknown(cause: Error): SynodError {
   if (cause instanceof SynodError) return cause
   return new SynodError(
     'outcome-unknown',
-    'The leader was lost while it worked on the request; it may be done.',
+    'The connection to the leader was lost, so the request may or may not have succeeded.',
     {
-      hint: 'Send it again with the same Idempotency-Key: it is then done once.',
+      hint: 'Send it again with the same Idempotency-Key: it then takes effect only once.',
       cause,
     },
   )
