@@ -3,13 +3,15 @@ import { statfs } from 'node:fs/promises'
 const MEBIBYTE = 1024 * 1024
 
 /**
- * A disk counts as full before it is, because LevelDB loses acknowledged writes when it really is: below a share of it, which is
- * never less than what a small disk needs for its next merge of tables, and never more than any disk needs.
+ * LevelDB loses acknowledged writes on a full disk, so the disk counts as full once less than this share is free. The
+ * lower bound leaves a small disk room for its next compaction. The upper bound avoids waste on a large disk.
  */
 const FULL_SHARE = 1 / 20
 const FULL_BYTES_MIN = 512 * MEBIBYTE
 const FULL_BYTES_MAX = 10 * 1024 * MEBIBYTE
-/** A full disk has room again with so much more: merges of tables take and give space all the time. */
+/**
+ * Hysteresis: a full disk needs this multiple of the threshold to recover, because compactions make free space vary.
+ */
 const ROOM_AGAIN = 1.2
 
 export function isFull(freeBytes: number, totalBytes: number, wasFull: boolean): boolean {
@@ -17,7 +19,7 @@ export function isFull(freeBytes: number, totalBytes: number, wasFull: boolean):
   return freeBytes < (wasFull ? bound * ROOM_AGAIN : bound)
 }
 
-/** Looks at the disk that holds the folder, each time that it is called. */
+/** Returns a function that measures the free space on the folder's disk. */
 export function spaceOf(
   folder: string,
 ): () => Promise<{ readonly freeBytes: number; readonly full: boolean }> {

@@ -1,7 +1,7 @@
 import { mkdir, open, readFile, stat } from 'node:fs/promises'
 import { DataFolderError } from './storage-errors.ts'
 
-/** Makes names in the folder durable: files created, renamed or removed. */
+/** Makes the creation, renaming and removal of files in the folder durable. */
 export async function syncFolder(path: string): Promise<void> {
   const folder = await open(path, 'r')
   try {
@@ -11,13 +11,13 @@ export async function syncFolder(path: string): Promise<void> {
   }
 }
 
-/** Makes the folder unless it is there. Throws DataFolderError when something else is, or the disk takes none. */
+/** Creates the folder if it does not exist. Throws DataFolderError on failure. */
 export async function makeFolder(path: string): Promise<void> {
   try {
     await mkdir(path, { recursive: true })
   } catch (error) {
     const reason = error instanceof Error ? error.message : String(error)
-    throw new DataFolderError(`The data folder ${path} cannot be made (${reason}).`, { cause: error })
+    throw new DataFolderError(`The data folder ${path} cannot be created (${reason}).`, { cause: error })
   }
 }
 
@@ -31,7 +31,7 @@ export async function exists(path: string): Promise<boolean> {
   }
 }
 
-/** Undefined when there is no such file. Throws DataFolderError when there is one and the disk does not give it. */
+/** Returns undefined if the file does not exist. Throws DataFolderError if it exists but cannot be read. */
 export async function readText(path: string): Promise<string | undefined> {
   try {
     return await readFile(path, 'utf8')
@@ -45,7 +45,7 @@ export function isGone(error: unknown): boolean {
   return error instanceof Error && 'code' in error && error.code === 'ENOENT'
 }
 
-/** An error of the disk may pass: what it does not give now is neither gone nor damaged. */
+/** An I/O error may be transient, so an unreadable file counts as neither missing nor damaged. */
 export function unreadable(path: string, cause: unknown): DataFolderError {
   const reason = cause instanceof Error ? cause.message : String(cause)
   return new DataFolderError(

@@ -15,29 +15,29 @@ export interface AppliedFacts {
 
 const NOTHING_APPLIED: AppliedFacts = { slot: 0, nextOffset: 0, lastAppendedAtMs: 0, logBytes: 0 }
 
-/** What the store keeps in memory of a group: a few numbers and a state record that it shares with the core. */
+/** The store's in-memory state of one group. The state record is shared with the Paxos core. */
 export interface GroupLog {
   readonly group: GroupId
-  /** LSN of its first record. */
+  /** LSN of the group's first record. */
   readonly born: number
   lastLsn: number
-  /** Undefined only while a journal is replayed in part. */
+  /** Undefined only during journal replay. */
   state: StateRecord | undefined
   stateLsn: number
   stateRunFirst: number
   lastSlot: number
-  /** LSN of the last record that dropped entries above it: a read that was under way then may miss what it looked for. */
+  /** LSN of the last record that truncated the log. A read uses it to detect a concurrent truncation. */
   cutLsn: number
-  /** Chain value at `lastSlot`; undefined after a cut, until the index was asked. */
+  /** Chain value at `lastSlot`. Undefined after a truncation, when it must be read from the index. */
   chain: number | undefined
-  /** About: what truncations dropped is not subtracted. */
+  /** Approximate size of the entries. Truncations are not subtracted. */
   bytes: number
   applied: AppliedFacts
-  /** Where repairs wrote entries anew, by slot; undefined while there were none. */
+  /** Locations of repaired entries, by slot. Undefined until the first repair. */
   repaired: Map<number, Run> | undefined
   /**
-   * During a recovery: the index shows this group as of a later record than the one replayed, so `lastSlot` is not to be
-   * relied on, and every record has to cut.
+   * Recovery only: the index holds a newer state of this group than the record being replayed. `lastSlot` is then
+   * unreliable, so every record must truncate.
    */
   isAhead: boolean
 }
@@ -78,19 +78,19 @@ export function groupLogOf(group: GroupId, head: Head): GroupLog {
   }
 }
 
-/** A persist reduced to what the index keeps of it. */
+/** The parts of a persist that the index keeps. */
 export interface IndexedPersist {
   readonly lsn: number
   readonly isRepair: boolean
   readonly state: StateRecord | undefined
   readonly run: Run | undefined
-  /** A part of a checkpoint's rows; then there is nothing else. */
+  /** A checkpoint part. Such a persist contains nothing else. */
   readonly part: CheckpointPart | undefined
   readonly lastChain: number
   readonly bytes: number
 }
 
-/** As `indexedPersist`, for a persist that was just written. */
+/** Like `indexedPersist`, for a persist that was just written. */
 export function indexedParts(lsn: number, group: GroupId, parts: PersistParts): IndexedPersist {
   const { state, isRepair, rows } = parts
   if (rows !== undefined) return indexedRows(lsn, rows)
@@ -109,7 +109,7 @@ interface PersistFacts {
   readonly isRepair: boolean
 }
 
-/** As `indexedPersist`, for a part of a checkpoint. */
+/** Like `indexedPersist`, for a checkpoint part. */
 export function indexedRows(
   lsn: number,
   { slot, part, bytes }: { readonly slot: number; readonly part: number; readonly bytes: Uint8Array },
@@ -118,7 +118,7 @@ export function indexedRows(
   return { lsn, isRepair: false, state: undefined, run: undefined, part: found, lastChain: 0, bytes: 0 }
 }
 
-/** Reduces a persist; its entries are contiguous. */
+/** The entries must be contiguous. */
 export function indexedPersist(
   lsn: number,
   group: GroupId,
@@ -136,9 +136,9 @@ export function indexedPersist(
 }
 
 /**
- * The one rule by which a journal record changes a group, at run time and at replay (J5): an entry drops all at its slot
- * and above; a state record cuts the log to `lastSlot`. Afterwards the log ends with the persist's last entry, or, when it
- * has none, where its state record says. A repair changes only where the entry of its slot is.
+ * Applies a journal record to a group, both at run time and during replay (J5). An entry replaces all entries at its
+ * slot and above. A state record truncates the log to `lastSlot`. The log then ends at the persist's last entry or, if
+ * there is none, at the state record's `lastSlot`. A repair changes only the location of one entry.
  */
 export function changeGroup(log: GroupLog, changes: GroupChanges, persist: IndexedPersist): void {
   const { lsn, state, run, part } = persist
@@ -169,7 +169,7 @@ export function changeGroup(log: GroupLog, changes: GroupChanges, persist: Index
     log.lastSlot = state.lastSlot
     log.chain = undefined
   }
-  // A log that begins anew at its own end had another entry there, maybe.
+  // A log that is reset at its own last slot may have had a different entry there.
   if (run === undefined && state !== undefined && log.lastSlot === emptyThrough(state))
     log.chain = state.logStart.chain
   log.bytes += persist.bytes
@@ -178,7 +178,7 @@ export function changeGroup(log: GroupLog, changes: GroupChanges, persist: Index
 function repairSlot(log: GroupLog, changes: GroupChanges, { lsn, run, bytes }: IndexedPersist): void {
   invariant(run !== undefined && run.first === run.last, 'A repair holds one entry.')
   const older = log.repaired?.get(run.first)
-  // While a journal is replayed the index may know of a newer repair already.
+  // During replay, the index may already hold a newer repair.
   if (older === undefined || older.lsn < lsn) {
     log.repaired ??= new Map()
     log.repaired.set(run.first, run)
@@ -187,7 +187,7 @@ function repairSlot(log: GroupLog, changes: GroupChanges, { lsn, run, bytes }: I
   log.bytes += bytes
 }
 
-/** Drops the repairs that were written before this record and whose slots it cuts off, above or below. */
+/** Drops older repairs of the slots that this record truncates or trims. */
 function dropRepairs(
   log: GroupLog,
   changes: GroupChanges,
@@ -201,17 +201,17 @@ function dropRepairs(
   }
 }
 
-/** First slot that is still held. */
+/** The first slot that has not been trimmed. */
 export function firstSlotOf(log: GroupLog): number {
   return log.state?.logStart.slot ?? 1
 }
 
-/** Highest slot that the state record alone allows the log to end with. */
+/** The last slot of the log if it has no entries. */
 export function emptyThrough(state: StateRecord): number {
   return state.logStart.slot - 1
 }
 
-/** Whether a record fits right behind the log: no slot between is missing. */
+/** Whether the record continues the log without a gap. */
 export function followsLog(log: GroupLog, record: PersistRecord): boolean {
   const first = record.entries[0]
   const base = record.state === undefined ? log.lastSlot : Math.max(log.lastSlot, emptyThrough(record.state))
@@ -219,7 +219,7 @@ export function followsLog(log: GroupLog, record: PersistRecord): boolean {
   return record.state !== undefined && record.state.lastSlot <= base
 }
 
-/** Slot of the newest checkpoint that a state record names. */
+/** Slot of the newest checkpoint in a state record. */
 export function newestCheckpoint({ logStart, checkpoints }: StateRecord): number {
   return checkpoints.at(-1)?.slot ?? logStart.slot
 }

@@ -9,9 +9,9 @@ import { DamagedStoreError, DataFolderError } from './storage-errors.ts'
 
 const STORE_FORMAT = 1
 
-/** The second copy of the identity, beside the journal: tells a folder whose journal was lost from a new one. */
+/** A second copy of the identity, outside the journal. It distinguishes a lost journal from a new folder. */
 export interface IdentityFile {
-  /** Undefined when it is missing. Throws DamagedStoreError when it holds no identity. */
+  /** Returns undefined if the file is missing. Throws DamagedStoreError if it is invalid. */
   read(): Promise<StoreIdentity | undefined>
   /** Durable when it returns. */
   write(identity: StoreIdentity): Promise<void>
@@ -45,7 +45,7 @@ export async function openIdentity(
   if (stored === undefined) {
     if (beside !== undefined) throw new DamagedStoreError(`Store ${beside.storeId} has lost its journal.`)
     const isEmpty = (await journal.scan({ ...tagRange(0, 0xff), countMax: 1 })).length === 0
-    if (!isEmpty) throw new DamagedStoreError('The journal does not say whose it is, though it is not empty.')
+    if (!isEmpty) throw new DamagedStoreError('The journal contains data but no store identity.')
     const fresh = {
       storeId: options.randomStoreId(),
       brokerId: options.brokerId,
@@ -87,13 +87,13 @@ async function checkJournalBelongs(
   const { storeId: lastStarted } = ((await notes?.read('starts')) ?? {}) as Record<string, unknown>
   if (file.storeId !== journal.storeId && lastStarted !== journal.storeId)
     throw new DamagedStoreError(
-      `store.json is of store ${file.storeId}, the journal of store ${journal.storeId}.`,
+      `store.json belongs to store ${file.storeId}, but the journal belongs to store ${journal.storeId}.`,
     )
   if (file.clusterId !== '' && journal.clusterId === '')
-    throw new DamagedStoreError(`store.json is of cluster '${file.clusterId}', the journal of none.`)
+    throw new DamagedStoreError(`store.json belongs to cluster '${file.clusterId}', but the journal belongs to no cluster.`)
 }
 
-/** The journal's copy as an operation. */
+/** The operation that writes the journal's copy of the identity. */
 export function identityPut(identity: StoreIdentity): { type: 'put'; key: Uint8Array; value: Uint8Array } {
   const text = Buffer.from(formatIdentity(identity))
   const value = Buffer.allocUnsafe(SEAL_BYTES + text.length)
@@ -106,7 +106,7 @@ export function formatIdentity(identity: StoreIdentity): string {
   return JSON.stringify({ storeId: store, brokerId: broker, clusterId, format })
 }
 
-/** Undefined when the text is none. */
+/** Returns undefined if the text is not a valid identity. */
 export function parseIdentity(text: string): StoreIdentity | undefined {
   try {
     const {

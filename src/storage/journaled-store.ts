@@ -32,18 +32,18 @@ import { indexDamageOf } from './storage-errors.ts'
 import { StoreReader } from './read/store-reader.ts'
 import { Sweeper } from './gc/sweeper.ts'
 
-/** The two databases of a store and the copy of its identity beside them. */
+/** Everything that a store persists. */
 export interface StoreFiles {
   readonly journal: KeyValue
   readonly index: KeyValue
   readonly identity: IdentityFile
-  /** Default: in memory, gone with the store. */
+  /** Default: kept in memory only. */
   readonly notes?: Notes
-  /** Puts an empty database in the index's place. Default: its rows are deleted. */
+  /** Replaces the index with an empty database. Default: delete all rows. */
   readonly setIndexAside?: () => Promise<void>
 }
 
-/** The one LogStore there is, over LevelDB or its twin in memory. */
+/** The only implementation of LogStore, over LevelDB or in-memory databases. Reads are in the base class. */
 export class JournaledStore implements LogStore {
   readonly notes: Notes
   readonly #files: StoreFiles
@@ -57,13 +57,12 @@ export class JournaledStore implements LogStore {
   readonly #flusher: IndexFlusher
   #identity: StoreIdentity
   #assignedLsn = 0
-  /** The last durable record that says something of a group, and the one that the start found. */
+  /** LSN of the last durable record that belongs to a group. */
   #factLsn = 0
   #recoveredLsn = 0
   #cleanLsn = 0
-  /** First LSN of every group that is there, also of writes that wait. */
+  /** LSN of each existing group's first record, including records that are still queued. */
   readonly #births = new Map<GroupId, number>()
-  /** What a group is called below: journal and index know the lives of a group by a number each. */
   readonly #lives = new GroupIncarnations()
   #isRecovered = false
   #isClosed = false
@@ -115,7 +114,7 @@ export class JournaledStore implements LogStore {
     })
   }
 
-  /** Opens or formats a store. Errors: DamagedStoreError, DataFolderError; the databases are left to the caller then. */
+  /** Opens or formats a store. On DamagedStoreError or DataFolderError, the caller must close the databases. */
   static async open(files: StoreFiles, options: StoreOptions): Promise<JournaledStore> {
     const identity = await openIdentity(files, options)
     return new JournaledStore(files, identity, options)
@@ -137,7 +136,7 @@ export class JournaledStore implements LogStore {
     return this.#recoveredLsn < this.#cleanLsn
   }
 
-  /** Whether a write is queued or under way. */
+  /** Whether a write is queued or in flight. */
   get isSyncing(): boolean {
     return this.#writer.isBusy
   }
@@ -146,7 +145,7 @@ export class JournaledStore implements LogStore {
     invariant(clusterId.length > 0, 'A cluster id is not empty.')
     const { clusterId: present } = this.#identity
     if (present === clusterId) return
-    invariant(present === '', 'A store belongs to one cluster for good.', present)
+    invariant(present === '', 'A store must not change its cluster.', present)
     const identity = { ...this.#identity, clusterId }
     const put = identityPut(identity)
     await this.#write({ operations: [put], bytes: put.value.length, needsSync: true })
@@ -180,7 +179,7 @@ export class JournaledStore implements LogStore {
 
   async begin(): Promise<void> {
     this.#checkOpen()
-    // A store that has forgotten keeps the proof of it.
+    // If writes were lost, keep the note that proves it.
     if (!this.hasLostWrites) await this.notes.remove('clean')
     const lsn = ++this.#assignedLsn
     const key = recordKey(lsn)
@@ -201,7 +200,7 @@ export class JournaledStore implements LogStore {
     const parts = partsOf(write.writes, write.known)
     invariant(
       (parts.state?.minConfiguration ?? Infinity) >= this.#lives.minConfigurationOf(write.group),
-      'A replica that returns votes above the configuration that it retired with.',
+      'A returning replica may vote only above the configuration that it retired with.',
       write.group,
     )
     const group = this.#lives.begin(write.group)

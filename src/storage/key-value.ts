@@ -1,4 +1,4 @@
-/** One change of a batch. Keys and values belong to the database once they are handed over: they are never changed later. */
+/** One change in a batch. The caller must not modify the key or value afterwards. */
 export type Operation =
   | { readonly type: 'put'; readonly key: Uint8Array; readonly value: Uint8Array }
   | { readonly type: 'del'; readonly key: Uint8Array }
@@ -15,37 +15,36 @@ export interface KeyRange {
 }
 
 export interface Scan extends KeyRange {
-  /** From the highest key down. */
+  /** Scan in descending order. */
   readonly reverse?: boolean
   readonly countMax: number
-  /** Stops after the pair that reaches it. Default: no bound. */
+  /** The scan stops after the pair that reaches this size. Default: unlimited. */
   readonly bytesMax?: number
 }
 
 /**
- * All that storage needs of an ordered database: LevelDB on a disk, or its twin in memory. Keys are ordered as unsigned
- * bytes. An operation that rejects leaves the outcome unknown; the store that uses it stops then.
+ * An ordered database: LevelDB or an in-memory equivalent. Keys sort as unsigned bytes. A rejected operation has an
+ * unknown outcome, so the store stops after it.
  */
 export interface KeyValue {
-  /** All operations or none, in order. With `sync` they survive a power cut when the promise resolves. */
+  /** Atomic and in order. With `sync`, the batch is durable when the promise resolves. */
   batch(operations: readonly Operation[], options: { readonly sync: boolean }): Promise<void>
   get(key: Uint8Array): Promise<Uint8Array | undefined>
-  /** In the order of the keys. */
+  /** Returns the values in the order of `keys`. */
   getMany(keys: readonly Uint8Array[]): Promise<readonly (Uint8Array | undefined)[]>
   /** One page in key order. A page shorter than `countMax` and `bytesMax` allow is the last one. */
   scan(scan: Scan): Promise<readonly Pair[]>
-  /** About how many bytes the database's files hold of the range, garbage included; what is only in memory does not count. */
+  /** Approximate size of the range on disk. Includes garbage, but not data that is only in memory. */
   sizeOf(range: KeyRange): Promise<number>
   /**
-   * Gives the disk back what deletes left in the range, as far as a call for any range came between what was put and its
-   * delete: what LevelDB has in memory it writes as it is, deletes beside what they delete. When it resolves, every batch
-   * that had resolved before the call survives a power cut, synced or not.
+   * Reclaims the space of deleted keys in the range. This works only if `compact` was called, for any range, between a
+   * key's put and its delete: LevelDB writes its buffer unmerged. Also makes all previously completed batches durable.
    */
   compact(range: KeyRange): Promise<void>
   close(): Promise<void>
 }
 
-/** What a batch weighs: the sum of its keys and values. LevelDB's write buffers fill at least as fast. */
+/** Total size of the keys and values. It is a lower bound of what the batch adds to LevelDB's write buffer. */
 export function operationBytes(operations: readonly Operation[]): number {
   let bytes = 0
   for (const operation of operations) {

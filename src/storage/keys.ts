@@ -2,30 +2,30 @@ import { invariant } from '../types/invariant.ts'
 import type { KeyRange } from './key-value.ts'
 
 /**
- * The key space. Tags are stored: keep them stable. All numbers are big-endian, so that the order of keys is the order of
- * what they encode; u64 holds a safe integer. Every value begins with a checksum over key and value (journal/seal.ts). A group is known here
- * by the number of its present life (gc/group-incarnations.ts).
+ * The key space. Tags are persisted, so never change them. Numbers are big-endian, so keys sort numerically. A u64
+ * holds a safe integer. "group" is an incarnation number (gc/group-incarnations.ts). Every value starts with a
+ * checksum of key and value (see `seal`).
  *
  * | journal/ tag | after the tag          | value                                                                   |
  * |--------------|------------------------|-------------------------------------------------------------------------|
  * | 1 identity   |                        | StoreIdentity (identity.ts)                                             |
- * | 2 floor      |                        | floor: at or below it LSNs may be missing (index/rows.ts)                     |
- * | 3 record     | lsn u64                | one persist or deletion of one group (journal/journal-record.ts)                |
+ * | 2 floor      |                        | LSNs at or below the floor may be missing (index/rows.ts)               |
+ * | 3 record     | lsn u64                | one persist or deletion of one group (journal/journal-record.ts)        |
  *
- * | index/ tag   | after the tag          | value (index/rows.ts)                                                         |
+ * | index/ tag   | after the tag          | value (index/rows.ts)                                                   |
  * |--------------|------------------------|-------------------------------------------------------------------------|
- * | 1 batch      | number u64             | LSN range of an index batch; number 0 holds the base that numbers follow |
+ * | 1 batch      | number u64             | LSN range of an index batch; number 0 is the base row                   |
  * | 2 head       | group u48              | latest state record, end of the log                                     |
- * | 3 applied    | group u48              | how far the state machine came, and the batch that says so              |
+ * | 3 applied    | group u48              | applied position, and the batch that wrote it                           |
  * | 4 deleted    | group u48              | LSN of the deletion                                                     |
- * | 5 garbage    | lsn u64                | bytes of a journal value that later journal records supersede           |
- * | 6 run        | group u48, slot u64    | where the entries from this slot on are: LSN, origins, chains, lengths  |
+ * | 5 garbage    | lsn u64                | size of a superseded journal record                                     |
+ * | 6 run        | group u48, slot u64    | LSN, origins, chain values and lengths of the entries from this slot    |
  * | 8 machine    | group u48, bytes       | a row of the group's state machine                                      |
- * | 9 checkpoint | group u48, slot u64, part u32 | where this part of the rows of the checkpoint at this slot is    |
- * | 10 repaired  | group u48, slot u64    | run of the one entry that a repair wrote in the place of a damaged one  |
- * | 11 marks     | group u48, offset u64  | of some batches from this offset on: slot, record count and time each   |
+ * | 9 checkpoint | group u48, slot u64, part u32 | LSN and size of a checkpoint part                                |
+ * | 10 repaired  | group u48, slot u64    | run of a single repaired entry                                          |
+ * | 11 marks     | group u48, offset u64  | slot, record count and time of several batches from this offset         |
  *
- * 7 was a mark of one batch each, and groups were u32: an index that has any of either is rebuilt.
+ * Older indexes used tag 7 and u32 groups. Recovery rebuilds them.
  */
 export const JOURNAL_TAG = { IDENTITY: 1, FLOOR: 2, RECORD: 3 } as const
 export const INDEX_TAG = {
@@ -45,7 +45,7 @@ export const IDENTITY_KEY: Uint8Array = Buffer.from([JOURNAL_TAG.IDENTITY])
 export const FLOOR_KEY: Uint8Array = Buffer.from([JOURNAL_TAG.FLOOR])
 export const BASE_NUMBER = 0
 const GROUP_BYTES = 6
-/** Of a key that has a group and nothing behind it. */
+/** Length of a key that holds only a tag and a group. */
 export const GROUP_KEY_BYTES = 1 + GROUP_BYTES
 
 /** Writes a safe integer as u64. */
@@ -86,7 +86,6 @@ function groupNumberKey(tag: number, group: number, value: number): Buffer {
   return key
 }
 
-/** Journal: the record with this LSN. */
 export const recordKey = (lsn: number): Buffer => numberKey(JOURNAL_TAG.RECORD, lsn)
 export const batchKey = (number: number): Buffer => numberKey(INDEX_TAG.BATCH, number)
 export const headKey = (group: number): Buffer => groupKey(INDEX_TAG.HEAD, group)
@@ -100,7 +99,6 @@ export const repairedKey = (group: number, slot: number): Buffer =>
 export const markKey = (group: number, baseOffset: number): Buffer =>
   groupNumberKey(INDEX_TAG.MARK, group, baseOffset)
 
-/** Index: a part of the rows of the checkpoint at this slot. */
 export function checkpointKey(group: number, slot: number, part: number): Buffer {
   const key = Buffer.allocUnsafe(GROUP_KEY_BYTES + 12)
   key[0] = INDEX_TAG.CHECKPOINT
@@ -110,7 +108,7 @@ export function checkpointKey(group: number, slot: number, part: number): Buffer
   return key
 }
 
-/** Index: a row of a state machine; `key` is the machine's own. */
+/** `key` is chosen by the state machine. */
 export function machineKey(group: number, key: Uint8Array): Buffer {
   const whole = Buffer.allocUnsafe(GROUP_KEY_BYTES + key.length)
   whole[0] = INDEX_TAG.MACHINE
@@ -119,15 +117,13 @@ export function machineKey(group: number, key: Uint8Array): Buffer {
   return whole
 }
 
-/** Tag of a key. */
 export const tagOf = (key: Uint8Array): number => key[0] ?? 0
-/** LSN or batch number of a key that holds one. */
+/** The LSN or batch number in a key. */
 export const numberOf = (key: Uint8Array): number => readU64(asBuffer(key), 1)
-/** Group of a key that holds one. */
 export const groupOf = (key: Uint8Array): number => asBuffer(key).readUIntBE(1, GROUP_BYTES)
-/** Slot or offset of the key of a run, a mark or a part of a checkpoint. */
+/** The slot or offset that follows the group in a key. */
 export const groupNumberOf = (key: Uint8Array): number => readU64(asBuffer(key), GROUP_KEY_BYTES)
-/** The machine's own part of a row's key. */
+/** The part of a key that the state machine chose. */
 export const machinePartOf = (key: Uint8Array): Uint8Array => key.subarray(GROUP_KEY_BYTES)
 
 /** Every key whose tag is at least `first` and below `below`. */

@@ -3,8 +3,8 @@ import { asBuffer } from './keys.ts'
 import type { KeyRange, KeyValue, Operation, Pair, Scan } from './key-value.ts'
 
 /**
- * LevelDB's twin in memory, for tests and the simulator. Keys are held as latin1 strings, whose order is the order of their
- * bytes. Nothing is lost by closing it: open the same object again to restart a broker.
+ * An in-memory database for tests and simulators. Keys are latin1 strings, which sort like their bytes. Closing keeps
+ * the data, so reusing the object simulates a restart.
  */
 export class MemoryKeyValue implements KeyValue {
   #keys: string[] = []
@@ -55,7 +55,7 @@ export class MemoryKeyValue implements KeyValue {
 
   async close(): Promise<void> {}
 
-  /** A database of its own with the same pairs, such as what a disk holds at the moment of a crash. */
+  /** An independent copy, for example to capture the disk at the moment of a crash. */
   copy(): MemoryKeyValue {
     const copy = new MemoryKeyValue()
     copy.#keys = this.#keys.slice()
@@ -94,7 +94,7 @@ export class MemoryKeyValue implements KeyValue {
     return this.#keys[at] === text ? this.#pairs[at]?.value : undefined
   }
 
-  /** Where the key stands, or would stand. Keys mostly grow, so the end is tried first. */
+  /** The key's position or insertion point. Most keys are appended, so the end is checked first. */
   #position(text: string): number {
     const keys = this.#keys
     const last = keys.at(-1)

@@ -4,7 +4,7 @@ import { MemoryKeyValue } from './memory-key-value.ts'
 import { MemoryNotes } from './notes.ts'
 import type { StoreOptions } from './options.ts'
 
-/** What outlives a store in memory: open it again to restart a broker. */
+/** The persistent state of an in-memory store. Open it again to simulate a restart. */
 export interface MemoryDisk extends StoreFiles {
   readonly journal: MemoryKeyValue
   readonly index: MemoryKeyValue

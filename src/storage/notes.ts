@@ -4,16 +4,20 @@ import { crc32 } from 'node:zlib'
 import { exists, readText, syncFolder } from './folder.ts'
 
 /**
- * Small facts beside the journal (docs/protocol.md#lost-writes). `clean`: where the journal ended when the store was closed in good order.
- * `seen`: what others said of their stores. `starts`: what the newest starts found. `fenced`: this store forgot something and never votes again. `replaces`: it took the
- * place of such a one, so it is part of a cluster already. `short-runs`: how many runs in a row ended soon, and badly.
+ * Small files next to the journal (docs/protocol.md#lost-writes):
+ * - `clean`: the last LSN at a clean shutdown.
+ * - `seen`: the positions that peers reported for their stores.
+ * - `starts`: the positions recovered by the latest startups.
+ * - `fenced`: this store lost writes and must never vote again.
+ * - `replaces`: this store replaces a fenced one, so it already belongs to a cluster.
+ * - `short-runs`: the number of consecutive early crashes.
  */
 export type NoteName = 'clean' | 'seen' | 'starts' | 'fenced' | 'replaces' | 'short-runs'
 
 export interface Notes {
-  /** Undefined when there is none, or none that can be read: a note is knowledge, what is lost of it is no damage. */
+  /** Returns undefined if the note is missing or corrupt. Losing a note does not count as damage to the store. */
   read(name: NoteName): Promise<unknown>
-  /** Durable when it returns, as a whole or not at all. */
+  /** Atomic, and durable when it returns. */
   write(name: NoteName, content: unknown): Promise<void>
   /** Durable when it returns. */
   remove(name: NoteName): Promise<void>
@@ -41,7 +45,7 @@ export class MemoryNotes implements Notes {
   }
 }
 
-/** `clean.json`, `seen.json`, `outsider.json` in the data folder: written beside, synced, renamed, and the folder synced. */
+/** Stores each note as a JSON file in the data folder. */
 export class NotesOnDisk implements Notes {
   readonly #folder: string
 

@@ -2,34 +2,36 @@ import type { BrokerId, StoreId } from '../types/ids.ts'
 import type { SyncInfo } from './journal/journal-writer.ts'
 import type { DamageReport } from './log-store.ts'
 
-/** Bounds of a store. Defaults fit a broker with thousands of groups; tests and the simulator make them small. */
+/** Limits of a store. The defaults suit thousands of groups. Tests and simulators use smaller values. */
 export interface StoreTuning {
-  /** One synced batch; a single larger persist still goes, alone. */
+  /** Size of one synced batch. A larger persist is written alone. */
   readonly batchBytesMax: number
-  /** Writes that wait for the disk. Beyond it the store fails: a disk so slow is a broken one. */
+  /** Size of the write queue. Above it the disk is considered broken, and the store fails. */
   readonly pendingBytesMax: number
-  /** Index changes wait so long, or until they weigh so much, before they are written. */
+  /** Index changes are written after this delay, or when they reach `indexBatchBytes`. */
   readonly indexDelayMs: number
   readonly indexBatchBytes: number
-  /** Index changes in memory; the journal waits while there are more. */
+  /** The journal pauses while the buffered index changes exceed this size. */
   readonly indexPendingBytesMax: number
-  /** What a start holds of chosen entries that the index had not applied, all groups together: after the loss of an index, the log. */
+  /**
+   * Memory that recovery may use for chosen but unapplied entries. After an index rebuild, all entries are unapplied.
+   */
   readonly unappliedBytesMax: number
   /**
-   * After so many bytes of later index batches a batch is in a synced table: three write buffers of the index. A simulated
-   * disk may lose any batch that is younger, none that is older or that was there when the store was opened.
+   * An index batch is in a synced table once this many bytes (three write buffers) have followed it. A simulated disk
+   * may lose any newer batch, unless the batch existed when the store was opened.
    */
   readonly indexSettleBytes: number
-  /** Garbage that is worth a look: so many journal keys, or so many bytes of their values. */
+  /** The collector starts a pass at this many garbage records, or at `sweepBytesMin`. */
   readonly sweepCountMin: number
   readonly sweepBytesMin: number
-  /** Journal keys deleted in one batch, so that the writer never stalls; and rows that the index frees at a time when it is quiet. */
+  /** Journal keys deleted per batch, so that the writer never stalls. Also the sweeper's minimum step size. */
   readonly sweepCountMax: number
-  /** Journal bytes that are freed together: LevelDB rewrites the live part of them at once. */
+  /** Size of the journal range that is compacted at a time. LevelDB rewrites its live records. */
   readonly sweepWindowBytes: number
-  /** Garbage keys that are freed together: their numbers, and the deletes of the rows that tell of them, are in memory at once. */
+  /** Garbage records per window. Limits the memory for their LSNs and row deletions. */
   readonly sweepWindowCountMax: number
-  /** A window is freed when at least this share of it is garbage: below it, rewriting costs more than it gives. */
+  /** Minimum share of garbage for which rewriting a window pays off. */
   readonly sweepShareMin: number
 }
 
@@ -52,7 +54,7 @@ export const DEFAULT_STORE_TUNING: StoreTuning = {
   sweepShareMin: 1 / 8,
 }
 
-/** What a store needs from outside: time, chance and the ears of its host. It has no timer or clock of its own. */
+/** The host supplies the clock, timers and randomness, so that simulators can control them. */
 export interface StoreOptions {
   readonly brokerId: BrokerId
   /** Called once, when an empty folder is formatted. */
@@ -63,11 +65,11 @@ export interface StoreOptions {
   readonly schedule: (run: () => void, delayMs: number) => void
   /** Called once, with the first error. Nothing is confirmed after it; the broker has to stop. */
   readonly onFailure: (error: Error) => void
-  /** After each synced batch, when its `onDurable` callbacks have run: the moment to queue what has gathered. */
+  /** Called after a batch's `onDurable` callbacks. The host should queue its accumulated writes now. */
   readonly onIdle?: () => void
-  /** One sentence for the operator: something was damaged and is mended without loss. */
+  /** Receives a message for the operator about damage that is repaired without data loss. */
   readonly onWarning?: (sentence: string) => void
-  /** Entries that cannot be read back; also again and again while they are read. Called between two turns of the event loop. */
+  /** Called asynchronously each time a read finds damage, so the same entry may be reported repeatedly. */
   readonly onDamaged?: (report: DamageReport) => void
   readonly onSync?: (info: SyncInfo) => void
   readonly space?: () => Promise<{ readonly freeBytes: number; readonly full: boolean }>

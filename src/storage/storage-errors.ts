@@ -2,24 +2,24 @@ import { SynodError } from '../errors.ts'
 import type { GroupId, Slot } from '../types/ids.ts'
 
 /**
- * The store remembers less, or something else, than it once made durable: promises may be lost, so the broker must not
- * take part with it. `message` is one sentence for the operator.
+ * Durable data is missing or corrupt. Promises may be lost, so the broker must not vote with this store. `message` is
+ * one sentence for the operator.
  */
 export class DamagedStoreError extends Error {
   override readonly name = 'DamagedStoreError'
 }
 
-/** The index contradicts itself or cannot be read. It is no loss: the journal holds all that the index says. */
+/** The index is inconsistent or unreadable. No data is lost, because it can be rebuilt from the journal. */
 export class DamagedIndexError extends Error {
   override readonly name = 'DamagedIndexError'
 }
 
-/** One entry cannot be read back as it was written. Nothing was handed out. */
+/** One entry is corrupt or missing. The read returned no data. */
 export class DamagedEntryError extends Error {
   override readonly name = 'DamagedEntryError'
   readonly group: GroupId
   readonly slot: Slot
-  /** The index may be at fault: what the journal holds was not found wrong by itself. */
+  /** The index may be at fault, because no damage was found in the journal record itself. */
   readonly isIndexSuspect: boolean
 
   constructor(group: GroupId, slot: Slot, reason: string, isIndexSuspect = false) {
@@ -30,27 +30,27 @@ export class DamagedEntryError extends Error {
   }
 }
 
-/** The log was trimmed, before this read or while it was under way. Nothing was handed out, and nothing is damaged. */
+/** The log was trimmed before or during the read. This is not damage. */
 export class TrimmedSlotError extends Error {
   override readonly name = 'TrimmedSlotError'
 
   constructor(group: GroupId, firstSlot: number, options?: ErrorOptions) {
-    super(`Group ${group} begins at slot ${firstSlot} now.`, options)
+    super(`Group ${group} now begins at slot ${firstSlot}.`, options)
   }
 }
 
-/** The data folder cannot be used by this broker, now or at all; nothing in it was changed. */
+/** The broker cannot use the data folder, temporarily or permanently. Its contents were not changed. */
 export class DataFolderError extends Error {
   override readonly name = 'DataFolderError'
 }
 
-/** What is wrong when an index rebuilt from the journal may be without it; undefined for every other error. */
+/** Returns the error's message if rebuilding the index may fix it, and undefined otherwise. */
 export function indexDamageOf(error: unknown): string | undefined {
   if (error instanceof DamagedIndexError) return error.message
   return error instanceof DamagedEntryError && error.isIndexSuspect ? error.message : undefined
 }
 
-/** For a read of a group that was deleted, before it or while it was under way. */
+/** The error for reading a group that was deleted before or during the read. */
 export function groupGone(group: GroupId, cause?: unknown): SynodError {
   return new SynodError('not-found', `Group ${group} was deleted.`, { cause })
 }

@@ -2,7 +2,7 @@ import type { IncomingHttpHeaders } from 'node:http'
 import { HEADER, prove, sameProof, type Opening } from './lanes/lane-handshake.ts'
 import type { PeerAddress } from './transport.ts'
 
-/** The header with which a lane's opener names its own address: host, port, and a proof that ties both to this opening. */
+/** The header in which the dialer announces its own host and port, with a proof that binds them to this handshake. */
 export function addressHeader(
   key: Buffer,
   opening: Opening,

@@ -26,24 +26,23 @@ export const FORM_PATH = '/internal/v1/form'
 const VOTERS_MAX = 7
 
 export interface ClusterBootstrapOptions {
-  /** Who asks. */
   readonly self: BrokerId
   readonly secret: Buffer | undefined
   readonly timeoutMs: number
 }
 
 /**
- * Asks the broker at an address who it is, before there is a cluster. Rejects with `PeerUnreachable` when there is no
- * answer, with an Error that says why when the answer cannot be believed or is a refusal.
+ * Asks the broker at an address for its identity. Works before a cluster exists. Rejects with `PeerUnreachable` if
+ * there is no response, and with a plain Error if the request is rejected or the response is invalid.
  */
 export async function askHello(address: PeerAddress, options: ClusterBootstrapOptions): Promise<Hello> {
   return (await exchangeHello(address, options)).hello
 }
 
 /**
- * Tells the broker at an address which cluster it belongs to. Two exchanges: hello gives a challenge that is good for
- * one formation, so that an old one cannot be told again. Rejects with `PeerUnreachable` when the formation was not
- * told, `PeerLost` when it may have been taken, `SynodError` when the broker refused it with one.
+ * Sends the initial configuration to a broker. A preceding hello obtains a single-use challenge that prevents replay.
+ * Rejects with `PeerUnreachable` if the configuration was not sent, `PeerLost` if it may have been accepted, or the
+ * broker's `SynodError`.
  */
 export async function tellFormation(
   address: PeerAddress,
@@ -63,7 +62,7 @@ export async function tellFormation(
       [HEADER.PROOF]: prove(key, 'form', [options.self, nonce, challenge, body]),
     })
   } catch (error) {
-    throw new PeerLost(`The formation may not have been taken: ${(error as Error).message}`, { cause: error })
+    throw new PeerLost(`The outcome of the bootstrap request is unknown: ${(error as Error).message}`, { cause: error })
   }
   if (!sameProof(reply.proof, prove(key, 'formed', [nonce, challenge, reply.status, reply.body]))) {
     throw refusal(address, reply)
@@ -72,7 +71,7 @@ export async function tellFormation(
   throw errorFromJson(JSON.parse(reply.body)) ?? refusal(address, reply)
 }
 
-/** The answering side of both exchanges. */
+/** The server side of the hello and bootstrap requests. */
 export class BootstrapEndpoints {
   readonly #key: Buffer
   readonly #handlers: Pick<TransportHandlers, 'onHello' | 'onForm'>
@@ -112,7 +111,7 @@ export class BootstrapEndpoints {
       throw new RequestProblem(
         401,
         'Stale challenge',
-        'The challenge was used, is too old, or is not from here.',
+        'The challenge is unknown, expired or already used.',
       )
     }
     const formation = formationFromJson(parseJson(body))
@@ -150,7 +149,7 @@ async function exchangeHello(
   const { challenge } = reply
   if (reply.status !== 200 || !isNonce(challenge)) throw refusal(address, reply)
   if (!sameProof(reply.proof, prove(key, 'welcome', [nonce, challenge, reply.body]))) {
-    throw new Error(`The broker at ${address.host}:${address.port} does not prove the cluster secret.`)
+    throw new Error(`The broker at ${address.host}:${address.port} sent an invalid proof of the cluster secret.`)
   }
   return { hello: helloFromJson(JSON.parse(reply.body)), challenge }
 }
@@ -162,7 +161,7 @@ interface Reply {
   readonly challenge: string | undefined
 }
 
-/** Rejects with `PeerUnreachable` when there is no whole answer in time, with `PeerSilent` when somebody has taken the connection. */
+/** Without a complete response in time, rejects with `PeerSilent` if it connected, and `PeerUnreachable` otherwise. */
 function post(
   address: PeerAddress,
   path: string,
@@ -186,7 +185,7 @@ function post(
     request.once('socket', (socket) => socket.once('connect', () => (isConnected = true)))
     const fail = (error: Error): void => {
       const Failure = isConnected ? PeerSilent : PeerUnreachable
-      reject(new Failure(`The broker at ${host}:${port} does not answer: ${error.message}`, { cause: error }))
+      reject(new Failure(`The broker at ${host}:${port} does not respond: ${error.message}`, { cause: error }))
     }
     request.on('error', fail)
     request.on('response', (response) => {
@@ -225,8 +224,8 @@ function answer(response: ServerResponse, status: number, body: string, proof: s
 
 function refusal(address: PeerAddress, reply: Reply): Error {
   const { host, port } = address
-  if (reply.status === 401) return new Error(`The broker at ${host}:${port} has another cluster secret.`)
-  return new Error(`The broker at ${host}:${port} answered ${reply.status}: ${reply.body.slice(0, 500)}`)
+  if (reply.status === 401) return new Error(`The broker at ${host}:${port} has a different cluster secret.`)
+  return new Error(`The broker at ${host}:${port} responded with ${reply.status}: ${reply.body.slice(0, 500)}`)
 }
 
 function notAuthenticated(): RequestProblem {

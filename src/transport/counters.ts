@@ -1,25 +1,25 @@
 import { LANES, type LaneName } from './limits.ts'
 
-/** What one lane kind has carried, over all peers and both directions. */
+/** Traffic on one kind of lane, summed over all peers. */
 export interface LaneCounters {
   framesIn: number
   framesOut: number
   bytesIn: number
   bytesOut: number
-  /** Frames given up before they left: their queue was full, or their lane was down. */
+  /** Frames dropped before sending, because the queue was full or the lane was down. */
   dropped: number
 }
 
-/** All numbers count up from the start of the process. */
+/** Totals since the process started. */
 export interface TransportCounters {
   readonly lanes: Readonly<Record<LaneName, LaneCounters>>
-  /** Proofs and codes that did not verify. */
+  /** Invalid proofs and authentication tags. */
   authenticationFailures: number
-  /** Frames that this side does not understand; each closed its lane. */
+  /** Frames that could not be decoded. Each one closed its lane. */
   malformedFrames: number
-  /** Frames dropped because a body did not have its checksum. */
+  /** Frames dropped because a body failed its checksum. */
   damagedFrames: number
-  /** Messages that were too large for a frame and never left. */
+  /** Messages dropped because they were too large for a frame. */
   oversizedFrames: number
   lanesOpened: number
   lanesLost: number

@@ -2,7 +2,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http'
 import { JSON_BODY_BYTES_MAX, JSON_BODY_TIMEOUT_MS } from './limits.ts'
 import { withoutPrototype } from './codec/request-codec.ts'
 
-/** A request on the internal listener that is answered with a problem document and nothing else. */
+/** An error that the internal listener returns as a problem document. */
 export class RequestProblem extends Error {
   override readonly name = 'RequestProblem'
   readonly status: number
@@ -28,7 +28,7 @@ export function sendJson(response: ServerResponse, status: number, body: unknown
   response.end(bytes)
 }
 
-/** Answers with a problem and closes the connection, whose body may never end. */
+/** Also closes the connection, because the request body may be endless. */
 export function sendProblem(
   request: IncomingMessage,
   response: ServerResponse,
@@ -48,7 +48,7 @@ export function sendProblem(
   response.end(body, () => request.socket.destroySoon())
 }
 
-/** The whole body of a request that ends. Errors: RequestProblem 413 and 408; 400 when the sender goes away. */
+/** Reads a finite body. Rejects with RequestProblem 413 (too large), 408 (too slow) or 400 (connection closed). */
 export function readBody(request: IncomingMessage): Promise<Buffer> {
   return new Promise((resolve, reject) => {
     const chunks: Buffer[] = []
@@ -77,7 +77,7 @@ export function readBody(request: IncomingMessage): Promise<Buffer> {
       resolve(Buffer.concat(chunks, byteLength))
     })
     request.on('close', () =>
-      fail(new RequestProblem(400, 'Body incomplete', 'The connection closed within the body.')),
+      fail(new RequestProblem(400, 'Body incomplete', 'The connection closed before the body ended.')),
     )
   })
 }

@@ -27,20 +27,20 @@ import { isLoopback } from '../types/loopback.ts'
 
 export interface HttpTransportOptions {
   readonly self: BrokerId
-  /** Drawn at each start of the process; visible ASCII. */
+  /** A random id of this process, in visible ASCII. */
   readonly bootId: string
-  /** Empty before the cluster is formed. Lanes that were opened under another id are opened anew. */
+  /** Empty before bootstrap. Lanes reconnect when the id changes. */
   readonly clusterId: () => string
   /** The cluster's key, at least 32 random bytes. Undefined only when bound to loopback. */
   readonly secret: Buffer | undefined
-  /** Port 0 takes any that is free. */
+  /** Port 0 selects a free port. */
   readonly bind: { readonly host: string; readonly port: number }
   /** Where peers reach this broker, given the port that it listens on. Announced on each lane that it opens. */
   readonly ownAddress?: (port: number) => PeerAddress
-  /** Where this process may open few files: connections that it takes from others, below the transport's own bound. */
+  /** Lowers the limit on incoming connections, for a process with few file descriptors. */
   readonly connectionsMax?: number
   readonly log: TransportLog
-  /** Allows no secret on an address that others reach. */
+  /** Permits a non-loopback address without a secret. */
   readonly isInsecureAllowed?: boolean
 }
 
@@ -60,17 +60,17 @@ export class HttpTransport implements Transport {
   #isStarted = false
   #isStopped = false
 
-  /** Throws an Error with one clear sentence when the secret does not fit the address. */
+  /** Throws if the secret is too short, or is missing for a non-loopback address. */
   constructor(options: HttpTransportOptions) {
     const { secret, bind, self, bootId } = options
     if (secret !== undefined && secret.length < SECRET_BYTES_MIN) {
       throw new Error(
-        `The cluster secret has ${secret.length} bytes; it needs at least ${SECRET_BYTES_MIN} random ones.`,
+        `The cluster secret has ${secret.length} bytes; it needs at least ${SECRET_BYTES_MIN} random bytes.`,
       )
     }
     if (secret === undefined && !isLoopback(bind.host) && options.isInsecureAllowed !== true) {
       throw new Error(
-        `The internal listener on ${bind.host} can be reached by others: it needs a cluster secret, or an address like 127.0.0.1.`,
+        `The internal listener on ${bind.host} is reachable from other machines: it needs a cluster secret, or an address like 127.0.0.1.`,
       )
     }
     this.#options = options
@@ -86,16 +86,16 @@ export class HttpTransport implements Transport {
   }
 
   get port(): number {
-    invariant(this.#listener !== undefined, 'The transport has a port once it was started.')
+    invariant(this.#listener !== undefined, 'The transport must be started before its port is read.')
     return this.#listener.port
   }
 
-  /** Everything counted since the start; a copy. */
+  /** Returns a snapshot. */
   counters(): TransportCounters {
     return copyCounters(this.#counters)
   }
 
-  /** Resolves when the listener accepts. Rejects when it cannot be bound. */
+  /** Resolves when the listener accepts connections. Rejects if the address cannot be bound. */
   async start(handlers: TransportHandlers): Promise<void> {
     invariant(this.#listener === undefined && !this.#isStopped, 'A transport is started once.')
     const { secret, bind, connectionsMax = CONNECTIONS_MAX } = this.#options
@@ -129,7 +129,7 @@ export class HttpTransport implements Transport {
     if (this.#isStarted && !this.#isStopped) this.#connect()
   }
 
-  /** What is addressed to a broker that is no peer is dropped. */
+  /** Drops messages to brokers that are not peers. */
   sendMessage(to: BrokerId, group: GroupId, message: Message): void {
     invariant(to !== this.#options.self, 'A broker sends nothing to itself.')
     try {
@@ -152,19 +152,19 @@ export class HttpTransport implements Transport {
     this.#links.get(to)?.sendDigest(digest)
   }
 
-  /** Beside the errors of the contract: SynodError 'overloaded' when too many requests to this peer are under way. */
+  /** Also rejects with SynodError 'overloaded' if too many requests to this peer are in flight. */
   request(
     to: BrokerId,
     request: PeerRequest,
     options: { readonly timeoutMs: number; readonly signal?: AbortSignal | undefined },
   ): Promise<Uint8Array> {
-    invariant(to !== this.#options.self, 'A broker asks nothing of itself.')
+    invariant(to !== this.#options.self, 'A broker sends nothing to itself.')
     const link = this.#links.get(to)
-    if (link === undefined) return Promise.reject(new PeerUnreachable(`Broker ${to} is no peer of this one.`))
+    if (link === undefined) return Promise.reject(new PeerUnreachable(`Broker ${to} is not a known peer.`))
     return link.request(request, options)
   }
 
-  /** Closes every lane and the listener. Resolves when all sockets are gone. */
+  /** Closes every lane and the listener. Resolves when all sockets are closed. */
   async stop(): Promise<void> {
     this.#isStopped = true
     clearInterval(this.#silenceTimer)
@@ -180,7 +180,7 @@ export class HttpTransport implements Transport {
     else link.heard()
   }
 
-  /** Makes the links fit the peers. */
+  /** Opens and closes links to match the current peers. */
   #connect(): void {
     for (const [broker, link] of this.#links) {
       const place = this.#peers.get(broker)

@@ -19,13 +19,13 @@ export interface IncomingRequestsOptions {
   readonly from: BrokerId
   readonly onRequest: TransportHandlers['onRequest']
   readonly log: QuietLog
-  /** Whether a large answer finds room beside all that must not be given up. */
+  /** Whether a large response fits in the queue without using the space reserved for small ones. */
   hasRoomFor(byteLength: number): boolean
-  /** Sends a frame back in the lane's answer. */
+  /** Sends a frame in the lane's HTTP response. */
   reply(frame: EncodedFrame): void
 }
 
-/** The requests of one session of a peer's lane `fwd`: runs them, answers them, and aborts them when it ends. */
+/** Executes the requests of one incoming `fwd` session, and aborts them when the session ends. */
 export class IncomingRequests {
   readonly #options: IncomingRequestsOptions
   readonly #running = new Map<number, RunningRequest>()
@@ -42,11 +42,11 @@ export class IncomingRequests {
     } else if (frame.type === FRAME_TYPE.REQUEST) {
       this.#onRequest(frame, reader)
     } else {
-      throw new MalformedFrameError(`A frame of type ${frame.type} is no request.`)
+      throw new MalformedFrameError(`A frame of type ${frame.type} is not a request.`)
     }
   }
 
-  /** The session is over: nobody waits for the answers. */
+  /** Aborts all running requests. */
   close(): void {
     for (const running of this.#running.values()) running.abort(new Error('The lane of the request broke.'))
     this.#running.clear()
@@ -55,16 +55,16 @@ export class IncomingRequests {
   #onCancel(id: number): void {
     const running = this.#running.get(id)
     this.#running.delete(id)
-    running?.abort(new Error('The asker cancelled the request.'))
+    running?.abort(new Error('The sender cancelled the request.'))
   }
 
   #onRequest(frame: ReceivedFrame, reader: ByteReader): void {
     const { id, deadlineMs, kind, body } = decodeRequest(reader)
-    if (this.#running.has(id)) throw new MalformedFrameError(`Request ${id} runs already.`)
+    if (this.#running.has(id)) throw new MalformedFrameError(`Request ${id} is already running.`)
     if (this.#running.size >= OUTSTANDING_REQUESTS_MAX) {
       this.#replyError(
         id,
-        new SynodError('overloaded', 'The broker has too many requests of this peer at once.'),
+        new SynodError('overloaded', 'The broker has too many concurrent requests from this peer.'),
       )
       return
     }
@@ -74,7 +74,7 @@ export class IncomingRequests {
   }
 
   async #run(id: number, running: RunningRequest, request: PeerRequest): Promise<void> {
-    // After a cancellation, or when the lane broke, nobody waits for an answer.
+    // No response is needed after a cancellation or a lost lane.
     const isAwaited = (): boolean => this.#running.get(id) === running
     try {
       const answer = await this.#options.onRequest(this.#options.from, request, running)
@@ -88,17 +88,17 @@ export class IncomingRequests {
     }
   }
 
-  /** Only reads have large answers, and a read has changed nothing: one that finds no room may be refused afterwards. */
+  /** Only reads have large responses. A read has no side effects, so it can still be rejected if the queue is full. */
   #replyAnswer(id: number, answer: Uint8Array): void {
     try {
       const frame = encodeFrame(0, FRAME_TYPE.ANSWER, (writer) => encodeAnswer(writer, id, answer))
       const isLarge = frame.byteLength > SMALL_ANSWER_BYTES_MAX
       if (!isLarge || this.#options.hasRoomFor(frame.byteLength)) return this.#options.reply(frame)
-      const detail = 'Too many answers are on their way to the broker that asked.'
+      const detail = 'Too many responses are queued for the requesting broker.'
       this.#replyError(id, new SynodError('overloaded', detail, { retryAfterMs: 1_000 }))
     } catch (error) {
       if (!(error instanceof FrameTooLargeError)) throw error
-      this.#replyError(id, new SynodError('internal', 'The answer is larger than brokers may send.'))
+      this.#replyError(id, new SynodError('internal', 'The response exceeds the size limit between brokers.'))
     }
   }
 
@@ -106,17 +106,17 @@ export class IncomingRequests {
     this.#options.reply(encodeFrame(0, FRAME_TYPE.ERROR, (writer) => encodeError(writer, id, error)))
   }
 
-  /** What goes wrong unexpectedly is this broker's own matter: the asker learns only that it did. */
+  /** Logs an unexpected error and hides its details from the peer. */
   #expected(kind: string, error: unknown): SynodError {
     if (error instanceof SynodError) return error
     const { from, log } = this.#options
     const reason = error instanceof Error ? error.message : String(error)
-    log.warnOnce(`request ${kind} failed: ${reason}`, 'A request of a broker failed.', { from, kind, reason })
-    return new SynodError('internal', `The broker failed to do '${kind}'.`, { cause: error })
+    log.warnOnce(`request ${kind} failed: ${reason}`, 'A request from a peer failed.', { from, kind, reason })
+    return new SynodError('internal', `The broker failed to execute '${kind}'.`, { cause: error })
   }
 }
 
-/** Out of the promise, so that the process ends: a broker that contradicts itself must not go on. */
+/** Rethrows outside the promise chain to crash the process. A broker must not continue after a violated invariant. */
 function stopProcess(error: unknown): void {
   setImmediate(() => {
     throw error

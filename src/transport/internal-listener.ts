@@ -14,7 +14,7 @@ import { answerTypedMessage, isTypedMessagePath } from './typed-messages.ts'
 
 export interface InternalListenerOptions {
   readonly secret: Buffer | undefined
-  /** More are closed at once. */
+  /** Connections above this limit are closed immediately. */
   readonly connectionsMax: number
   readonly handlers: TransportHandlers
   readonly incoming: IncomingLanes
@@ -24,7 +24,7 @@ export interface InternalListenerOptions {
   readonly log: QuietLog
 }
 
-/** The HTTP server that only brokers and their operators talk to: lanes, formation, single messages. */
+/** The HTTP server for brokers and operators. It serves lanes, bootstrap requests and JSON messages. */
 export class InternalListener {
   readonly #options: InternalListenerOptions
   readonly #server: Server
@@ -34,7 +34,7 @@ export class InternalListener {
     const server = createServer(
       {
         noDelay: true,
-        // Lanes never end. What ends has a limit of its own (`readBody`).
+        // Lanes never end. Finite bodies have their own timeout in `readBody`.
         requestTimeout: 0,
         headersTimeout: HEADERS_TIMEOUT_MS,
         connectionsCheckingInterval: CONNECTIONS_CHECK_MS,
@@ -50,7 +50,7 @@ export class InternalListener {
       const facts = { connectionsMax: options.connectionsMax }
       options.log.warnOnce(
         'connections',
-        'As many brokers are connected as this one takes: more are closed at once.',
+        'The internal listener has reached its connection limit and is closing new connections.',
         facts,
       )
     })
@@ -79,7 +79,7 @@ export class InternalListener {
     })
   }
 
-  /** Resolves when every connection is gone. */
+  /** Resolves when every connection is closed. */
   async close(): Promise<void> {
     if (!this.#server.listening) return
     const closed = new Promise<void>((resolve) => this.#server.close(() => resolve()))
@@ -88,13 +88,13 @@ export class InternalListener {
   }
 
   async #answer(request: IncomingMessage, response: ServerResponse): Promise<void> {
-    // Any page may post to this machine, and browsers say where it is from. Without a secret nothing else would keep it out.
+    // Any web page can post to localhost. Without a secret, only the Origin header reveals such a request.
     if (request.headers.origin !== undefined)
-      throw new RequestProblem(403, 'Not for browsers', 'Pages have nothing to say among brokers.')
+      throw new RequestProblem(403, 'Not for browsers', 'The internal port does not accept browser requests.')
     const [path = '', query] = (request.url ?? '').split('?', 2)
     const isKnown = [LANE_PATH, HELLO_PATH, FORM_PATH].includes(path) || isTypedMessagePath(path)
     if (!isKnown)
-      throw new RequestProblem(404, 'Not found', `Nothing is at ${path} on the internal listener.`)
+      throw new RequestProblem(404, 'Not found', `The internal listener has no endpoint ${path}.`)
     if (request.method !== 'POST') {
       throw new RequestProblem(405, 'Method not allowed', `${path} takes POST, not ${request.method ?? ''}.`)
     }
@@ -127,7 +127,7 @@ export class InternalListener {
     }
     const reason = error instanceof Error ? error.message : String(error)
     this.#options.log.warnOnce(`internal ${reason}`, 'A request on the internal listener failed.', { reason })
-    sendProblem(request, response, new RequestProblem(500, 'Internal error', 'The broker failed to answer.'))
+    sendProblem(request, response, new RequestProblem(500, 'Internal error', 'The broker failed to handle the request.'))
   }
 
   #onUnauthenticated(request: IncomingMessage): void {
@@ -135,7 +135,7 @@ export class InternalListener {
     const facts = { path: request.url?.split('?', 1)[0], remoteAddress: request.socket.remoteAddress }
     this.#options.log.warnOnce(
       `unauthenticated ${facts.path} ${facts.remoteAddress}`,
-      'A request without proof of the cluster secret.',
+      'Rejected a request without valid proof of the cluster secret.',
       facts,
     )
   }

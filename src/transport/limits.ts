@@ -1,74 +1,73 @@
 import { BROKERS_PER_CLUSTER_MAX } from '../types/ids.ts'
 
-/** The four lanes between two brokers; what travels in which stands in `lanes/lanes.ts` and DESIGN.md. */
+/** The four connections from one broker to another. DESIGN.md lists what each one carries. */
 export const LANES = ['ctl', 'data', 'bulk', 'fwd'] as const
 export type LaneName = (typeof LANES)[number]
 
 const KIB = 1024
 const MIB = 1024 * KIB
 
-/** One frame, header included. Larger messages are never sent, and close the lane on which they arrive. */
+/** Includes the header. A larger frame is never sent, and receiving one closes the lane. */
 export const FRAME_BYTES_MAX = 48 * MIB
-/** What one flush may announce; checked before anything is allocated for it. */
+/** Maximum announced length of a flush, checked before it is buffered. */
 export const FLUSH_BYTES_MAX = 64 * MIB
-/** A flush takes frames up to this size, or one larger frame. */
+/** The writer stops adding frames to a flush at this size. */
 export const FLUSH_BYTES = 1 * MIB
-/** Bytes handed to the socket and not yet taken by the kernel; above it frames wait in the lane's queue. */
+/** Bytes written to the socket but not yet accepted by the kernel. Above this, frames stay in the lane's queue. */
 export const IN_FLIGHT_BYTES_MAX = 1 * MIB
 
-/** What may wait in a lane's queue to one peer. */
+/** Queue size per lane and peer. */
 export const QUEUE_BYTES_MAX: Readonly<Record<LaneName, number>> = {
   ctl: 8 * MIB,
   data: 32 * MIB,
   bulk: 32 * MIB,
   fwd: 64 * MIB,
 }
-/** What a waiting frame counts beside its own bytes, so that tiny frames are bounded too. */
+/** Added to the size of each queued frame, so that the number of tiny frames is also bounded. */
 export const FRAME_OVERHEAD_BYTES = 128
 
-/** Requests to one peer that have no answer yet; the same number is accepted from one peer. */
+/** Concurrent requests per peer, in each direction. */
 export const OUTSTANDING_REQUESTS_MAX = 10_000
-/** Answers up to this size may tell of something that was done, and are never given up. */
+/** Responses up to this size may report a side effect, so they are never dropped. */
 export const SMALL_ANSWER_BYTES_MAX = 1 * KIB
-/** What larger answers leave free in their queue: a small answer to each request finds room. */
+/** Queue space that large responses must leave free, so that every request can get a small response. */
 export const SMALL_ANSWERS_ROOM_BYTES =
   OUTSTANDING_REQUESTS_MAX * (SMALL_ANSWER_BYTES_MAX + FRAME_OVERHEAD_BYTES)
-/** A peer's request is worked on no longer, whatever it says: a timer above 2^31 ms would end it at once. */
+/** Caps the deadline that a peer sends. A timer above 2^31 ms would fire immediately. */
 export const REQUEST_DEADLINE_MS_MAX = 3_600_000
 /** How long a request waits for a lane that is being opened. */
 export const OPENING_WAIT_MS_MAX = 100
 
-/** A promise that carries more than this travels with the data, so that no heartbeat waits behind it. */
+/** A larger promise uses the `data` lane, so that it does not delay heartbeats. */
 export const CONTROL_MESSAGE_BYTES_MAX = 64 * KIB
 
-/** An attempt to open a lane is given up after this. */
 export const DIAL_TIMEOUT_MS = 1_000
-/** A lane that was opened must prove its key within this time. */
+/** The dialer must send its first flush within this time. */
 export const PROOF_TIMEOUT_MS = 5_000
 export const REOPEN_DELAY_MIN_MS = 50
 export const REOPEN_DELAY_MAX_MS = 1_000
-/** The lane `ctl` is tried more often, so that a broker that returns is found quickly. */
+/** `ctl` retries more often, so that a restarted broker is found quickly. */
 export const CONTROL_REOPEN_DELAY_MAX_MS = 250
-/** A session that lasted this long was a good one: the next attempt is made at once. */
+/** A session that lasts this long resets the backoff. */
 export const STABLE_SESSION_MS = 1_000
-/** While a peer sends on a lane, it gets a sign of life this often in the answer's body. */
+/** Interval of the keepalives that a broker returns while it receives data on a lane. */
 export const SIGN_OF_LIFE_MS = 500
-/** Without any sign of life for so long the lanes are opened anew: the peer may have vanished without a word. */
+/** A lane reconnects after waiting this long for a keepalive. */
 export const SILENCE_MS_MAX = 3_000
-/** A lane that nobody uses is asked for a sign of life this often, so that no firewall on the way takes it for forgotten. */
+/** An idle lane is probed this often, so that firewalls keep the connection open. */
 export const QUIET_MS_MAX = 10_000
-/** A flush of which the kernel takes nothing is given up after this, plus a millisecond for each 100 bytes. */
+/** Write timeout of a flush. One millisecond is added per 100 bytes. */
 export const STALL_MS_MAX = 40_000
 
-/** The lanes of as many brokers as a cluster may have, and some more: for lanes that replace dead ones, formation and people. */
+/** Enough for the largest cluster, plus headroom for reconnections, bootstrap and operators. */
 export const CONNECTIONS_MAX = LANES.length * BROKERS_PER_CLUSTER_MAX + 256
 export const HEADERS_COUNT_MAX = 64
 export const HEADERS_TIMEOUT_MS = 5_000
 export const CONNECTIONS_CHECK_MS = 1_000
-/** Bodies that end: JSON from people, hello and formation. */
+/** Applies to JSON messages and bootstrap requests. */
 export const JSON_BODY_BYTES_MAX = 4 * MIB
 export const JSON_BODY_TIMEOUT_MS = 30_000
-/** Challenges handed out by hello and not used yet. */
+/** Maximum number of unused challenges. */
 export const CHALLENGES_MAX = 256
 export const CHALLENGE_TTL_MS = 30_000
 export const SECRET_BYTES_MIN = 32

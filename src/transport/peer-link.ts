@@ -31,12 +31,12 @@ export interface PeerLinkOptions {
   onDuplicateBrokerId(detail: string): void
 }
 
-/** Every so many attempts the peer is looked for elsewhere: seldom enough that two refusals in a row tell that it is gone. */
+/** One attempt in this many uses the fallback address. That still allows two consecutive refusals at the main one. */
 const ATTEMPTS_A_ROUND = 4
 
 /**
- * The four lanes that this broker opens to one peer. `ctl` is always being opened; the others follow when it is open,
- * so that a peer that is gone costs one attempt at a time.
+ * The four lanes from this broker to one peer. `ctl` always reconnects. The others connect only while it is open, so an
+ * unreachable peer costs one attempt at a time.
  */
 export class PeerLink {
   readonly #options: PeerLinkOptions
@@ -44,7 +44,7 @@ export class PeerLink {
   readonly #requests: PendingRequests
   readonly #refusals = new RefusalWatch()
   #place: PeerPlace
-  /** Attempts to open `ctl` that failed. A session that ends is none: the next attempt goes where it was. */
+  /** Failed attempts to open `ctl`. A lost session does not count, so the next attempt uses the same address. */
   #failures = 0
   #isReached = false
   #controlHeardAtMs = 0
@@ -62,13 +62,13 @@ export class PeerLink {
     this.#requests = new PendingRequests(this.#lanes.fwd)
   }
 
-  /** Where the lanes are, or are tried now. */
+  /** The address that is currently connected or being dialled. */
   get address(): PeerAddress {
     const isElsewhere = this.#failures % ATTEMPTS_A_ROUND === ATTEMPTS_A_ROUND - 1
     return isElsewhere && this.#place.otherwise !== undefined ? this.#place.otherwise : this.#place
   }
 
-  /** Takes over where the peer is. False when the lanes go to another address now: then the link has to be made anew. */
+  /** Updates the peer's addresses. Returns false if the current address changed, so the link must be replaced. */
   follow(place: PeerPlace): boolean {
     const before = this.address
     this.#place = place
@@ -101,25 +101,25 @@ export class PeerLink {
     return this.#requests.send(request, options)
   }
 
-  /** Something verified came in from the peer, on whichever lane of either side. */
+  /** Records that authenticated data arrived from the peer, on any incoming or outgoing lane. */
   heard(): void {
     this.#refusals.heard(performance.now())
     this.#options.onHeard()
   }
 
   /**
-   * Called now and then. A peer that is silent on `ctl`, though it was spoken to, has vanished: all lanes are opened anew.
-   * Else each lane is looked at by itself, because a firewall may have forgotten one and not the others.
+   * Call it periodically. If the peer stops responding on `ctl`, all lanes reconnect. Each lane is also checked
+   * separately, because a firewall may drop a single connection.
    */
   checkSilence(): void {
     const isSpokenTo = this.#lanes.ctl.state === 'open' && this.#controlSentAtMs > this.#controlHeardAtMs
     if (isSpokenTo && performance.now() - this.#controlHeardAtMs >= SILENCE_MS_MAX) {
-      for (const lane of LANES) this.#lanes[lane].reset(`Nothing was heard for ${SILENCE_MS_MAX} ms.`)
+      for (const lane of LANES) this.#lanes[lane].reset(`No data arrived for ${SILENCE_MS_MAX} ms.`)
     }
     for (const lane of LANES) this.#lanes[lane].checkSilence()
   }
 
-  /** For good; rejects what waits. Resolves when every socket is gone. */
+  /** Closes the link permanently and rejects pending requests. Resolves when all sockets are closed. */
   async close(): Promise<void> {
     await Promise.all(LANES.map((lane) => this.#lanes[lane].close()))
   }
@@ -161,7 +161,7 @@ export class PeerLink {
     try {
       for (const frame of framesOf(flush)) {
         this.#options.context.counters.lanes[lane].framesIn++
-        if (lane !== 'fwd') throw new MalformedFrameError(`Nothing is answered on lane ${lane}.`)
+        if (lane !== 'fwd') throw new MalformedFrameError(`Unexpected response frame on lane ${lane}.`)
         this.#onAnswer(frame.type, new ByteReader(frame.payload))
       }
     } catch (error) {
@@ -179,7 +179,7 @@ export class PeerLink {
       const { id, error } = decodeError(reader)
       this.#requests.failed(id, error)
     } else {
-      throw new MalformedFrameError(`A frame of type ${type} is no answer.`)
+      throw new MalformedFrameError(`A frame of type ${type} is not a response.`)
     }
   }
 
@@ -188,7 +188,7 @@ export class PeerLink {
     if (end.kind === 'forged') counters.authenticationFailures++
     if (end.kind === 'malformed') counters.malformedFrames++
     this.#report(lane, end)
-    if (lane === 'fwd') this.#requests.laneLost(`The lane to the broker is gone: ${end.detail}`)
+    if (lane === 'fwd') this.#requests.laneLost(`The connection to the broker was lost: ${end.detail}`)
     if (lane !== 'ctl') return
     if (!this.#isReached) this.#failures++
     this.#isReached = false
@@ -208,7 +208,7 @@ export class PeerLink {
       this.#topic(end.kind === 'twin' ? 'rejected' : end.kind),
       isOrdinary
         ? 'A broker cannot be reached.'
-        : 'A broker does not accept this one, or is not who it should be.',
+        : 'A peer rejected the connection or sent invalid data.',
       facts,
     )
   }

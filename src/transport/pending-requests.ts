@@ -5,7 +5,6 @@ import { OPENING_WAIT_MS_MAX, OUTSTANDING_REQUESTS_MAX } from './limits.ts'
 import { encodeCancel, encodeRequest, REQUEST_DEADLINE_OFFSET } from './codec/request-codec.ts'
 import { PeerLost, PeerUnreachable, type PeerRequest } from './transport.ts'
 
-/** The lane that requests leave by. */
 export interface RequestLane {
   readonly state: string
   hasRoomFor(byteLength: number): boolean
@@ -14,18 +13,18 @@ export interface RequestLane {
 }
 
 interface Pending {
-  /** Its bytes may have reached the peer. */
+  /** The request may have reached the peer. */
   hasLeft: boolean
   place: QueuePlace | undefined
-  /** Ends its timers, and the look at the caller's signal. */
+  /** Clears the timers and the abort listener. */
   release(): void
   resolve(answer: Uint8Array): void
   reject(error: unknown): void
 }
 
 /**
- * Requests to one peer that wait for their answer, at most `OUTSTANDING_REQUESTS_MAX`. Each ends exactly once, and says
- * whether it may have been acted on: `PeerUnreachable` while its bytes are still here, `PeerLost` afterwards.
+ * The in-flight requests to one peer. Each settles exactly once. A failure is `PeerUnreachable` if the request was
+ * never sent, and `PeerLost` if it may have been executed.
  */
 export class PendingRequests {
   readonly #lane: RequestLane
@@ -40,7 +39,7 @@ export class PendingRequests {
     return this.#pending.size
   }
 
-  /** See `Transport.request`. Beyond the bounds it rejects with SynodError 'overloaded': nothing was sent. */
+  /** See `Transport.request`. At the limits, rejects with SynodError 'overloaded' without sending. */
   send(
     request: PeerRequest,
     options: { readonly timeoutMs: number; readonly signal?: AbortSignal | undefined },
@@ -51,13 +50,13 @@ export class PendingRequests {
       return Promise.reject(new PeerUnreachable('No lane to the broker is open.'))
     }
     if (this.#pending.size >= OUTSTANDING_REQUESTS_MAX || !this.#lane.hasRoomFor(request.body.length)) {
-      const detail = 'Too many requests to another broker wait for their answer.'
+      const detail = 'Too many requests to another broker are in flight.'
       return Promise.reject(new SynodError('overloaded', detail, { retryAfterMs: 1_000 }))
     }
     const id = ++this.#lastId
     const deadlineAtMs = performance.now() + options.timeoutMs
     return new Promise<Uint8Array>((resolve, reject) => {
-      const timer = setTimeout(() => this.#giveUp(id, 'No answer in time.'), options.timeoutMs)
+      const timer = setTimeout(() => this.#giveUp(id, 'The request timed out.'), options.timeoutMs)
       const onAbort = (): void => this.#giveUp(id, 'The request was cancelled.')
       signal?.addEventListener('abort', onAbort, { once: true })
       const openingTimer = this.#lane.state === 'open' ? undefined : this.#watchOpening(id)
@@ -72,7 +71,7 @@ export class PendingRequests {
     })
   }
 
-  /** An answer came. Nothing waits for it any more: it is dropped. */
+  /** Ignores a response to a request that has already settled. */
   answered(id: number, body: Uint8Array): void {
     this.#settle(id)?.resolve(body)
   }
@@ -81,7 +80,7 @@ export class PendingRequests {
     this.#settle(id)?.reject(error)
   }
 
-  /** The lane broke: what had left may have been acted on. What had not left was dropped by the lane's queue before. */
+  /** Rejects all pending requests. Those that were sent may have been executed. */
   laneLost(detail: string): void {
     for (const id of [...this.#pending.keys()]) {
       const pending = this.#settle(id)
@@ -106,7 +105,7 @@ export class PendingRequests {
         )
       },
       onDropped: () =>
-        this.#settle(id)?.reject(new PeerUnreachable('The lane broke before the request left.')),
+        this.#settle(id)?.reject(new PeerUnreachable('The connection was lost before the request was sent.')),
     }
   }
 

@@ -1,4 +1,4 @@
-/** All that the transport needs of a logger. Facts never hold secrets, proofs or bodies. */
+/** The transport's logger. Facts must never contain secrets, proofs or bodies. */
 export interface TransportLog {
   info(message: string, facts?: Readonly<Record<string, unknown>>): void
   warn(message: string, facts?: Readonly<Record<string, unknown>>): void
@@ -6,7 +6,7 @@ export interface TransportLog {
 
 export const QUIET_TOPICS_MAX = 1_000
 
-/** Says the same thing once, until it has ended: a peer that is refused tries again for hours. */
+/** Suppresses repeated warnings, because a rejected peer may retry for hours. */
 export class QuietLog {
   readonly #log: TransportLog
   readonly #said = new Set<string>()
@@ -19,7 +19,7 @@ export class QuietLog {
     this.#log.info(message, facts)
   }
 
-  /** `topic` names what the message is about. At the bound of remembered topics all are forgotten and said again. */
+  /** Logs once per `topic`. When too many topics are remembered, all of them are forgotten. */
   warnOnce(topic: string, message: string, facts?: Readonly<Record<string, unknown>>): void {
     if (this.#said.has(topic)) return
     if (this.#said.size >= QUIET_TOPICS_MAX) this.#said.clear()
@@ -27,7 +27,7 @@ export class QuietLog {
     this.#log.warn(message, facts)
   }
 
-  /** What `topic` is about has ended: the next time it is said again. */
+  /** Allows the topic's warning to be logged again. */
   ended(topic: string): void {
     this.#said.delete(topic)
   }

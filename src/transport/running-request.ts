@@ -1,8 +1,8 @@
 import { REQUEST_DEADLINE_MS_MAX } from './limits.ts'
 
 /**
- * A request of a peer while it is worked on. Hardly any work looks at its signal, so that, and the timer that it needs, are made
- * when somebody does: made for each append they were a twentieth of what a forwarded one costs.
+ * A peer's request in progress. Few handlers use the signal, so it and its timer are created lazily. Creating them
+ * eagerly took 5% of the time of a forwarded append.
  */
 export class RunningRequest {
   readonly deadlineMs: number
@@ -16,7 +16,7 @@ export class RunningRequest {
     this.#endMs = performance.now() + Math.min(deadlineMs, REQUEST_DEADLINE_MS_MAX)
   }
 
-  /** Given when the asker cancels, its lane breaks, or the deadline passes while the request runs. */
+  /** Aborted when the sender cancels, the lane breaks, or the deadline passes. */
   get signal(): AbortSignal {
     if (this.#controller !== undefined) return this.#controller.signal
     this.#controller = new AbortController()
@@ -35,7 +35,7 @@ export class RunningRequest {
     this.#controller?.abort(reason)
   }
 
-  /** To be called when it is answered, or nobody waits for it any more. */
+  /** Call it when the request has completed or been abandoned. */
   end(): void {
     clearTimeout(this.#timer)
   }

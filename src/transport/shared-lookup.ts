@@ -4,14 +4,13 @@ import type { LookupFunction } from 'node:net'
 type LookupCallback = Parameters<LookupFunction>[2]
 
 /**
- * A `lookup` for sockets that never asks for the same host twice at once. An attempt to connect gives up after a second, but what
- * it asked of the system's resolver goes on, and holds one of the few threads that all lookups share. Without this, the
- * attempts to reach one host whose name resolves slowly would soon have them all.
+ * A DNS `lookup` that merges concurrent queries for the same host. A dial times out after a second, but its query keeps
+ * occupying one of the few resolver threads. Retries to one slow name would otherwise occupy all of them.
  */
 export function sharedLookup(ask: LookupFunction): LookupFunction {
   const waitingFor = new Map<string, LookupCallback[]>()
   return (host: string, options: LookupOptions, callback: LookupCallback): void => {
-    // Who wants other kinds of addresses cannot use the same answer.
+    // Queries with different options, such as the address family, cannot share a result.
     const question = JSON.stringify([host, options])
     const waiting = waitingFor.get(question)
     if (waiting !== undefined) {
@@ -27,5 +26,5 @@ export function sharedLookup(ask: LookupFunction): LookupFunction {
   }
 }
 
-/** For all connections to other brokers. */
+/** Used for all connections to other brokers. */
 export const lookupBroker = sharedLookup(lookup)

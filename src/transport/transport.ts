@@ -4,23 +4,22 @@ import type { Message } from '../paxos/messages.ts'
 import type { Heartbeat } from '../detector/heartbeat.ts'
 
 /**
- * Messages between brokers. Delivery may fail, repeat or reorder; nothing depends on more, but requests.
- * Heartbeats travel in a lane of their own kind and never wait behind data.
+ * Carries messages and requests between brokers. Messages may be lost, duplicated or reordered. Heartbeats use a
+ * separate lane, so data never delays them.
  */
 export interface Transport {
-  /** The internal listener's address after `start`. */
+  /** The internal listener's port, available after `start`. */
   readonly port: number
   start(handlers: TransportHandlers): Promise<void>
-  /** Where peers are; called again when metadata tells new addresses. Removed peers are disconnected. */
+  /** Sets the peers and their addresses. Removed peers are disconnected. */
   setPeers(peers: ReadonlyMap<BrokerId, PeerPlace>): void
   sendMessage(to: BrokerId, group: GroupId, message: Message): void
   sendHeartbeat(to: BrokerId, heartbeat: Heartbeat): void
-  /** What this broker holds of groups that both have, for comparison; it may be lost as any message. */
+  /** Sends applied positions for a consistency check. Like any message, it may be lost. */
   sendDigest(to: BrokerId, digest: Digest): void
   /**
-   * Asks a peer and waits for its answer (lane `fwd`). `kind` names the operation, the body is the operation's own.
-   * Rejects with `PeerUnreachable` when the request certainly never left, `PeerLost` when it may have been acted on
-   * (lane broke, deadline passed), `SynodError` when the peer answered with one.
+   * Sends a request on the `fwd` lane and returns the response. Rejects with `PeerUnreachable` if the request was
+   * certainly not sent, `PeerLost` if it may have been executed (lost connection, timeout), or the peer's `SynodError`.
    */
   request(
     to: BrokerId,
@@ -36,7 +35,7 @@ export interface PeerAddress {
 }
 
 export interface PeerPlace extends PeerAddress {
-  /** Tried now and then while nobody answers as the peer at the address itself. */
+  /** A fallback address that is tried occasionally while the main one fails. */
   readonly otherwise?: PeerAddress | undefined
 }
 
@@ -55,37 +54,37 @@ export interface TransportHandlers {
   onMessage(from: BrokerId, group: GroupId, message: Message): void
   onHeartbeat(from: BrokerId, heartbeat: Heartbeat): void
   onDigest(from: BrokerId, digest: Digest): void
-  /** Two refused connections in a row, 50 ms apart, with nothing heard since before the first (docs/protocol.md#leader-election). */
+  /** The peer's process is dead: it refused two connections in a row (docs/protocol.md#leader-election). */
   onRefused(peer: BrokerId): void
-  /** A peer takes no lane of this broker, for another process has its id. Told at each attempt. */
+  /** A peer rejected a lane because another process uses this broker's id. Called after each attempt. */
   onDuplicateBrokerId(detail: string): void
   /** A peer opened an authenticated lane and named the address at which it is reached. */
   onAddress?(peer: BrokerId, address: PeerAddress): void
-  /** Anything at all came in from the peer. */
+  /** Authenticated data arrived from the peer. */
   onHeard(peer: BrokerId): void
   /**
-   * A thrown SynodError becomes the peer's answer. `deadlineMs` is the time left when it arrived. An answer above 1 KiB may be
-   * replaced by 'overloaded' for want of room: what changes something must answer with less.
+   * A thrown SynodError is returned to the peer. `deadlineMs` is the remaining time. A response above 1 KiB may be
+   * replaced with 'overloaded', so a request with side effects must have a smaller response.
    */
   onRequest(
     from: BrokerId,
     request: PeerRequest,
     options: { readonly deadlineMs: number; readonly signal: AbortSignal },
   ): Promise<Uint8Array>
-  /** One message by JSON from a person (`POST /internal/v1/paxos/...`): feed it to the core, return what it sends back. */
+  /** Feeds an operator's JSON message (`POST /internal/v1/paxos/...`) to the core and returns the core's replies. */
   onTypedMessage(from: BrokerId, group: GroupId, message: Message): Promise<readonly Message[]>
-  /** Before a cluster is formed: this store's answer to 'who are you?', and taking a cluster from the one who forms it. */
+  /** Bootstrap: `onHello` describes this broker, and `onForm` accepts the initial configuration. */
   onHello(from: BrokerId): Hello
   onForm(from: BrokerId, formation: ClusterBootstrap): Promise<void>
 }
 
-/** What a seed says of itself. `empty`: no cluster id yet, and a cluster may be founded with it. */
+/** A seed's description of itself. `empty` means that it has no cluster id and can take part in a bootstrap. */
 export interface Hello {
   readonly brokerId: BrokerId
   readonly storeId: string
   readonly clusterId: string
   readonly empty: boolean
-  /** Who votes on the metadata, as this broker knows; only from a member of a cluster. A new broker learns from them. */
+  /** The metadata voters known to this broker, if it is a cluster member. A new broker gets the metadata from them. */
   readonly controllers?: ClusterBootstrap['voters'] | undefined
   /** Whether this broker reaches a controller, so that its cluster has a working majority. */
   readonly hasController?: boolean
@@ -93,7 +92,7 @@ export interface Hello {
   readonly founder?: BrokerId
 }
 
-/** The first configuration, told by the seed with the lowest id after all seeds answered 'empty'. */
+/** The initial configuration. The seed with the lowest id sends it after all seeds have reported `empty`. */
 export interface ClusterBootstrap {
   readonly clusterId: string
   readonly voters: readonly { readonly broker: BrokerId; readonly store: string }[]
@@ -102,7 +101,7 @@ export interface ClusterBootstrap {
 export class PeerUnreachable extends Error {
   override readonly name = 'PeerUnreachable'
 }
-/** Somebody takes connections there and gives no answer that a broker would give: it may be one that stands still. */
+/** The address accepts connections but sends no valid response. It may be a stalled broker. */
 export class PeerSilent extends PeerUnreachable {}
 export class PeerLost extends Error {
   override readonly name = 'PeerLost'

@@ -9,7 +9,7 @@ import { messageFromJson, messageToJson, numberFromJson } from './codec/message-
 import { isObject } from './codec/request-codec.ts'
 import type { TransportHandlers } from './transport.ts'
 
-/** Which messages each endpoint takes; the first is meant when the message does not say its kind. */
+/** The message kinds that each endpoint accepts. The first is the default. */
 const KINDS_OF_PATH: ReadonlyMap<string, readonly MessageKind[]> = new Map<string, readonly MessageKind[]>([
   ['/internal/v1/paxos/prepare', ['prepare']],
   ['/internal/v1/paxos/accept', ['accept', 'acceptSync']],
@@ -28,8 +28,8 @@ export interface TypedMessageOptions {
 }
 
 /**
- * One message from a person: `{group, from, message}` as JSON, from this machine, with the secret in hex as bearer token.
- * Gives the messages that the core sends back. Errors: RequestProblem 400, 401, 403.
+ * Handles an operator's `{group, from, message}` and returns the core's replies. The request must come from loopback,
+ * with the secret in hex as its bearer token. Throws RequestProblem 400, 401 or 403.
  */
 export async function answerTypedMessage(
   request: IncomingMessage,
@@ -44,13 +44,13 @@ export async function answerTypedMessage(
     throw new RequestProblem(
       400,
       'Malformed message',
-      "The body is an object with 'group', 'from' and 'message'.",
+      "The body must be an object with 'group', 'from' and 'message'.",
       hint,
     )
   }
   const group = numberFromJson('group', json['group'], 0xffffffff) as GroupId
   const from = numberFromJson('from', json['from'], 0xffff) as BrokerId
-  if (from === 0) throw new RequestProblem(400, 'Malformed message', "'from' is a broker id from 1.")
+  if (from === 0) throw new RequestProblem(400, 'Malformed message', "'from' must be a broker id, starting at 1.")
   const { message } = json
   const kind = kinds.find((known) => known === (message['kind'] ?? kinds[0]))
   if (kind === undefined) {
@@ -63,12 +63,12 @@ export async function answerTypedMessage(
 
 function authorize(request: IncomingMessage, secret: Buffer | undefined): void {
   if (!isLoopback(request.socket.remoteAddress)) {
-    throw new RequestProblem(403, 'Not from here', 'Single messages are taken from this machine only.')
+    throw new RequestProblem(403, 'Loopback only', 'JSON messages are accepted only from this machine.')
   }
   if (secret === undefined) return
   const expected = `Bearer ${secret.toString('hex')}`
   const given = request.headers.authorization ?? ''
-  // Both are hashed first, so that neither the comparison nor the length tells anything.
+  // Hash both values first, so that timing reveals neither the contents nor the length.
   const digest = (text: string): Buffer => createHash('sha256').update(text).digest()
   if (!timingSafeEqual(digest(given), digest(expected))) {
     const hint = 'Send the cluster secret in hex: Authorization: Bearer <secret>.'

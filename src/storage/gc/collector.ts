@@ -6,18 +6,18 @@ import type { LogIndex } from '../index/log-index.ts'
 import type { StoreTuning } from '../options.ts'
 import { encodeFloor, readGarbage, type Floor } from '../index/rows.ts'
 
-/** A key of the journal takes so much at least, however short its bodies are: the key, and the head of a value with one entry. */
+/** Minimum size of a journal record: its key plus the header of a value with one entry. */
 const RECORD_BYTES_MIN = 80
 /**
- * Each window costs the flush of a write buffer, however small it is. So it takes an eighth of the garbage that is new,
- * up to eight times the usual: what is freed keeps up with what is written. What earlier looks left does not count. It lies
- * thinly among live records, and in large windows these would hide the places where much garbage lies together.
+ * Every window costs a flush of LevelDB's write buffer. To keep up with writes, a window therefore grows to an eighth
+ * of the new garbage, up to eight times its normal size. Garbage left by earlier passes does not count: it is spread
+ * thinly among live records, which would hide the dense ranges in a large window.
  */
 const WINDOW_SHARE = 1 / 8
 const WINDOW_GROWTH_MAX = 8
-/** A new look is worth its while when garbage has grown by this share of what the last look left. */
+/** A new pass starts when the new garbage reaches this share of the garbage that the last pass left. */
 const GROWTH_SHARE = 1 / 4
-/** Groups whose rows in the index are compacted one by one; the rest is left to LevelDB. */
+/** Maximum number of deleted groups whose index ranges are compacted explicitly. LevelDB compacts the others later. */
 const FREED_GROUPS_MAX = 64
 /** The disk is busy when a write has waited so long; a window waits until it is not, but at most so many times. */
 const BUSY_MS = 50
@@ -25,49 +25,49 @@ const BUSY_RESTS_MAX = 20
 
 export interface CollectorOptions {
   readonly tuning: StoreTuning
-  /** Groups known to be there, and the number of the newest journal record that tells of them. */
+  /** The number of existing groups, and the LSN at which that number is valid. */
   readonly census: () => { readonly groupCount: number; readonly lastLsn: number }
   readonly durableLsn: () => number
   /** Age of the oldest write that waits for its sync. */
   readonly oldestPendingMs: () => number
   readonly nowMs: () => number
   readonly schedule: (run: () => void, delayMs: number) => void
-  /** Queues an item with the journal's writer; resolves when it is durable. */
+  /** Resolves when the journal has written the item. */
   readonly write: (item: Pick<JournalItem, 'operations' | 'bytes' | 'needsSync'>) => Promise<void>
-  /** Something waits in the index's pending layer. */
+  /** Called after a change to the index's pending layer. */
   readonly onChange: () => void
-  /** A look has failed. No journal key is deleted any more in this run: what says which are garbage may be at fault. */
+  /** A pass failed. Collection stops until the next restart, because the garbage rows may be wrong. */
   readonly onStopped: (error: unknown) => void
 }
 
 interface Window {
   readonly fromLsn: number
   readonly toLsn: number
-  /** Garbage, ascending. */
+  /** LSNs of the garbage records, ascending. */
   readonly lsns: readonly number[]
-  /** Garbage rows, readable or not. */
+  /** Keys of the garbage rows in the index, including damaged rows. */
   readonly rowKeys: readonly Uint8Array[]
   readonly garbageBytes: number
-  /** Bytes of the journal's files between the two numbers, garbage included. */
+  /** Size of the LSN range on disk, including garbage. */
   readonly bytes: number
 }
 
 /**
- * Gives journal keys back that later journal records supersede (J3), and their disk space with them: a deleted key costs as
- * much as before until LevelDB rewrites the files that hold it. So the journal is looked at in windows, one at a time, each
- * small enough that no write waits long for it; a window is freed when enough of it is garbage, and the rows that say so go
- * last, so that a crash in between frees it again. Before a key goes, a floor is durable: above it no number may be missing,
- * so that a hole is damage and never a deletion (J4). The floor stays at or below what the index has in synced tables, and
- * below the newest record.
+ * Deletes superseded journal records (rule J3 in ../DESIGN.md) and reclaims their disk space.
+ * A deleted key takes up space until LevelDB rewrites its file. The collector works on one window of the journal at a
+ * time, so that writes never stall for long. It frees a window if enough of it is garbage, and deletes the garbage rows
+ * last, so that the work is repeated after a crash.
+ * It persists a floor before it deletes a record, so a missing LSN above the floor always means damage (J4). The floor
+ * never exceeds the LSN that the index has in synced tables, and stays below the newest record.
  */
 export class Collector {
   readonly #journal: KeyValue
   readonly #index: LogIndex
   readonly #options: CollectorOptions
   #floor: Floor
-  /** At a start: what the last run left, nobody has counted it. */
+  /** True until the first pass, because the amount of garbage left by the previous process is unknown. */
   #isUncounted = true
-  /** What the last look found and left. */
+  /** Garbage that the last pass found but did not free. */
   #left = { count: 0, bytes: 0 }
   readonly #freedGroups: GroupId[] = []
   #running: Promise<void> | undefined
@@ -81,7 +81,7 @@ export class Collector {
     this.#options = options
   }
 
-  /** Looks through the garbage in the background, when there is enough of it. To be called after an index batch. */
+  /** Starts a background pass if there is enough garbage. Call it after an index batch. */
   startWhenDue(): void {
     if (this.#running !== undefined || this.#isStopped || !this.#isDue) return
     this.#running = this.#collect()
@@ -92,12 +92,12 @@ export class Collector {
       .finally(() => (this.#running = undefined))
   }
 
-  /** The index has many deleted rows of this group, which the next index batch writes. */
+  /** Requests a compaction of the group's index ranges, in which the next index batch deletes many rows. */
   addFreedGroup(group: GroupId): void {
     if (this.#freedGroups.length < FREED_GROUPS_MAX) this.#freedGroups.push(group)
   }
 
-  /** Ends after the window that is under way. */
+  /** Resolves when the current window is finished. */
   async stop(): Promise<void> {
     this.#isStopped = true
     this.#endRest()
@@ -129,7 +129,7 @@ export class Collector {
     const floorLsn = Math.min(this.#index.settled.lsn, this.#options.durableLsn() - 1)
     let fromLsn = 1
     while (!this.#isStopped) {
-      // What becomes garbage during the look counts, too: with a short retention it is most of it.
+      // Include garbage created during this pass. With a short retention, that is most of it.
       const windowBytes = this.#windowBytes(newBytes + this.#index.newGarbage.bytes)
       const window = await this.#nextWindow({ fromLsn, floorLsn, windowBytes })
       if (window === undefined) break
@@ -152,7 +152,7 @@ export class Collector {
     )
   }
 
-  /** The first garbage from `fromLsn` on, with all that lies near behind it. */
+  /** Returns the window that starts with the first garbage record at or after `fromLsn`. */
   async #nextWindow({
     fromLsn,
     floorLsn,
@@ -181,7 +181,7 @@ export class Collector {
       for (const { key, value } of page) {
         rowKeys.push(key)
         const valueBytes = readGarbage(key, value)
-        // A damaged row deletes nothing; its key stays until a rebuild finds that it is garbage.
+        // Never delete a record because of a damaged row. The next index rebuild finds the garbage again.
         if (valueBytes === undefined) continue
         lsns.push(numberOf(key))
         garbageBytes += Math.max(valueBytes, RECORD_BYTES_MIN)
@@ -189,7 +189,7 @@ export class Collector {
       from = page.length < sweepCountMax ? toLsn + 1 : numberOf(page.at(-1)?.key ?? recordKey(toLsn)) + 1
       if (rowKeys.length >= sweepWindowCountMax) toLsn = from - 1
     }
-    // The garbage of a part is held against the bytes of that part: against those of the whole it would never seem worth it.
+    // The window ended early. Measure it again, or its share of garbage would always seem too low.
     if (toLsn < measuredLsn) bytes = await this.#bytesOf(start, toLsn)
     return { fromLsn: start, toLsn, lsns, rowKeys, garbageBytes, bytes }
   }
@@ -218,7 +218,7 @@ export class Collector {
     }
   }
 
-  /** Rests as long as it took, so that writers have the disk half of the time at least. */
+  /** Pauses for as long as the compaction took, so that writers have the disk at least half of the time. */
   async #compact(database: KeyValue, range: Parameters<KeyValue['compact']>[0]): Promise<void> {
     const { nowMs } = this.#options
     const startedAtMs = nowMs()

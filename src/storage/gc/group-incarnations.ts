@@ -2,42 +2,41 @@ import type { GroupId } from '../../types/ids.ts'
 import { GROUP_ID_MAX } from '../../types/ids.ts'
 import { invariant } from '../../types/invariant.ts'
 
-/** A replica may come back to a broker so many times: more often than once a minute for thirty years. */
+/** How often a replica may return to a broker: enough for once a minute over thirty years. */
 export const LIVES_MAX = 0xffffff
 const NUMBERS_PER_LIFE = GROUP_ID_MAX + 1
 
-/** Ended for good: the group is gone everywhere. */
+/** The `minConfiguration` of a group that was deleted on all brokers and never returns. */
 export const PERMANENT = 0
 
 /**
- * A replica that was deleted here may be made anew, while the rows of the one before are still being freed. So each life of a
- * group has a number of its own, by which journal and index know it: the group id in the lower 24 bits, how many lives went
- * before in the upper 24. Below this class nothing knows that two numbers are one group, so nothing of one life can be taken
- * for a part of another.
+ * A deleted replica may be created again while its old rows are still being freed. The journal and the index therefore
+ * identify each incarnation of a group by its own number: the group id in the lower 24 bits, and the count of earlier
+ * incarnations in the upper 24. They treat incarnations as unrelated groups, so their data cannot mix.
  */
 export class GroupIncarnations {
-  /** The number of a group's newest life, where that is not its first. */
+  /** The number of each group's newest incarnation. No entry for a group in its first incarnation. */
   readonly #newest = new Map<GroupId, GroupId>()
-  /** GroupIncarnations that have ended, by number: PERMANENT, or the configuration above which the next one votes. */
+  /** For each ended incarnation: PERMANENT, or the configuration above which the next incarnation may vote. */
   readonly #ended = new Map<GroupId, number>()
 
-  /** The number of the group's newest life. */
+  /** The number of the group's newest incarnation. */
   numberOf(group: GroupId): GroupId {
     return this.#newest.get(group) ?? group
   }
 
-  /** Notes a number that a start found. */
+  /** Registers an incarnation that recovery found. */
   found(number: GroupId): void {
     const group = groupOf(number)
     if (number > this.numberOf(group)) this.#newest.set(group, number)
   }
 
-  /** The newest life of the group is over. `minConfiguration` PERMANENT: there will be no other. */
+  /** Ends an incarnation. With PERMANENT, the group can never have another one. */
   end(number: GroupId, minConfiguration: number): void {
     this.#ended.set(number, minConfiguration)
   }
 
-  /** The newest life of the group is over, and no other has begun. */
+  /** Whether the group's newest incarnation has ended. */
   isOver(group: GroupId): boolean {
     return this.#ended.has(this.numberOf(group))
   }
@@ -46,20 +45,20 @@ export class GroupIncarnations {
     return this.#ended.get(this.numberOf(group)) === PERMANENT
   }
 
-  /** The configuration above which a replica that begins now votes; 0 when none was here before. */
+  /** The configuration above which a new replica may vote, or 0 if this broker had no earlier replica. */
   minConfigurationOf(group: GroupId): number {
     return this.#ended.get(this.numberOf(group)) ?? 0
   }
 
-  /** Begins another life when the newest one is over, and returns the number of the one that is not. */
+  /** Returns the number of the current incarnation. Starts a new one if the newest has ended. */
   begin(group: GroupId): GroupId {
-    invariant(group <= GROUP_ID_MAX, 'A group has no higher id than any may have.', group)
+    invariant(group <= GROUP_ID_MAX, 'A group id must not exceed the maximum.', group)
     if (!this.isOver(group)) return this.numberOf(group)
-    invariant(!this.isOverForGood(group), 'Nothing more is written of a group that was deleted.', group)
+    invariant(!this.isOverForGood(group), 'A deleted group must not be written to.', group)
     const number = (this.numberOf(group) + NUMBERS_PER_LIFE) as GroupId
     invariant(
       number <= lastNumberOf(group),
-      'A group is made at one broker a bounded number of times.',
+      'A group must not exceed the maximum number of incarnations.',
       group,
     )
     this.#newest.set(group, number)
@@ -67,7 +66,7 @@ export class GroupIncarnations {
   }
 }
 
-/** The group that a number stands for. */
+/** The group id of an incarnation number. */
 export function groupOf(number: GroupId): GroupId {
   return (number % NUMBERS_PER_LIFE) as GroupId
 }

@@ -7,9 +7,9 @@ import type { ScrubResult } from '../log-store.ts'
 import { TrimmedSlotError } from '../storage-errors.ts'
 import type { StoreReader } from '../read/store-reader.ts'
 
-/** Read at once, and then paid for with rest. */
+/** Bytes read between two pauses. */
 const PAGE_BYTES = 512 * 1024
-/** What reading an entry costs beside its body, about. */
+/** Approximate cost of reading an entry, excluding its body. */
 const ENTRY_BYTES = 64
 /** The disk is busy when a write has waited so long; a page waits until it is not, but at most so many times. */
 const BUSY_MS = 50
@@ -25,9 +25,9 @@ export interface ScrubOptions {
 }
 
 /**
- * Reads everything that the journal has to hold, because what nobody reads rots unnoticed until the other copies have, too
- * (consensus 2). It goes by groups, not by journal keys, so a record that is gone is missed as well as one that is wrong; what
- * later records superseded is not looked at. Reads go past LevelDB's cache, at a bounded rate, and give way to writers.
+ * Reads all live journal data, to find corruption while other replicas still have a good copy
+ * (docs/protocol.md#repair). It iterates over groups instead of journal keys, so it also detects missing records and
+ * skips superseded ones. Reads bypass LevelDB's cache, are rate-limited, and yield to writes.
  */
 export class Scrub {
   readonly #options: ScrubOptions
@@ -39,17 +39,17 @@ export class Scrub {
     this.#options = options
   }
 
-  /** One pass; who asks while one is under way hears of that one. */
+  /** Runs one pass. Concurrent callers share the pass in progress. */
   run(bytesPerSecondMax: number): Promise<ScrubResult> {
     this.#running ??= this.#run(bytesPerSecondMax).finally(() => (this.#running = undefined))
     return this.#running
   }
 
-  /** Ends after the page that is under way. */
+  /** Resolves when the current page is finished. */
   async stop(): Promise<void> {
     this.#isStopped = true
     this.#endRest()
-    // Whoever asked for the pass hears of its error.
+    // The caller of `run` receives the error.
     await this.#running?.catch(() => {})
   }
 
@@ -72,7 +72,7 @@ export class Scrub {
     return result
   }
 
-  /** A group that is deleted meanwhile ends there; one that is trimmed goes on at its new start. */
+  /** Stops if the group is deleted during the pass. Continues at the new log start if it is trimmed. */
   async *#pages(number: GroupId): AsyncGenerator<ScrubResult> {
     const { index, reader } = this.#options
     const group = groupOf(number)
@@ -107,7 +107,7 @@ export class Scrub {
     }
   }
 
-  /** Undefined when the group was deleted or trimmed while it was read. */
+  /** Returns undefined if the group was deleted or trimmed during the read. */
   async #unlessGone<T>(number: GroupId, reading: Promise<T>): Promise<T | undefined> {
     try {
       return await reading
@@ -117,7 +117,7 @@ export class Scrub {
     }
   }
 
-  /** The life with this number is over. The index may keep it for a while, and another one may have begun. */
+  /** Whether this incarnation has ended. The index may still list it, and a newer one may exist. */
   #isGone(number: GroupId): boolean {
     const { index, lives } = this.#options
     const group = groupOf(number)

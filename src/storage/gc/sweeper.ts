@@ -6,32 +6,34 @@ import type { LogIndex } from '../index/log-index.ts'
 import { encodeDeleted, readPart, readRun, runBytes, type DeletedRow } from '../index/rows.ts'
 import { freeTrimmed, type Budget } from './trimmer.ts'
 
-/** Rows that are worth a compaction of the group's ranges in the index: about a mebibyte. */
+/** Compacting a group's index ranges pays off from this many rows (about 1 MiB). */
 const COMPACTED_ROW_COUNT_MIN = 4_096
-/** Rows freed for each one that was written. Above one, so that what has piled up goes while new ones come. */
+/** Rows freed per row written. Greater than one, so that a backlog shrinks under load. */
 const FREED_PER_WRITTEN = 2
-/** A step is so much larger than the smallest at most: its deletes wait in memory, and the journal waits when that is too much. */
+/** Maximum step size as a multiple of the minimum. Deletes wait in memory, and too many would block the journal. */
 const STEP_GROWTH_MAX = 32
-/** Rows that a look reads in one go, so that the writer never stalls. */
+/** Rows read per database call, so that the writer never stalls. */
 const PAGE_COUNT_MAX = 1_000
-/** A look waits for the database again and again, and does little itself: one by one a hundred of them took seconds. */
+/** Sweeping a group mostly waits for the database. A hundred groups took seconds when swept sequentially. */
 const LOOKS_AT_ONCE = 16
 
 interface UnfreedGroup {
   readonly row: DeletedRow
-  /** Rows found since the start. */
+  /** Rows found since startup. */
   rowCount: number
 }
 
-/** Frees what deleted groups and trimmed logs left in the index, a little after each index batch; what they left in the journal becomes garbage. */
+/**
+ * Frees the index rows of deleted groups and trimmed logs in small steps, and marks their journal records as garbage.
+ */
 export class Sweeper {
   readonly #index: LogIndex
   readonly #collector: Collector
   readonly #stepCountMin: number
-  /** Groups whose rows are still to be freed. At most as many as were ever deleted; each goes once its rows are gone. */
+  /** Deleted groups that may still have rows. */
   readonly #unfreed: Map<GroupId, UnfreedGroup>
 
-  /** `stepCountMin`: rows that a step may free however few were written. */
+  /** `stepCountMin` is the number of rows that a step may free even if none were written. */
   constructor(
     index: LogIndex,
     collector: Collector,
@@ -48,8 +50,8 @@ export class Sweeper {
   }
 
   /**
-   * One bounded step; called after an index batch that wrote so many rows, and while none is being written. Deleted groups and
-   * trimmed logs have half of it each when both wait, and a group that is not finished lets the others go first next time.
+   * Frees a bounded number of rows. Call it between index batches, with the number of rows that the last batch wrote.
+   * Deleted groups and trimmed logs share the budget equally. An unfinished group moves to the end of its queue.
    */
   async step(base: KeyValue, writtenCount: number): Promise<void> {
     this.#collector.startWhenDue()
@@ -79,11 +81,11 @@ export class Sweeper {
 
   async #freeTrimmed(base: KeyValue, group: GroupId, budget: Budget): Promise<void> {
     const { trimmed, groups } = this.#index
-    // Before the look: a log that is trimmed once more meanwhile is looked at again.
+    // Remove the group first, so that a concurrent trim queues it again.
     trimmed.delete(group)
     const log = groups.get(group)
     if (log !== undefined && !(await freeTrimmed(base, this.#index, log, budget))) trimmed.add(group)
-    // A look costs as much as a row, so that many groups do not make a long step.
+    // Each group costs at least one row, so that a step over many groups stays short.
     budget.left--
   }
 
@@ -91,7 +93,7 @@ export class Sweeper {
     await this.#collector.stop()
   }
 
-  /** Returns whether nothing of the group is left. */
+  /** Returns true if the group has no rows left. */
   async #freeRows(base: KeyValue, group: GroupId, unfreed: UnfreedGroup, budget: Budget): Promise<boolean> {
     const { pending } = this.#index
     const { RUN, REPAIRED, MARK, MACHINE, CHECKPOINT } = INDEX_TAG
@@ -114,8 +116,8 @@ export class Sweeper {
   }
 
   /**
-   * A start found no row of the group, and what a start finds no power cut takes back: later starts need not look again.
-   * The deletion's own journal record stays for good (36 bytes): were it gone, a forgotten older key could raise the group.
+   * The group had no rows at startup. That state is durable, so later startups can skip the group. The deletion record
+   * stays in the journal permanently: without it, a leaked older record could bring the group back in a rebuild.
    */
   #markFreed(group: GroupId, row: DeletedRow): void {
     const key = deletedKey(group)
@@ -125,7 +127,7 @@ export class Sweeper {
   }
 }
 
-/** Looks at some groups at a time, until the step may free no more. The first page of each is its share of what is left. */
+/** Sweeps several groups at a time until the budget is spent. The page size divides the remaining budget among them. */
 async function lookAtEach(
   groups: readonly GroupId[],
   budget: Budget,

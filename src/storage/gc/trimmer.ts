@@ -6,19 +6,19 @@ import type { LogIndex } from '../index/log-index.ts'
 import { marksEnd, readMarkRow } from '../index/mark-rows.ts'
 import { readPart, readRun, runBytes } from '../index/rows.ts'
 
-/** Parts of a group's checkpoints looked at in one step; there are four checkpoints at most. */
+/** Checkpoint parts examined per group and step. A group has at most four checkpoints. */
 const PART_PAGE_COUNT = 1_024
 
-/** Rows that a step of the sweeper may still free. Looks that are under way together take from the same, a page at a time. */
+/** Rows that the current sweeper step may still free. Concurrent sweeps share one budget. */
 export interface Budget {
   left: number
   pageCount: number
 }
 
 /**
- * Frees what a group has below its log's start: runs, offset marks, rows of checkpoints that the state record names no more.
- * Their journal keys become garbage, for the state record that cuts the log supersedes them (J3). Returns whether that was
- * all; it is not when the budget was used up before. To be called while no index batch is being written.
+ * Frees a group's runs and offset marks below the log start, and checkpoints that its state record no longer lists.
+ * Their journal records become garbage, because that state record supersedes them (J3). Returns false if the budget ran
+ * out first. Must not run while an index batch is being written.
  */
 export async function freeTrimmed(
   base: KeyValue,
@@ -43,7 +43,7 @@ interface Sweep {
   readonly budget: Budget
 }
 
-/** A part above the newest checkpoint waits for the state record that will name it. */
+/** Keeps parts above the newest checkpoint: their state record has not been written yet. */
 async function freeParts(
   base: KeyValue,
   index: LogIndex,
@@ -64,7 +64,7 @@ async function freeParts(
   }
 }
 
-/** A run that shares its journal value with the state record in force stays until another record replaces that. */
+/** Keeps a run that shares its journal record with the current state record. */
 async function freeRuns(
   base: KeyValue,
   index: LogIndex,
@@ -103,7 +103,7 @@ async function freeMarks(base: KeyValue, log: GroupLog, { operations, budget }: 
   }
   for await (const page of scanPages(base, range)) {
     for (const { key, value } of page) {
-      // The last row may reach beyond.
+      // The last row may extend past the log start.
       if (marksEnd(readMarkRow(key, value) ?? []) > firstOffset) continue
       if (budget.left <= 0) return false
       budget.left--

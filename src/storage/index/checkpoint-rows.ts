@@ -2,15 +2,15 @@ import { invariant } from '../../types/invariant.ts'
 import { asBuffer } from '../keys.ts'
 import type { Row } from '../log-store.ts'
 
-/** One part of a checkpoint holds rows of so many bytes, or one larger row. Encoding it takes some 10 ms. */
+/** Maximum size of a checkpoint part, unless it holds a single larger row. Encoding a part takes about 10 ms. */
 const PART_BYTES_MAX = 256 * 1024
 
 const VERSION = 1
 const ROW_HEAD_BYTES = 6
 
 /**
- * Rows of a state machine as parts that are stored and sent one by one. Each part begins with version u8; then each row:
- * key length u16, value length u32, key, value. No rows: no parts. Each is encoded when it is asked for.
+ * Lazily splits the rows of a state machine into parts that are stored and sent separately. Yields nothing for an empty
+ * table. Format of a part: version u8, then for each row: key length u16, value length u32, key, value.
  */
 export function* encodeRows(rows: Iterable<Row>, partBytesMax = PART_BYTES_MAX): Generator<Uint8Array> {
   let part: Row[] = []
@@ -29,7 +29,7 @@ export function* encodeRows(rows: Iterable<Row>, partBytesMax = PART_BYTES_MAX):
 }
 
 function rowBytes({ key, value }: Row): number {
-  invariant(value !== undefined, 'A checkpoint holds rows, not their deletion.')
+  invariant(value !== undefined, 'A checkpoint must not contain deleted rows.')
   invariant(key.length <= 0xffff, 'The key of a row has at most 65535 bytes.')
   return ROW_HEAD_BYTES + key.length + value.length
 }
@@ -46,7 +46,7 @@ function encodePart(rows: readonly Row[], bytes: number): Uint8Array {
   return part
 }
 
-/** The rows of all parts, in order. The parts were verified: what does not decode was never written. */
+/** Returns the rows of all parts, in order. The caller has verified their checksums, so a malformed part is a bug. */
 export function decodeRows(parts: readonly Uint8Array[]): readonly Row[] {
   const rows: Row[] = []
   for (const bytes of parts) {

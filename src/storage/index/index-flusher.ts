@@ -12,8 +12,9 @@ export interface IndexFlusherOptions {
 }
 
 /**
- * Decides when the index is written: some time after a change, or at once when much waits. After each batch the sweeper may
- * do one step. A failed index write is as final as one of the journal: LevelDB's state is unknown after it.
+ * Decides when the index is written: after a delay, or immediately if many changes are pending. The sweeper runs one
+ * step after each batch. A failed index write is fatal, like a failed journal write, because LevelDB's state is then
+ * unknown.
  */
 export class IndexFlusher {
   readonly #index: LogIndex
@@ -28,7 +29,7 @@ export class IndexFlusher {
     this.#options = options
   }
 
-  /** From now on changes are written. A start that found garbage or deleted groups sweeps soon after its first batch. */
+  /** Enables writing. Garbage and deleted groups that recovery found are swept after the first batch. */
   start(sweeper: Sweeper): void {
     this.#sweeper = sweeper
     if (!this.#index.pending.isEmpty) this.noticeChange()
@@ -39,7 +40,7 @@ export class IndexFlusher {
     this.noticeChange()
   }
 
-  /** Something waits in the pending layer. */
+  /** Call it after a change to the pending layer. */
   noticeChange(): void {
     if (this.#isStopped || this.#sweeper === undefined) return
     if (this.#index.pending.bytes >= this.#options.batchBytes) return this.#run()
@@ -51,7 +52,7 @@ export class IndexFlusher {
     }, this.#options.delayMs)
   }
 
-  /** Resolves when less waits than is written at once. */
+  /** Resolves when less than one batch is pending. */
   async relieved(): Promise<void> {
     while (!this.#isStopped && this.#index.pending.bytes >= this.#options.batchBytes) {
       this.#run()
@@ -59,7 +60,7 @@ export class IndexFlusher {
     }
   }
 
-  /** Writes what waits and ends; `drained` resolves when the journal has written everything. */
+  /** Writes pending changes and stops. `drained` must resolve when the journal is idle. */
   async stop(drained: () => Promise<void>): Promise<void> {
     await this.#sweeper?.stop()
     await drained()
@@ -69,7 +70,7 @@ export class IndexFlusher {
     if (!isAbandoned && !this.#index.pending.isEmpty) await this.#index.flush()
   }
 
-  /** Writes nothing any more. */
+  /** Stops without writing pending changes. */
   abandon(): void {
     this.#isStopped = true
   }

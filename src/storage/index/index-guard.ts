@@ -3,13 +3,13 @@ import type { LogIndex } from './log-index.ts'
 import { indexDamageOf } from '../storage-errors.ts'
 
 export interface IndexGuardOptions {
-  /** Puts an empty database in the index's place and keeps the old one for inspection. Default: its rows are deleted. */
+  /** Replaces the index with an empty database and keeps the old one for inspection. Default: delete all rows. */
   readonly setAside: (() => Promise<void>) | undefined
   readonly warn: (sentence: string) => void
   readonly fail: (error: unknown) => void
 }
 
-/** Sees to it that damage of the index is told and mended: the journal holds all that the index says. */
+/** Reports damage to the index and arranges a rebuild. No data is lost, because the index derives from the journal. */
 export class IndexGuard {
   readonly #index: LogIndex
   readonly #options: IndexGuardOptions
@@ -20,13 +20,15 @@ export class IndexGuard {
     this.#options = options
   }
 
-  /** During a recovery: replaces the index by an empty one. */
+  /** Replaces the index with an empty one during recovery. */
   async setAside(reason: string): Promise<void> {
     this.#options.warn(`The index is set aside and rebuilt from the journal: ${reason}`)
     await (this.#options.setAside?.() ?? emptyIndex(this.#index.base))
   }
 
-  /** When the error is the index's fault, the next start rebuilds it. Until then reads go on, each verified. */
+  /**
+   * If the index caused the error, marks it for a rebuild at the next startup. Reads continue, since each is verified.
+   */
   notice(error: unknown): void {
     const damage = indexDamageOf(error)
     if (damage === undefined || this.#isDistrusted) return

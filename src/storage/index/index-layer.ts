@@ -5,13 +5,13 @@ import { asBuffer } from '../keys.ts'
 import type { OffsetMark } from '../log-store.ts'
 import { runBytes, type DeletedRow, type PartRow, type Run } from './rows.ts'
 
-/** About what a key and its bookkeeping weigh: bounds need no more than that. */
+/** Approximate memory overhead of a pending row. */
 const ROW_BYTES = 48
 
-/** About what an offset mark takes while it waits. */
+/** Approximate memory size of a pending offset mark. */
 const MARK_BYTES = 64
 
-/** About what a journal value weighs that holds a state record alone. */
+/** Approximate size of a journal value that holds only a state record. */
 export const STATE_VALUE_BYTES = 256
 
 /** A part of the rows of the checkpoint at `slot`. */
@@ -20,28 +20,28 @@ export interface CheckpointPart extends PartRow {
   readonly part: number
 }
 
-/** What one group's records of one index batch change. */
+/** The changes to one group within one index batch. */
 export class GroupChanges {
   isHeadChanged = false
-  /** Live runs, ascending; runs that a later record of the same batch drops never reach the index. */
+  /** Live runs, ascending. A run that is truncated within the same batch never reaches the database. */
   readonly runs: Run[] = []
-  /** Rows of older batches from this slot on are dead, as far as their LSN is below `cutLsn`. */
+  /** Runs of older batches are dead from this slot on, if their LSN is below `cutLsn`. */
   cutFrom = Infinity
   cutLsn = 0
   readonly droppedRuns: Run[] = []
-  /** Older state records; with the first slot of the run in the same journal value, 0 for none. */
+  /** `runFirst` is the first slot of the run in the same journal record, or 0 if there is none. */
   readonly supersededStates: { readonly lsn: number; readonly runFirst: number }[] = []
-  /** By slot; undefined when a repair is not valid any more. */
+  /** Keyed by slot. Undefined deletes the repair. */
   readonly repairs = new Map<number, Run | undefined>()
   marks: OffsetMark[] = []
   readonly parts: CheckpointPart[] = []
   applied: AppliedFacts | undefined
-  /** By the latin1 form of the machine's key; undefined deletes. */
+  /** Keyed by the row's key as latin1. An undefined value deletes the row. */
   readonly machineRows = new Map<
     string,
     { readonly key: Uint8Array; readonly value: Uint8Array | undefined }
   >()
-  /** All rows of the machine that older batches hold are dead. */
+  /** The batch deletes all older rows of the state machine. */
   isMachineReset = false
   deleted: DeletedRow | undefined
   readonly #layer: IndexLayer
@@ -64,7 +64,7 @@ export class GroupChanges {
     this.cutLsn = Math.max(this.cutLsn, lsn)
   }
 
-  /** `older` wrote the same slot before. */
+  /** `older` is an earlier repair of the same slot. */
   addRepair(run: Run, older: Run | undefined): void {
     if (older !== undefined) this.dropRepair(older)
     this.repairs.set(run.first, run)
@@ -91,7 +91,7 @@ export class GroupChanges {
     this.#layer.bytes += 28 + ROW_BYTES
   }
 
-  /** What the machine told of itself and its records so far is of a log that is not held any more. */
+  /** Discards the pending rows and marks, because a checkpoint has replaced the log that produced them. */
   resetMachine(): void {
     this.isMachineReset = true
     this.machineRows.clear()
@@ -104,12 +104,12 @@ export class GroupChanges {
   }
 }
 
-/** Changes of the index that wait in memory to be written as one batch. */
+/** Index changes that are buffered in memory and then written as one batch. */
 export class IndexLayer {
   readonly groups = new Map<GroupId, GroupChanges>()
-  /** LSNs that nothing in the index refers to any more, and about what their journal values weigh. */
+  /** LSNs that the index no longer refers to, with the approximate size of their records. */
   readonly garbage = new Map<number, number>()
-  /** Deletes that need no reasoning: freed rows, collected garbage. */
+  /** Operations that are written unchanged, such as the deletion of freed rows. */
   readonly operations: Operation[] = []
   bytes = 0
 

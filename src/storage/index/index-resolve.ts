@@ -34,12 +34,12 @@ import { DamagedIndexError, DamagedStoreError } from '../storage-errors.ts'
 
 const PAGE = 1_000
 
-/** A group's numbers at the moment its layer was frozen; the log itself goes on changing while the batch is made. */
+/** A copy of a group's state at the time its layer was frozen. The original keeps changing while the batch is built. */
 export type FrozenLog = Readonly<GroupLog>
 
 /**
- * Turns a frozen layer into the operations of one index batch, deletes first. What truncations made dead is only found
- * here, because it needs reads of the database; lookups do not depend on it (../read/run-reader.ts).
+ * Converts a frozen layer into the operations of one index batch, deletes first. Truncated rows are found only here,
+ * because that requires database reads. Lookups work without it (../read/run-reader.ts).
  */
 export async function resolveLayer(
   base: KeyValue,
@@ -93,7 +93,7 @@ function putRows(group: GroupId, changes: GroupChanges, number: number, puts: Op
   }
 }
 
-/** The rest of a deleted group's rows is freed later, by the sweeper. */
+/** The sweeper frees the group's remaining rows later. */
 function dropGroup(
   layer: IndexLayer,
   group: GroupId,
@@ -120,9 +120,9 @@ interface Dropping {
 }
 
 /**
- * What later rows of the same batch replace. A crash before the state record that would have named a part lets it be written
- * once more; the older one is garbage then. The whole table of a machine that was reset goes in this batch, so that rows of
- * two moments never stand side by side: rare, and bounded by the bounds of the table.
+ * Drops data that this batch replaces. A checkpoint part is written again if a crash prevented its state record, which
+ * makes the older copy garbage. A reset deletes the state machine's whole table in this batch, so that old and new rows
+ * never mix. Resets are rare, and the table's size is bounded.
  */
 async function dropReplaced(base: KeyValue, { layer, group, changes, operations }: Dropping): Promise<void> {
   const keys = changes.parts.map(({ slot, part }) => checkpointKey(group, slot, part))
@@ -142,7 +142,7 @@ async function dropReplaced(base: KeyValue, { layer, group, changes, operations 
   }
 }
 
-/** A journal key is garbage when neither a live run nor the current state record stands in it (J3). */
+/** A journal record is garbage if it holds neither a live run nor the current state record (J3). */
 async function dropDead(base: KeyValue, dropping: Dropping): Promise<void> {
   const { layer, group, changes, log, operations } = dropping
   const live = new Set(changes.runs.map((run) => run.lsn))
@@ -189,7 +189,9 @@ async function headPut(base: KeyValue, changes: GroupChanges, log: FrozenLog): P
   return { type: 'put', key, value: encodeHead(key, { ...log, state, chain }) }
 }
 
-/** 0 when the index does not reach the end yet, as while a journal is replayed whose dead keys are gone. */
+/**
+ * Returns 0 if the index does not cover the last slot yet. That happens while replaying a garbage-collected journal.
+ */
 async function chainAtEnd(base: KeyValue, changes: GroupChanges, log: FrozenLog): Promise<number> {
   const { state, lastSlot, group } = log
   if (state !== undefined && lastSlot === emptyThrough(state)) return state.logStart.chain

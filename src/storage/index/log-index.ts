@@ -15,34 +15,34 @@ import { BASE_NUMBER, batchKey, INDEX_TAG, tagRange } from '../keys.ts'
 import type { AppliedState } from '../log-store.ts'
 import { DISTRUSTED, encodeBatch, runBytes, type DeletedRow } from './rows.ts'
 
-/** Up to which index batch and journal number the index is known to be whole. */
+/** The batch number and LSN up to which the index is known to be complete. */
 export interface Trust {
   readonly number: number
   readonly lsn: number
 }
 
 interface WrittenBatch extends Trust {
-  /** What the index had written when this batch was through. */
+  /** Total bytes written to the index, including this batch. */
   readonly bytesWritten: number
 }
 
 /**
- * The index as of the newest durable record: the database, plus at most two layers in memory, of which one is being written.
- * It is told of a record only after that is durable, so no batch ever reflects more than the journal holds (J2). Batches
- * carry dense numbers and their LSN range, by which a recovery sees which ones a power cut took (J1).
+ * The index as of the newest durable record: the database plus up to two in-memory layers, one pending and one being
+ * written. It receives only durable records, so it is never ahead of the journal (rule J2 in ../DESIGN.md). Batches
+ * carry consecutive numbers and their LSN range, so recovery can detect batches lost in a power failure (J1).
  */
 export class LogIndex {
   readonly base: KeyValue
   readonly groups = new Map<GroupId, GroupLog>()
   pending = new IndexLayer()
   flushing: IndexLayer | undefined
-  /** Highest record that was told to the index. */
+  /** Highest LSN that the index has received. */
   recordedLsn = 0
-  /** Index batches up to here are in LevelDB's synced tables; no power cut takes them. */
+  /** Batches up to this one are in LevelDB's synced tables and survive a power failure. */
   settled: Trust = { number: 0, lsn: 0 }
-  /** Groups whose checkpoints have changed since the sweeper looked: what lies below the log's start may be freed. */
+  /** Groups whose checkpoints changed since the last sweep. They may have rows to free below the log start. */
   readonly trimmed = new Set<GroupId>()
-  /** Garbage that was written since the collector looked last. */
+  /** Garbage recorded since the collector's last pass. */
   newGarbage = { count: 0, bytes: 0 }
   readonly #settleBytes: number
   #base: Trust = { number: 0, lsn: 0 }
@@ -52,13 +52,13 @@ export class LogIndex {
   #window: WrittenBatch[] = []
   #isDistrusted = false
 
-  /** `settleBytes`: three write buffers of the database; by then the table of a batch's own buffer is written and synced. */
+  /** For `settleBytes`, see `StoreTuning.indexSettleBytes`. */
   constructor(base: KeyValue, options: { readonly settleBytes: number }) {
     this.base = base
     this.#settleBytes = options.settleBytes
   }
 
-  /** Bytes that wait in memory, about. */
+  /** Approximate size of the in-memory layers. */
   get pendingBytes(): number {
     return this.pending.bytes + (this.flushing?.bytes ?? 0)
   }
@@ -91,16 +91,16 @@ export class LogIndex {
     this.groups.delete(group)
   }
 
-  /** Ignored when the group was deleted meanwhile. */
+  /** Does nothing if the group has been deleted. */
   recordApplied(update: AppliedState): void {
     const log = this.groups.get(update.group)
     if (log === undefined) return
     invariant(
       update.slot >= log.applied.slot,
-      'A group applies forward, never back to an earlier slot.',
+      'The applied slot must not decrease.',
       update.slot,
     )
-    invariant(update.slot <= log.lastSlot, 'What a group applies is in its journal.', update.slot)
+    invariant(update.slot <= log.lastSlot, 'An applied slot must be in the journal.', update.slot)
     const { slot, nextOffset, lastAppendedAtMs, logBytes } = update
     const changes = this.pending.of(log)
     if (update.isReset === true) changes.resetMachine()
@@ -110,7 +110,10 @@ export class LogIndex {
     log.applied = changes.applied
   }
 
-  /** Writes what waits as one batch, not synced. One flush at a time. Returns how many rows the sweeper will have to free one day. */
+  /**
+   * Writes the pending layer as one unsynced batch. Calls must not overlap. Returns the number of written rows that the
+   * sweeper may have to free later.
+   */
   async flush(): Promise<number> {
     const toLsn = this.recordedLsn
     const number = this.#number + 1
@@ -123,8 +126,8 @@ export class LogIndex {
   }
 
   /**
-   * Part of a long replay. It gives no trust, so a crash starts the replay again; it is synced, because the batch that ends
-   * the recovery vouches for it.
+   * Writes an intermediate batch of a long replay. It does not advance the trusted position, so a crash restarts the
+   * replay. It is synced, because the final batch of the recovery declares it trusted.
    */
   async flushUntrusted(): Promise<void> {
     const operations = await this.#resolve(this.#number + 1)
@@ -132,10 +135,7 @@ export class LogIndex {
     this.flushing = undefined
   }
 
-  /**
-   * Makes all that was written so far safe from power cuts, without waiting for `settleBytes` of later batches: the floor
-   * may follow at once.
-   */
+  /** Makes all written batches durable without waiting for `settleBytes`, so that the floor can advance immediately. */
   async settle(): Promise<void> {
     const written = { number: this.#number, lsn: this.#flushedLsn }
     const bytesWritten = this.#bytesWritten
@@ -144,13 +144,13 @@ export class LogIndex {
     if (written.number > this.settled.number) this.settled = written
   }
 
-  /** Damage was met: the next start rebuilds the index, whatever is written to it until then. */
+  /** Marks the index as damaged. The next startup rebuilds it, regardless of later writes. */
   async distrust(): Promise<void> {
     this.#isDistrusted = true
     await this.base.batch([this.#basePut()], { sync: true })
   }
 
-  /** Forgets everything, for a recovery that begins again with an empty database. */
+  /** Resets all state, so that recovery can restart with an empty database. */
   startOver(): void {
     this.groups.clear()
     this.trimmed.clear()
@@ -163,7 +163,7 @@ export class LogIndex {
     this.resume({ number: 0, trusted: { number: 0, lsn: 0 } })
   }
 
-  /** Starts from what a recovery found. `number` is above every number that may still be in the database. */
+  /** Continues from the recovered position. No batch in the database may have a higher number than `number`. */
   resume(found: { readonly number: number; readonly trusted: Trust }): void {
     this.#number = found.number
     this.#base = found.trusted
@@ -172,20 +172,20 @@ export class LogIndex {
     this.settled = found.trusted
   }
 
-  /** Passes over a record of a group that is known to be deleted. */
+  /** Skips a record of a deleted group and marks it as garbage. */
   recordDead(lsn: number, valueBytes: number): void {
     invariant(lsn > this.recordedLsn, 'Records are told to the index in the order of their LSNs.')
     this.recordedLsn = lsn
     this.pending.addGarbage(lsn, valueBytes)
   }
 
-  /** A start changes nothing of any group. Its key stays for good, as a deletion's does. */
+  /** A startup record changes no group. Like a deletion record, it is never collected. */
   recordStart(lsn: number): void {
     invariant(lsn > this.recordedLsn, 'Records are told to the index in the order of their LSNs.')
     this.recordedLsn = lsn
   }
 
-  /** Ends a recovery: from this batch on everything is trusted again, whatever numbers were found (`batchKeys`). */
+  /** Completes recovery: deletes the old batch rows (`batchKeys`) and declares the whole index trusted. */
   async flushRecovered(batchKeys: readonly Uint8Array[]): Promise<void> {
     this.#base = { number: this.#number + 1, lsn: this.recordedLsn }
     this.pending.addOperations(batchKeys.map((key) => ({ type: 'del', key })))
@@ -249,7 +249,7 @@ export class LogIndex {
   }
 }
 
-/** Were rows of garbage counted, which the collector frees, each step of the sweeper would let the next one be larger. */
+/** Excludes garbage rows. The sweeper writes them itself, so each step would otherwise enlarge the next one. */
 function isSweptLater({ type, key }: Operation): boolean {
   return type === 'put' && key[0] !== INDEX_TAG.GARBAGE
 }

@@ -9,8 +9,8 @@ import { DamagedIndexError } from '../storage-errors.ts'
 const PAGE_COUNT = 1_024
 
 /**
- * Throws a DamagedIndexError when a row of any state machine does not hold, or is of a group that has applied nothing: then
- * the row that said how far it had is lost, and to apply its log on top of these rows would give another state.
+ * Throws DamagedIndexError if a state machine row fails its checksum or belongs to a group that has applied nothing. In
+ * the second case the applied row was lost, and replaying the log on top of the rows would produce a wrong state.
  */
 export async function checkMachineRows(
   index: KeyValue,
@@ -22,11 +22,11 @@ export async function checkMachineRows(
       plainValue(key, value)
       const log = groups.get(groupOf(key) as GroupId)
       const { applied, state } = log ?? {}
-      // Rows of a log's start come from its checkpoint: without one, a table of nothing has none.
+      // Before the first applied entry, rows can come only from the checkpoint at the log start.
       const isBare = state !== undefined && state.logStart.partCount === 0
       if (isBare && applied !== undefined && applied.slot < state.logStart.slot)
         throw new DamagedIndexError(
-          `Group ${groupOf(key)} has rows of its state machine and has applied nothing.`,
+          `Group ${groupOf(key)} has state machine rows but has applied nothing.`,
         )
     }
   }

@@ -4,12 +4,12 @@ import type { Operation } from '../key-value.ts'
 import type { OffsetMark } from '../log-store.ts'
 import { isSealed, seal, SEAL_BYTES } from '../journal/seal.ts'
 
-/** Marks in one row of the index: a put costs more than all its bytes, and a read decodes the whole row. */
+/** A trade-off: each put has a high fixed cost, but a read decodes the whole row. */
 export const MARKS_PER_ROW = 32
 /** Slot, record count, time. */
 const MARK_BYTES = 24
 
-/** Rows of marks that follow one another. The offset of the first is in the key; where a batch ends the next begins. */
+/** Packs contiguous marks into rows. The key holds the first offset, and the record counts give the others. */
 export function markPuts(group: number, marks: readonly OffsetMark[]): readonly Operation[] {
   const puts: Operation[] = []
   for (let from = 0; from < marks.length;) {
@@ -41,7 +41,7 @@ function encodeMarks(key: Uint8Array, marks: readonly OffsetMark[]): Buffer {
   return seal(key, value)
 }
 
-/** The marks of a row, the first at the offset of its key; undefined when the seal does not hold. */
+/** Returns undefined if the row fails its checksum. */
 export function readMarkRow(key: Uint8Array, bytes: Uint8Array): readonly OffsetMark[] | undefined {
   const value = asBuffer(bytes)
   const count = (value.length - SEAL_BYTES) / MARK_BYTES
@@ -61,7 +61,7 @@ export function readMarkRow(key: Uint8Array, bytes: Uint8Array): readonly Offset
   return marks
 }
 
-/** Where the records of the last of these marks end. */
+/** The offset after the last mark's records. */
 export function marksEnd(marks: readonly OffsetMark[]): number {
   const last = marks.at(-1)
   return last === undefined ? 0 : last.baseOffset + last.recordCount

@@ -11,12 +11,12 @@ import {
   writeState,
 } from '../journal/state-codec.ts'
 
-/* Values of the index and of the journal's floor. Each `read…` gives undefined when the seal does not hold. */
+/* Encodings of index values and of the journal's floor. Every reader returns undefined on a checksum mismatch. */
 
-/** In the base row's `fromLsn`: damage was met while the index was in use, and a start has to rebuild it. */
+/** Stored as `fromLsn` of the base row: the index is damaged and must be rebuilt at the next startup. */
 export const DISTRUSTED = 1
 
-/** Index batch: it reflects the journal's records (fromLsn, toLsn]. As base: numbers up to `number` are settled. */
+/** An index batch covers the journal records (fromLsn, toLsn]. In the base row, batches up to `number` are durable. */
 export interface BatchRow {
   readonly number: number
   readonly fromLsn: number
@@ -35,7 +35,7 @@ export interface Head {
   readonly born: number
   readonly lastLsn: number
   readonly stateLsn: number
-  /** First slot of the run that shares the journal value with the state record; 0 for none. */
+  /** First slot of the run in the same journal record as the state record, or 0 if there is none. */
   readonly stateRunFirst: number
   readonly lastSlot: number
   readonly chain: number
@@ -44,7 +44,7 @@ export interface Head {
 }
 
 export interface AppliedRow {
-  /** The index batch that wrote it: one that recovery does not trust makes the row worthless. */
+  /** The index batch that wrote the row. Recovery discards the row if it does not trust that batch. */
   readonly number: number
   readonly slot: number
   readonly nextOffset: number
@@ -52,7 +52,7 @@ export interface AppliedRow {
   readonly logBytes: number
 }
 
-/** Where a part of a checkpoint's rows is. */
+/** The location of a checkpoint part in the journal. */
 export interface PartRow {
   readonly lsn: number
   readonly byteLength: number
@@ -61,13 +61,13 @@ export interface PartRow {
 export interface DeletedRow {
   readonly lsn: number
   readonly born: number
-  /** Nothing else of the group is left in the index. */
+  /** The group has no other rows left in the index. */
   readonly isFreed: boolean
-  /** As in the deletion's journal record. */
+  /** See `DeletionRecord.minConfiguration`. */
   readonly minConfiguration: number
 }
 
-/** What a run tells of one entry. */
+/** The index's information about one entry. */
 export interface RunEntry {
   readonly origin: Ballot
   readonly chain: number
@@ -92,7 +92,7 @@ export const encodeBatch = (key: Uint8Array, row: BatchRow): Buffer =>
 
 export function readBatch(key: Uint8Array, bytes: Uint8Array): BatchRow | undefined {
   const [number = 0, fromLsn = 0, toLsn = 0] = readNumbers(key, bytes, 3) ?? []
-  // A base with number 0 says only that the index is not to be trusted.
+  // A base row with number 0 is valid only as a marker of damage.
   return number === 0 && fromLsn !== DISTRUSTED ? undefined : { number, fromLsn, toLsn }
 }
 
@@ -129,7 +129,7 @@ export function readPart(key: Uint8Array, bytes: Uint8Array): PartRow | undefine
 export const encodeDeleted = (key: Uint8Array, row: DeletedRow): Buffer =>
   encodeNumbers(key, [row.lsn, row.born, row.isFreed ? 1 : 0, row.minConfiguration])
 
-/** A version before this one wrote three numbers: all deletions were for good. */
+/** Older rows have no `minConfiguration`, because all deletions were permanent. */
 export function readDeleted(key: Uint8Array, bytes: Uint8Array): DeletedRow | undefined {
   const numbers = readNumbers(key, bytes, 4) ?? readNumbers(key, bytes, 3)
   if (numbers === undefined) return undefined
@@ -137,10 +137,9 @@ export function readDeleted(key: Uint8Array, bytes: Uint8Array): DeletedRow | un
   return { lsn, born, isFreed: freed === 1, minConfiguration }
 }
 
-/** A journal key that later records supersede, with about what its value weighs. */
+/** A garbage row marks a superseded journal record and holds its approximate size. */
 export const encodeGarbage = (key: Uint8Array, valueBytes: number): Buffer => encodeNumbers(key, [valueBytes])
 
-/** About what the journal value weighs. */
 export function readGarbage(key: Uint8Array, bytes: Uint8Array): number | undefined {
   return readNumbers(key, bytes, 1)?.[0]
 }
@@ -187,7 +186,7 @@ export function encodeRun(key: Uint8Array, lsn: number, entries: readonly RunEnt
   return seal(key, value)
 }
 
-/** A run as found: entries `first` to `last`, of which a newer run may shadow the upper ones. */
+/** The entries `first` to `last` of one journal record. A newer run may shadow the upper slots. */
 export interface Run {
   readonly first: number
   readonly last: number
@@ -202,14 +201,14 @@ export function readRun(key: Uint8Array, first: number, bytes: Uint8Array): Run 
   return { first, last: first + count - 1, lsn: readU64(value, SEAL_BYTES), value }
 }
 
-/** Bytes of all bodies of the run. */
+/** Total size of the run's bodies. */
 export function runBytes(run: Run): number {
   let bytes = 0
   for (let slot = run.first; slot <= run.last; slot++) bytes += runEntry(run, slot).bodyLength
   return bytes
 }
 
-/** The facts of a slot that the run covers. */
+/** The run must cover the slot. */
 export function runEntry(run: Run, slot: number): RunEntry {
   const at = RUN_HEAD_BYTES + RUN_ENTRY_BYTES * (slot - run.first)
   return {
@@ -219,7 +218,7 @@ export function runEntry(run: Run, slot: number): RunEntry {
   }
 }
 
-/** A value of a state machine behind its seal. */
+/** Prefixes the value with a checksum. */
 export function encodeMachineValue(key: Uint8Array, machineValue: Uint8Array): Buffer {
   const value = Buffer.allocUnsafe(SEAL_BYTES + machineValue.length)
   value.set(machineValue, SEAL_BYTES)

@@ -10,18 +10,18 @@ import { isSealed, seal } from './seal.ts'
 import { BALLOT_BYTES, readBallot, readState, stateBytes, writeBallot, writeState } from './state-codec.ts'
 
 /*
- * Journal value, big-endian. The seal covers the head; each body has its own checksum in the head, so nothing is summed twice.
+ * Journal value, big-endian. The seal covers the header, and the header holds the checksum of each body.
  *
- *   seal u32 · head length u32 · version u8 · kind u8 · group u32 · born u64 · state length u16 · entry count u32 · first slot u64 · known u64 ·
- *   upper half of group u16
+ *   seal u32 · header length u32 · version u8 · kind u8 · group u32 · first LSN u64 · state length u16 ·
+ *   entry count u32 · first slot u64 · known u64 · upper bits of group u16
  *   state record (state length bytes)
  *   per entry: kind u8 · origin 10 · record count u32 · body crc u32 · chain u32 · body length u32
- *   -- end of the head --
+ *   -- end of the header --
  *   bodies, in order
  *
- * A part of a checkpoint's rows has its number instead of the entry count and the checkpoint's slot instead of the first slot;
- * its bytes belong to the head. Version 3 had no upper half of the group: it was 0. Version 2 had no `known` either: all that was
- * chosen had to be found out again.
+ * A checkpoint part stores its number as the entry count and the checkpoint's slot as the first slot. Its bytes count
+ * as header. A deletion stores `minConfiguration` as the first slot.
+ * Version 3 lacks the upper bits of the group. Version 2 also lacks `known`.
  */
 const VERSION = 4
 const RECORD_KIND = { PERSIST: 1, DELETION: 2, ROWS: 3, START: 4, REPAIR: 5 } as const
@@ -30,7 +30,7 @@ const FIXED_BYTES_OF_3 = 44
 const FIXED_BYTES_OF_2 = 36
 const ENTRY_BYTES = 17 + BALLOT_BYTES
 
-/** An entry as a journal value holds it: its facts, and where its body lies. */
+/** An entry's header, and the position of its body in the journal value. */
 export interface StoredEntry extends EntryLocation {
   readonly kind: EntryKind
   readonly recordCount: number
@@ -41,13 +41,13 @@ export interface StoredEntry extends EntryLocation {
 
 export interface PersistRecord {
   readonly kind: 'persist'
-  /** Its one entry takes the place of a damaged one and cuts nothing. */
+  /** The single entry replaces a damaged one and does not truncate the log. */
   readonly isRepair: boolean
   readonly group: GroupId
-  /** LSN of the group's first record: how a recovery knows which groups it must find. */
+  /** LSN of the group's first record. Recovery uses it to detect missing groups. */
   readonly born: number
   readonly state: StateRecord | undefined
-  /** Up to here the log is chosen as this record leaves it. */
+  /** The commit index after this record. */
   readonly known: Slot
   /** Contiguous slots. */
   readonly entries: readonly StoredEntry[]
@@ -67,27 +67,27 @@ export interface RowsRecord {
 export interface DeletionRecord {
   readonly kind: 'deletion'
   readonly group: GroupId
-  /** 0 when nothing was ever written of the group. */
+  /** 0 if the group never had a record. */
   readonly born: number
-  /** 0: for good; else the replica may come back, and votes above this configuration only. */
+  /** 0 for a permanent deletion. Otherwise the replica may return, but may vote only above this configuration. */
   readonly minConfiguration: number
 }
 
-/** The store was opened: what that found is durable from here on (docs/protocol.md#lost-writes). Of no group. */
+/** Written at startup to make all recovered records durable (docs/protocol.md#lost-writes). Belongs to no group. */
 export interface StartRecord {
   readonly kind: 'start'
 }
 
 export type JournalRecord = PersistRecord | RowsRecord | DeletionRecord | StartRecord
 
-/** A persist's parts. The state record comes first, the slots of the entries are contiguous: this form keeps both. */
+/** The validated contents of a persist: at most one state record, followed by contiguous entries. */
 export interface PersistParts {
   readonly state: StateRecord | undefined
   readonly known: Slot
   readonly entries: readonly Entry[]
-  /** Its one entry takes the place of a damaged one and cuts nothing. */
+  /** The single entry replaces a damaged one and does not truncate the log. */
   readonly isRepair: boolean
-  /** Then there is nothing else. */
+  /** A checkpoint part. Such a persist contains nothing else. */
   readonly rows: RowsWrite | undefined
 }
 
@@ -119,7 +119,7 @@ export function partsOf(writes: readonly Write[], known = NO_SLOT): PersistParts
   return { state, known, entries, isRepair: false, rows: undefined }
 }
 
-/** One allocation, one copy of each body. */
+/** Copies each body exactly once. */
 export function encodePersist(key: Uint8Array, group: GroupId, born: number, parts: PersistParts): Buffer {
   const { state, known, entries, isRepair, rows } = parts
   if (rows !== undefined) return encodeRows(key, group, born, rows)
@@ -158,13 +158,12 @@ function encodeRows(key: Uint8Array, group: GroupId, born: number, rows: RowsWri
   value.writeUInt16BE(0, 22)
   value.writeUInt32BE(rows.part, 24)
   writeU64(value, rows.slot, 28)
-  // The log that it belongs to may begin with the next record only: what is chosen is told there.
+  // No commit index: the log that this checkpoint belongs to may begin only with the next record.
   writeU64(value, 0, 36)
   value.set(rows.bytes, FIXED_BYTES)
   return seal(key, value)
 }
 
-/** Its configuration stands where a persist has its first slot; a version before this one wrote 0 there. */
 export function encodeDeletion(
   key: Uint8Array,
   group: GroupId,
@@ -183,7 +182,7 @@ export function encodeStart(key: Uint8Array): Buffer {
   return seal(key, value)
 }
 
-/** Undefined when the head is damaged. Bodies are not looked at: see `entryOf`. */
+/** Returns undefined if the header is damaged. `entryOf` verifies the bodies. */
 export function decodeRecord(key: Uint8Array, bytes: Uint8Array): JournalRecord | undefined {
   const value = asBuffer(bytes)
   if (value.length < FIXED_BYTES_OF_2) return undefined
@@ -236,7 +235,7 @@ export function decodeRecord(key: Uint8Array, bytes: Uint8Array): JournalRecord 
     : undefined
 }
 
-/** The entry with its body as a view of the journal value; undefined when the body's checksum does not hold. */
+/** The body is a view of the journal value. Returns undefined if it fails its checksum. */
 export function entryOf(record: PersistRecord, stored: StoredEntry): Entry | undefined {
   const body = record.value.subarray(stored.bodyAt, stored.bodyAt + stored.bodyLength)
   if (crc32(body) !== stored.crc) return undefined

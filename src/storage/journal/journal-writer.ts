@@ -1,7 +1,7 @@
 import { invariant } from '../../types/invariant.ts'
 import type { KeyValue, Operation } from '../key-value.ts'
 
-/** What one synced batch did, for metrics. */
+/** Metrics of one synced batch. */
 export interface SyncInfo {
   readonly durationMs: number
   readonly writeCount: number
@@ -12,11 +12,11 @@ export interface SyncInfo {
 export interface JournalItem {
   readonly operations: readonly Operation[]
   readonly bytes: number
-  /** Deletes of garbage need no sync of their own: brought back by a crash they are deleted again. */
+  /** False for deletions of garbage, which are simply repeated if a crash undoes them. */
   readonly needsSync: boolean
-  /** LSN of a record; 0 for an item that is none. */
+  /** 0 if the item is not a record. */
   readonly lsn: number
-  /** Tells the index, before anybody hears of the item. */
+  /** Updates the index. Runs before any `onDurable` of the batch. */
   readonly record: () => void
   /** Called after `record` of the whole batch, in queue order. */
   readonly onDurable: () => void
@@ -28,7 +28,7 @@ export interface JournalWriterOptions {
   readonly nowMs: () => number
   readonly batchBytesMax: number
   readonly pendingBytesMax: number
-  /** False holds the next batch back until `wake` (the index does not keep up). */
+  /** Backpressure from the index: false delays the next batch until `wake` is called. */
   readonly mayWrite: () => boolean
   readonly onSync: (info: SyncInfo) => void
   readonly onIdle: () => void
@@ -42,9 +42,9 @@ interface Queued {
 }
 
 /**
- * The journal's only writer. One batch is under way at a time; all that is queued meanwhile becomes the next one. An item is
- * never split over batches, so a persist is durable as a whole or not at all. The first error is final: LevelDB goes on
- * acknowledging after a failed write and then loses what it acknowledged.
+ * The journal's only writer, with group commit: one batch is in flight, and items queued meanwhile form the next one.
+ * An item is never split, so a persist is atomic. The first error is fatal, because LevelDB keeps acknowledging writes
+ * after a failed one and then loses them.
  */
 export class JournalWriter {
   durableLsn = 0
@@ -65,7 +65,7 @@ export class JournalWriter {
     this.#options = options
   }
 
-  /** Whether anything is queued or under way. */
+  /** Whether any item is queued or in flight. */
   get isBusy(): boolean {
     return this.#queue.length > 0 || this.#inFlight.length > 0
   }
@@ -78,7 +78,7 @@ export class JournalWriter {
   push(item: JournalItem): void {
     if (this.#failure !== undefined) return item.onFailed(this.#failure)
     if (this.pendingBytes + item.bytes > this.#options.pendingBytesMax && this.isBusy) {
-      const error = new Error(`The disk does not keep up: ${this.pendingBytes} bytes wait to be written.`)
+      const error = new Error(`The disk cannot keep up: ${this.pendingBytes} bytes are waiting to be written.`)
       this.#options.fail(error)
       return item.onFailed(error)
     }
@@ -87,7 +87,7 @@ export class JournalWriter {
     this.#schedule()
   }
 
-  /** Runs when everything pushed so far is durable: at once, or right after the last item was recorded. */
+  /** Calls `run` as soon as all items pushed so far are durable, which may be immediately. */
   afterPending(run: () => void): void {
     if (this.#failure !== undefined) return
     const last = this.#queue.at(-1) ?? this.#inFlight.at(-1)
@@ -95,19 +95,19 @@ export class JournalWriter {
     else last.afterwards.push(run)
   }
 
-  /** The reason for `mayWrite` being false is gone. */
+  /** Call it when `mayWrite` may have become true. */
   wake(): void {
     if (this.#queue.length > 0) this.#schedule()
   }
 
-  /** Resolves when nothing is queued or under way, or the journal failed. */
+  /** Resolves when the writer is idle or has failed. */
   async drained(): Promise<void> {
     while (this.isBusy && this.#failure === undefined) {
       await new Promise<void>((resolve) => this.#idleWaiters.push(resolve))
     }
   }
 
-  /** Nothing is confirmed from now on. */
+  /** Fails all pending and future items. */
   stop(error: Error): void {
     if (this.#failure !== undefined) return
     this.#failure = error
@@ -117,7 +117,7 @@ export class JournalWriter {
     this.#wakeWaiters()
   }
 
-  /** A microtask later, so that all that one turn of the loop appends shares a sync and a lone write does not wait. */
+  /** Waits one microtask, so that appends from the same tick share a sync without delaying a single write. */
   #schedule(): void {
     if (this.#isScheduled || this.#inFlight.length > 0) return
     this.#isScheduled = true

@@ -1,11 +1,11 @@
 import { crc32 } from 'node:zlib'
 
-/** Room at the front of every stored value for its checksum. */
+/** Every stored value starts with a checksum, called its seal. */
 export const SEAL_BYTES = 4
 
 /**
- * Writes the checksum into the first four bytes. It covers the key too: LevelDB verifies nothing on the way back, so a value
- * that stands under a wrong key must not pass for a right one. `end` leaves bytes out that have checksums of their own.
+ * Writes the seal. It also covers the key, because LevelDB does not verify reads and may return a value under the wrong
+ * key. `end` excludes trailing bytes that have their own checksums.
  */
 export function seal(key: Uint8Array, value: Buffer, end = value.length): Buffer {
   value.writeUInt32BE(sealOf(key, value, end), 0)

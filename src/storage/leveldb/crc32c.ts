@@ -1,10 +1,10 @@
 /** Castagnoli's polynomial, reversed. */
 const POLYNOMIAL = 0x82f63b78
 
-/** Eight tables of 256, one behind the other, so that eight bytes are summed at a time. */
+/** Eight concatenated tables of 256 entries, for the slicing-by-8 algorithm. */
 const TABLES = makeTables()
 
-/** CRC-32C of the bytes [from, end), as LevelDB uses it; node:zlib has only the other polynomial. */
+/** CRC-32C of the bytes [from, end), as used by LevelDB. node:zlib offers only CRC-32. */
 export function crc32c(bytes: Uint8Array, from: number, end: number): number {
   let sum = -1
   let at = from

@@ -4,8 +4,8 @@ import { contradictsItself, READING } from './journal-trial.ts'
 const KEYS_AT_ONCE = 1_000
 
 /**
- * A process of its own, started by `JournalTrial`: it reads every key of the journal in the folder that it is given, and says
- * by how it ends what it found. Where LevelDB's assertions end a process, they end this one and not the broker.
+ * The child process of `CrashLoopGuard`. It reads every journal key and reports the result as its exit code. A failed
+ * LevelDB assertion then aborts this process instead of the broker.
  */
 async function read(folder: string): Promise<number> {
   const database = new ClassicLevel<Uint8Array, Uint8Array>(folder, {
@@ -17,13 +17,13 @@ async function read(folder: string): Promise<number> {
   try {
     await database.open()
   } catch {
-    // It is in use, or LevelDB says what is wrong: the broker's own attempt will tell.
+    // The broker will get the same error when it opens the journal, and report it.
     return READING.UNDECIDED
   }
   try {
     return (await isInOrder(database)) ? READING.SOUND : READING.BROKEN
   } catch (error) {
-    // A disk that fails for a while is no damage.
+    // A transient I/O error does not mean damage.
     return contradictsItself(error) ? READING.BROKEN : READING.UNDECIDED
   }
 }
@@ -41,8 +41,8 @@ async function isInOrder(database: ClassicLevel<Uint8Array, Uint8Array>): Promis
   }
 }
 
-// The journal's lock must not outlive the broker. Nothing less ends a process with a native call under way.
+// The journal's lock must not outlive the broker. Only SIGKILL stops a process during a native call.
 process.on('disconnect', () => process.kill(process.pid, 'SIGKILL'))
-// A service manager signals all processes of a broker, and without a listener this one would open Node's debugger.
+// A service manager may signal all of a broker's processes. Without a listener, SIGUSR1 starts Node's debugger.
 process.on('SIGUSR1', () => {})
 process.exit(await read(process.argv[2] as string))

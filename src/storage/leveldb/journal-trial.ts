@@ -4,28 +4,24 @@ import { fileURLToPath } from 'node:url'
 import type { Notes } from '../notes.ts'
 
 const READER = fileURLToPath(new URL('./journal-reading.js', import.meta.url))
-/** Runs in a row that came to no good end. One may be anybody's kill, two are an accident. */
+/** Consecutive early crashes that trigger a scan. A single one may just be a kill. */
 const SHORT_RUNS_MAX = 2
-/** A run that lasted so long was not ended by what it found in the journal at its start. */
+/** A crash after this much uptime is not attributed to the journal's state at startup. */
 const LASTING_MS = 60_000
 
-/** How LevelDB's assertions, and reads of memory that is not there, end a process. Any other signal came from outside. */
+/** Signals raised by failed assertions and invalid memory accesses. Any other signal came from outside. */
 const ENDED_BY_LEVELDB = new Set<NodeJS.Signals | null>(['SIGABRT', 'SIGSEGV', 'SIGBUS', 'SIGILL', 'SIGTRAP'])
 
-/**
- * What LevelDB says of files that are not as it left them; 'Invalid argument' of a table that ends before its time. An error of
- * the disk may pass, and is no sign of that.
- */
+/** LevelDB errors that indicate corrupt files ('Invalid argument': a truncated table). I/O errors may be transient. */
 const CONTRADICTION = /Corruption|No such file|Invalid argument/
 
-/** How the reading process ends by itself. */
+/** Exit codes of the scanning process. */
 export const READING = { SOUND: 0, BROKEN: 3, UNDECIDED: 4 } as const
 
 /**
- * Keeps a broker from ending again and again over one broken table of its journal. LevelDB verifies no block that it
- * merges, and its assertions end the process when the keys in it make no sense: at the next start again. So the runs
- * that ended soon and not in good order are counted, and after two of them another process reads the journal through first;
- * after a run whose write LevelDB refused because of what it found in a table, at once.
+ * Prevents a crash loop caused by a corrupt journal table. LevelDB does not verify blocks during compaction, so corrupt
+ * keys fail an assertion after every startup. After two early crashes in a row, or one write that failed because of
+ * corruption, a child process scans the journal before the broker opens it.
  */
 export class JournalTrial {
   readonly #folder: string
@@ -36,24 +32,24 @@ export class JournalTrial {
     this.#notes = notes
   }
 
-  /** Before the journal is opened. Resolves with what is wrong with it, undefined when nothing was found. */
+  /** Call it before opening the journal. Returns a description of the damage, if any was found. */
   async begin(): Promise<string | undefined> {
     const { count } = ((await this.#notes.read('short-runs')) ?? {}) as Record<string, unknown>
     const before = typeof count === 'number' ? count : 0
-    // A disk that takes no note will take no record either, which is told where it matters.
+    // If the disk rejects this note, it will also reject the first journal write, which reports the error.
     await this.#notes.write('short-runs', { count: before + 1 }).catch(() => {})
     return before < SHORT_RUNS_MAX ? undefined : await whatBreaks(this.#folder)
   }
 
-  /** A write failed. Resolves when the next start knows whether to have the journal read. */
+  /** Requests a scan at the next startup if corruption caused this write error. */
   async failed(error: Error): Promise<void> {
     if (!contradictsItself(error)) return
     await this.#notes.write('short-runs', { count: SHORT_RUNS_MAX }).catch(() => {})
   }
 
-  /** At a close in good order, and when the run has lasted. */
+  /** Resets the count, after a clean shutdown or enough uptime. */
   async end(): Promise<void> {
-    // What cannot be removed costs one more reading at a later start.
+    // A leftover note only causes an unnecessary scan.
     await this.#notes.remove('short-runs').catch(() => {})
   }
 
@@ -69,6 +65,6 @@ export function contradictsItself(error: unknown): boolean {
 async function whatBreaks(folder: string): Promise<string | undefined> {
   const reader = fork(READER, [folder], { stdio: ['ignore', 'ignore', 'ignore', 'ipc'], execArgv: [] })
   const [code, signal] = (await once(reader, 'exit')) as [number | null, NodeJS.Signals | null]
-  if (code === READING.BROKEN) return 'its keys are not in order, or not all there'
-  return ENDED_BY_LEVELDB.has(signal) ? `reading it ends the process with ${signal}` : undefined
+  if (code === READING.BROKEN) return 'its keys are out of order or missing'
+  return ENDED_BY_LEVELDB.has(signal) ? `reading it crashes the process with ${signal}` : undefined
 }

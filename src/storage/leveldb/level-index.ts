@@ -7,35 +7,34 @@ import { INDEX_WRITE_BUFFER_BYTES } from '../options.ts'
 import { DamagedIndexError } from '../storage-errors.ts'
 
 const CACHE_BYTES = 16 * 1024 * 1024
-/** A file beside the tables that says that they were closed in good order. */
+/** Marker file: the index was closed cleanly. */
 const CLOSED = 'CLOSED'
-/** Behind the name of a table that LevelDB must not read. */
+/** Suffix that hides a table from LevelDB. */
 const UNREADABLE = '.unreadable'
 
-/** The index as a database, or an empty one when LevelDB cannot open it: nothing in it is lost for good. */
 export interface LevelIndex {
   readonly database: LevelKeyValue
-  /** Puts an empty database in its place. */
+  /** Replaces the database with an empty one. */
   setAside(): Promise<void>
 }
 
 /**
- * Opens the index in the folder; the caller holds the journal's lock, which covers both. One that cannot be opened is set
- * aside, with a warning, and so is one that is gone though it should be there: without its file CURRENT LevelDB would take
- * the folder for a new database and delete what is in it. After a run that did not end in good order every table is verified
- * first, because LevelDB does not, and ends the process when it stumbles. Rejects when the reason is another than damage.
+ * Opens the index. The caller must hold the journal's lock. A damaged index is set aside with a warning and replaced
+ * with an empty one. That includes a missing CURRENT file, for which LevelDB would silently delete the folder's
+ * contents. After an unclean shutdown all tables are verified first, because a corrupt table can crash LevelDB. Rejects
+ * on errors other than damage.
  */
 export async function openLevelIndex(
   folder: string,
   options: { readonly mustExist: boolean; readonly warn: (sentence: string) => void },
 ): Promise<LevelIndex> {
   if (options.mustExist && !(await exists(join(folder, 'CURRENT')))) {
-    options.warn(`The index in ${folder} is gone; it is rebuilt from the journal.`)
+    options.warn(`The index in ${folder} is missing; it is rebuilt from the journal.`)
     await setAside(folder)
   }
   const unreadable = await hideDamagedTables(folder)
   const database = await openOrReplace(folder, unreadable, options.warn)
-  // LevelDB did without them: they are what a crash left of tables that were being written.
+  // LevelDB opened without these tables, so they were unfinished leftovers of a crash.
   for (const table of unreadable) await rm(join(folder, table + UNREADABLE), { force: true })
   await rm(join(folder, CLOSED), { force: true })
   await syncFolder(folder)
@@ -52,7 +51,7 @@ async function openOrReplace(
     cacheBytes: CACHE_BYTES,
     mayCreate: true,
     damaged: (reason) => new DamagedIndexError(`LevelDB cannot read it (${reason}).`),
-    // When it cannot be written, the next start verifies more than it would have to.
+    // A missing marker only causes an unnecessary verification.
     onClosed: () => writeFile(join(folder, CLOSED), '').catch(() => {}),
   }
   try {
@@ -69,10 +68,7 @@ async function openOrReplace(
   }
 }
 
-/**
- * Takes damaged tables out of LevelDB's sight. It refuses to open without one that it needs; one that was never finished, or
- * is of no use any more, it does not miss.
- */
+/** Renames damaged tables. LevelDB then refuses to open if it needs one, and ignores unfinished or obsolete ones. */
 async function hideDamagedTables(folder: string): Promise<readonly string[]> {
   if (!(await exists(folder)) || (await exists(join(folder, CLOSED)))) return []
   const tables = await findDamagedTables(folder)
@@ -80,7 +76,7 @@ async function hideDamagedTables(folder: string): Promise<readonly string[]> {
   return tables
 }
 
-/** Kept for inspection until the next one that is set aside. Nothing reads it: it may be deleted at any time. */
+/** Keeps the latest damaged index for inspection. Synod never reads it, so an operator may delete it. */
 async function setAside(folder: string): Promise<void> {
   if (!(await exists(folder))) return
   const aside = `${folder}-damaged`

@@ -4,17 +4,17 @@ import type { KeyRange, KeyValue, Operation, Pair, Scan } from '../key-value.ts'
 export interface LevelOptions {
   readonly writeBufferBytes: number
   readonly cacheBytes: number
-  /** False: the database must be there. */
+  /** If false, the database must already exist. */
   readonly mayCreate: boolean
-  /** What a read throws when LevelDB finds its files damaged. */
+  /** Creates the error that a read throws when LevelDB reports damaged files. */
   readonly damaged: (reason: string) => Error
-  /** Runs after a close when no write has failed. */
+  /** Runs after `close`, unless a write has failed. */
   readonly onClosed?: () => Promise<void>
 }
 
-/** Sorts before every key of `keys.ts` and is never there. */
+/** An unused key that sorts before all keys of `keys.ts`. */
 const NO_KEY = Buffer.from([0])
-/** What LevelDB says, under more than one code, when its files are not what they should be. */
+/** LevelDB messages that indicate damaged files. They come with various error codes. */
 const DAMAGE = /Corruption|No such file|Invalid argument|Input\/output error/
 
 /** Pairs that an iterator fetches from LevelDB at a time, within `READ_AHEAD_BYTES`. */
@@ -22,8 +22,8 @@ const NEXT_COUNT_MAX = 1_000
 const READ_AHEAD_BYTES = 1024 * 1024
 
 /**
- * One LevelDB database. Values are not compressed: bodies mostly are already, and the index is small. LevelDB verifies no
- * checksum on the way back; every value carries its own (../journal/seal.ts).
+ * One LevelDB database. Compression is off, because most bodies are already compressed and the index is small. LevelDB
+ * does not verify checksums on reads, so every value carries its own (`seal` in ../keys.ts).
  */
 export class LevelKeyValue implements KeyValue {
   readonly #folder: string
@@ -42,7 +42,7 @@ export class LevelKeyValue implements KeyValue {
     return new LevelKeyValue(folder, options, await openDatabase(folder, options))
   }
 
-  /** Opens what is in the folder after `change`, as the same object. Nothing else may use it meanwhile. */
+  /** Closes the database, runs `change`, and opens the folder again. No other call may run meanwhile. */
   async reopen(change: () => Promise<void>): Promise<void> {
     await this.#database.close()
     await change()
@@ -51,7 +51,7 @@ export class LevelKeyValue implements KeyValue {
 
   async batch(operations: readonly Operation[], options: { readonly sync: boolean }): Promise<void> {
     try {
-      // One by one: handed over as an array each operation is copied several times, and costs four times as much.
+      // Use a chained batch: the array form copies each operation several times and is four times slower.
       const batch = this.#database.batch()
       for (const operation of operations) {
         if (operation.type === 'put') batch.put(operation.key, operation.value)
@@ -106,8 +106,8 @@ export class LevelKeyValue implements KeyValue {
   }
 
   /**
-   * LevelDB first writes what it has in memory as synced tables, then merges the tables of the range. It tells of no error;
-   * but after one every write fails, so a write that does nothing has to succeed.
+   * LevelDB flushes its write buffer to synced tables and then merges the range. It does not report errors, but every
+   * write fails after one, so a no-op write reveals them.
    */
   async compact(range: KeyRange): Promise<void> {
     await this.#database.compactRange(range.from, range.below)
@@ -129,7 +129,7 @@ export class LevelKeyValue implements KeyValue {
   }
 }
 
-/** What LevelDB says about damaged files; undefined for every other error, such as a lock or too many open files. */
+/** Returns LevelDB's message if it indicates damaged files, and undefined for other errors such as a held lock. */
 export function damageOf(error: unknown): string | undefined {
   for (let each = error, depth = 0; each instanceof Error && depth < 4; each = each.cause, depth++)
     if (DAMAGE.test(each.message)) return each.message

@@ -18,13 +18,13 @@ import { DamagedStoreError, DataFolderError, indexDamageOf } from '../storage-er
 
 const MEBIBYTE = 1024 * 1024
 const JOURNAL = {
-  /** Writes wait while a full one becomes a table: small ones make short waits. */
+  /** Writes stall while a full buffer is flushed to a table, so a small buffer keeps stalls short. */
   writeBufferBytes: 4 * MEBIBYTE,
   cacheBytes: 8 * MEBIBYTE,
   damaged: (reason: string) => new DamagedStoreError(`LevelDB cannot read the journal (${reason}).`),
 }
 type Supplied = 'randomStoreId' | 'nowMs' | 'schedule' | 'space'
-/** What the system supplies may be left out. */
+/** The clock, timers, randomness and disk space default to those of the system. */
 export type LevelStoreOptions = Omit<StoreOptions, Supplied> & Partial<Pick<StoreOptions, Supplied>>
 
 /** A store in a folder: `journal/` and `index/` are LevelDB databases, `store.json` says whose they are. */
@@ -32,9 +32,8 @@ export type LevelLogStore = JournaledStore
 export const LevelLogStore = { open: openLevelStore } as const
 
 /**
- * Opens the folder, or formats it when nothing is there. Errors, one sentence each: DataFolderError when the folder is in
- * use, cannot be read or written, or belongs to another broker; DamagedStoreError when what it holds contradicts itself,
- * also when LevelDB says so.
+ * Opens the store in the folder, or formats a new one. Throws DataFolderError if the folder is in use, is inaccessible,
+ * or belongs to another broker. Throws DamagedStoreError if its contents are corrupt or inconsistent.
  */
 export async function openLevelStore(folder: string, options: LevelStoreOptions): Promise<JournaledStore> {
   const notes = new NotesOnDisk(folder)
@@ -71,17 +70,17 @@ async function openFiles(
   const journalFolder = join(folder, 'journal')
   const hasJournal = await exists(journalFolder)
   if (hasFile && !hasJournal) {
-    throw new DamagedStoreError(`${folder}: the journal is gone, though store.json says there was one.`)
+    throw new DamagedStoreError(`${folder}: the journal is missing, although store.json exists.`)
   }
   const indexFolder = join(folder, 'index')
   // The index is created after the journal, so it too shows that LevelDB must not create a new one.
   const isFormatted = hasFile || (hasJournal && (await exists(indexFolder)))
-  // Both before anything is changed: the index, too, can prove that the journal has lost its end.
+  // Read both before changing anything, because the index can prove that the journal lost its tail.
   for (const database of [journalFolder, indexFolder]) await readLogs(database)
   await makeFolder(folder)
   const broken = isFormatted ? await trial.begin() : undefined
   if (broken !== undefined) throw new DamagedStoreError(`The journal in ${folder} is broken: ${broken}.`)
-  // LevelDB deletes what it does not need when it opens: what is left of these belongs to the journal.
+  // LevelDB deletes obsolete tables when it opens, so those that remain afterwards belong to the journal.
   const tables = isFormatted ? await tablesIn(journalFolder) : []
   const journal = await openDatabase(folder, journalFolder, {
     ...JOURNAL,
@@ -92,7 +91,7 @@ async function openFiles(
   try {
     const [cut] = await findCutTables(journalFolder, tables)
     if (cut !== undefined)
-      throw new DamagedStoreError(`The journal in ${folder} is damaged: ${cut} has lost its end.`)
+      throw new DamagedStoreError(`The journal in ${folder} is damaged: ${cut} is truncated.`)
     const index = await openLevelIndex(indexFolder, {
       mustExist: isFormatted,
       warn: (sentence) => options.onWarning?.(sentence),
@@ -107,7 +106,7 @@ async function openFiles(
   }
 }
 
-/** What LevelDB says names a file, not what it means for the broker. */
+/** LevelDB's errors only name a file. This adds what they mean for the broker. */
 function failureOf(folder: string, error: Error): Error {
   if (indexDamageOf(error) !== undefined) {
     return new DataFolderError(
@@ -122,10 +121,7 @@ function failureOf(folder: string, error: Error): Error {
   })
 }
 
-/**
- * What LevelDB says of files that are not as it left them. An error of the disk or a permission that is missing may pass: then
- * the store is whole.
- */
+/** Errors on opening that indicate corrupt files. I/O and permission errors may be transient. */
 const CONTRADICTION = /Corruption|No such file|does not exist/
 
 type LevelSettings = Parameters<typeof LevelKeyValue.open>[1]
@@ -141,7 +137,7 @@ async function openDatabase(folder: string, path: string, settings: LevelSetting
     const reason =
       error instanceof Error && error.cause instanceof Error ? error.cause.message : String(error)
     const sentence = `The journal in ${folder} cannot be opened (${reason}).`
-    // It will not open another time either, and what it promised is lost with it (consensus 2).
+    // A retry would fail too, so the promises in this journal are lost (docs/protocol.md#lost-writes).
     if (CONTRADICTION.test(reason)) throw new DamagedStoreError(sentence, { cause: error })
     throw new DataFolderError(sentence, { cause: error })
   }
@@ -152,7 +148,7 @@ function isLocked(error: unknown): boolean {
   return cause instanceof Error && 'code' in cause && cause.code === 'LEVEL_LOCKED'
 }
 
-/** store.json: written beside, synced, renamed, and the folder synced, so that it is never half there. */
+/** The file store.json. */
 class IdentityFileOnDisk implements IdentityFile {
   readonly #path: string
 

@@ -2,14 +2,13 @@ import { open, readdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { isGone, unreadable } from '../folder.ts'
 
-/** What LevelDB reads to its end when it opens a database. */
+/** Files that LevelDB reads completely when it opens a database. */
 const READ_AT_OPEN = /^(?:CURRENT|MANIFEST-\d+|\d+\.log)$/
 const PART_BYTES = 256 * 1024
 
 /**
- * Reads what LevelDB reads when it opens the database in this folder; to be called before that. LevelDB takes an error of the
- * disk for the end of a log, says nothing, and deletes the log with all that it did not read. After this its own reading comes
- * from the system's cache. Throws DataFolderError when a file cannot be read to its end.
+ * Loads the database's logs into the page cache. Call it before opening the database: LevelDB treats an I/O error as
+ * the end of a log, and silently deletes the unread rest. Throws DataFolderError if a file cannot be read completely.
  */
 export async function readLogs(folder: string): Promise<void> {
   const part = Buffer.allocUnsafe(PART_BYTES)
@@ -35,7 +34,7 @@ async function readToEnd(path: string, part: Buffer): Promise<void> {
       await file.close()
     }
   } catch (error) {
-    // Another broker that uses the folder has deleted it, and LevelDB will tell of that one.
+    // A file disappears if another broker is using the folder. LevelDB will report the held lock.
     if (!isGone(error)) throw unreadable(path, error)
   }
 }

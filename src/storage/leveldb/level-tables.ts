@@ -5,11 +5,11 @@ import { isGone } from '../folder.ts'
 
 const TABLE = /\.ldb$/
 const FOOTER_BYTES = 48
-/** Tables have a few megabytes, and a block of the index for each four kilobytes. */
+/** Far larger than any valid index block: a table has a few MiB, with one index entry per 4 KiB. */
 const INDEX_BYTES_MAX = 16 * 1024 * 1024
 const TABLES_AT_ONCE = 32
 const MAGIC = 0xdb4775248b80fb57n
-/** Behind each block: one byte for the kind of compression, and a checksum over block and byte. */
+/** Each block is followed by a compression type byte and a checksum of the block and that byte. */
 const TRAILER_BYTES = 5
 const MASK_DELTA = 0xa282ead8
 
@@ -19,9 +19,9 @@ interface BlockHandle {
 }
 
 /**
- * Names of the table files in a database's folder of which not every block has its checksum. classic-level leaves LevelDB's
- * own verification off, and its assertions on: a flipped bit gives a wrong value, a missing key, or the end of the process.
- * The database must not be open. A table that a crash cut short counts as damaged, although LevelDB may not need it.
+ * Returns the table files that have a block with a wrong checksum. The binding disables LevelDB's verification but
+ * keeps its assertions, so a flipped bit causes a wrong value, a missing key or a crash. The database must be closed. A
+ * table left unfinished by a crash counts as damaged, although LevelDB may not need it.
  */
 export async function findDamagedTables(folder: string): Promise<readonly string[]> {
   const damaged: string[] = []
@@ -35,8 +35,8 @@ export async function tablesIn(folder: string): Promise<readonly string[]> {
 }
 
 /**
- * Which of these tables have lost their end, where the index of their blocks lies: LevelDB reads that only when it looks for a
- * key there. A few hundred bytes of each are read, whatever their size; one that LevelDB has deleted meanwhile is not missed.
+ * Returns the tables whose footer or index block is missing or corrupt. LevelDB would notice that only during a lookup.
+ * Reads only the end of each table, and ignores tables that LevelDB has deleted meanwhile.
  */
 export async function findCutTables(folder: string, names: readonly string[]): Promise<readonly string[]> {
   const cut: string[] = []
@@ -70,12 +70,12 @@ async function hasItsEnd(path: string): Promise<boolean> {
   }
 }
 
-/** Throws RangeError when the file has not so many bytes there. */
+/** Throws RangeError if the range is outside the file. */
 async function partOf(file: FileHandle, position: number, byteCount: number): Promise<Buffer> {
-  if (position < 0 || byteCount > INDEX_BYTES_MAX) throw new RangeError('No table has that.')
+  if (position < 0 || byteCount > INDEX_BYTES_MAX) throw new RangeError('Invalid block handle.')
   const part = Buffer.alloc(byteCount)
   const { bytesRead } = await file.read(part, 0, byteCount, position)
-  if (bytesRead < byteCount) throw new RangeError('There are not so many bytes.')
+  if (bytesRead < byteCount) throw new RangeError('The table is truncated.')
   return part
 }
 
@@ -94,17 +94,17 @@ export function isWholeTable(table: Buffer): boolean {
   }
 }
 
-/** A block whose checksum holds; RangeError for every other one. */
+/** Throws RangeError if the block is out of bounds or fails its checksum. */
 function blockAt(table: Buffer, { offset, bytes }: BlockHandle): Buffer {
   const end = offset + bytes
-  if (end + TRAILER_BYTES > table.length) throw new RangeError('A block ends behind its table.')
+  if (end + TRAILER_BYTES > table.length) throw new RangeError('A block extends past its table.')
   const checksum = crc32c(table, offset, end + 1)
   const masked = (((checksum >>> 15) | (checksum << 17)) + MASK_DELTA) >>> 0
-  if (table.readUInt32LE(end + 1) !== masked) throw new RangeError('A block does not have its checksum.')
+  if (table.readUInt32LE(end + 1) !== masked) throw new RangeError('A block fails its checksum.')
   return table.subarray(offset, end)
 }
 
-/** The values of an index block, each of which says where another block is. */
+/** The block handles that an index block contains. */
 function handlesIn(block: Buffer): BlockHandle[] {
   const restartCount = block.readUInt32LE(block.length - 4)
   const reader = new Reader(block, 0, block.length - 4 - 4 * restartCount)

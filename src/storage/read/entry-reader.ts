@@ -9,14 +9,14 @@ import { runEntry } from '../index/rows.ts'
 import { chainAt, locate, type RunSlice, type SlotRange } from './run-reader.ts'
 import { DamagedEntryError, DamagedStoreError } from '../storage-errors.ts'
 
-/** Where the entries of one group are. */
+/** Everything needed to read one group's entries. */
 export interface LogSource {
   readonly journal: KeyValue
   readonly index: LogIndex
   readonly log: GroupLog
 }
 
-/** A slot as it was read: the entry, or what the index knows of one that the journal does not give back. */
+/** An entry, or the index's description of it if it is damaged. */
 export type ReadSlot = Entry | DamagedEntry
 
 export function isDamaged(read: ReadSlot): read is DamagedEntry {
@@ -24,10 +24,10 @@ export function isDamaged(read: ReadSlot): read is DamagedEntry {
 }
 
 /**
- * Reads live entries in slot order. Each body is held against its checksum, each entry against the index's chain value and
- * against the link to the entry before it; for the very first one that is the index's word alone. An entry is damaged when
- * its body does not hold, or when the journal has lost the record or its head: what stood there is known from the index, and
- * a state record in it that were still needed is in the index, too. Throws where the index itself cannot be believed.
+ * Reads live entries in slot order. Verifies each body's checksum, the chain value in the index, and the link to the
+ * previous entry where that is available. An entry is damaged if its body or record header is corrupt, or the record is
+ * missing. No promise is lost then, because the index also holds the current state record. Throws if the index itself
+ * is suspect.
  */
 export async function readSlots(source: LogSource, range: SlotRange): Promise<readonly ReadSlot[]> {
   const { journal, index, log } = source
@@ -46,7 +46,7 @@ export async function readSlots(source: LogSource, range: SlotRange): Promise<re
   return read
 }
 
-/** One that LevelDB cannot give back is missing: the others do not suffer from it. */
+/** Treats an unreadable value as missing, so that the other values can still be read. */
 async function readValues(
   journal: KeyValue,
   keys: readonly Uint8Array[],
@@ -62,7 +62,7 @@ async function readValues(
   return values
 }
 
-/** Undefined when it is not there, or when LevelDB finds the place damaged. */
+/** Returns undefined if the value is missing or LevelDB reports damage. */
 export async function readValue(journal: KeyValue, key: Uint8Array): Promise<Uint8Array | undefined> {
   try {
     return await journal.get(key)
@@ -83,13 +83,13 @@ function recordOf(
   const isOurs =
     record.kind === 'persist' && record.group === group && record.entries[0]?.slot === slice.run.first
   if (!isOurs) {
-    const reason = `journal number ${slice.run.lsn} holds something else`
+    const reason = `journal record ${slice.run.lsn} holds different data`
     throw new DamagedEntryError(group, slice.first as Slot, reason, true)
   }
   return record
 }
 
-/** Undefined when the body does not hold. */
+/** Returns undefined if the body fails its checksum. */
 function verifiedEntry(
   record: PersistRecord,
   slice: RunSlice,

@@ -8,16 +8,16 @@ import { marksEnd, MARKS_PER_ROW, readMarkRow } from '../index/mark-rows.ts'
 import { DamagedIndexError } from '../storage-errors.ts'
 
 /**
- * The marks of a group as of one moment: rows of the database below `baseBelow`, then those in memory. Marks are never
- * taken back, because only chosen entries are applied; but after a power cut the database may hold marks beyond what is
- * applied now, and those are not shown.
+ * A snapshot of a group's marks: database rows below `baseBelow`, followed by the marks in memory. Marks never change,
+ * because only chosen entries are applied. After a power failure the database may hold marks beyond the applied
+ * position, which are hidden.
  */
 interface Marks {
   readonly index: LogIndex
   readonly group: GroupId
   readonly inMemory: readonly OffsetMark[]
   readonly baseBelow: number
-  /** From the first offset to the end each has its mark. */
+  /** Every offset in [firstOffset, endOffset) is covered by a mark. */
   readonly firstOffset: number
   readonly endOffset: number
 }
@@ -56,7 +56,7 @@ export async function readMarks(
   return await marksFrom(marksOf(index, log), offset, countMax)
 }
 
-/** Halves the offsets: `timeOf` never falls from one mark to the next, so no row by time is needed. */
+/** Binary search over offsets. `timeOf` must be monotonic, so no index by time is needed. */
 export async function findTime(
   index: LogIndex,
   log: GroupLog,
@@ -90,7 +90,7 @@ async function marksFrom(marks: Marks, from: number, countMax: number): Promise<
   return found
 }
 
-/** Offsets are dense: where one batch ends the next begins. A mark that is lost would be records that are passed over. */
+/** Offsets have no gaps. Without this check, a lost mark would make readers skip records. */
 function checkDense(
   { group, endOffset }: Marks,
   { offset, countMax }: { readonly offset: number; readonly countMax: number },
@@ -107,8 +107,8 @@ function checkDense(
 }
 
 /**
- * Marks of the database from the one that holds the offset on. A start that applies again what it had applied before may make
- * rows that overlap older ones; both tell the same, and each mark is given once.
+ * Reads marks from the database, starting with the one that holds the offset. Applying entries again after a restart
+ * can create overlapping rows with equal marks, so duplicates are skipped.
  */
 async function baseMarks(marks: Marks, offset: number, countMax: number): Promise<OffsetMark[]> {
   const found: OffsetMark[] = []

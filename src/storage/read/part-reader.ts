@@ -16,7 +16,7 @@ export interface PartPlace {
   readonly part: number
 }
 
-/** One part of a checkpoint's rows; undefined when the index knows none. */
+/** Returns undefined if the index does not list the part. */
 export async function readPart(
   journal: KeyValue,
   index: LogIndex,
@@ -28,22 +28,22 @@ export async function readPart(
   const key = recordKey(row.lsn)
   const value = await readValue(journal, key)
   const damaged = (reason: string, isIndexSuspect: boolean): DamagedEntryError =>
-    new DamagedEntryError(log.group, place.slot as Slot, `${reason} of its checkpoint`, isIndexSuspect)
-  if (value === undefined) throw damaged(`the journal has lost number ${row.lsn}, a part`, false)
+    new DamagedEntryError(log.group, place.slot as Slot, `a part of its checkpoint ${reason}`, isIndexSuspect)
+  if (value === undefined) throw damaged(`is missing (journal record ${row.lsn})`, false)
   const record = decodeRecord(key, value)
-  if (record === undefined) throw damaged(`journal number ${row.lsn} fails its checksum, a part`, false)
+  if (record === undefined) throw damaged(`fails its checksum (journal record ${row.lsn})`, false)
   const isOurs =
     record.kind === 'rows' &&
     record.group === log.group &&
     record.slot === place.slot &&
     record.part === place.part
-  if (!isOurs) throw damaged(`journal number ${row.lsn} holds something else than a part`, true)
+  if (!isOurs) throw damaged(`is not in journal record ${row.lsn}`, true)
   return record.bytes
 }
 
 /**
- * The rows of a state machine as of the log's start, for a start that has nothing else to begin with. Throws
- * DamagedStoreError when a part is not there (J3), or is damaged.
+ * Reads all rows of a checkpoint, for recovery without applied state. Throws DamagedStoreError if a part is missing
+ * (J3) or damaged.
  */
 export async function readCheckpointRows(
   journal: KeyValue,
@@ -63,7 +63,7 @@ export async function readCheckpointRows(
   return decodeRows(parts)
 }
 
-/** Every part that the state record names must be there (J3). */
+/** Checks that every checkpoint part listed in the state record exists (J3). */
 export async function checkParts(index: LogIndex, log: GroupLog): Promise<void> {
   const { state } = log
   if (state === undefined) return

@@ -22,11 +22,10 @@ export interface SlotRange {
 }
 
 /**
- * Finds where live entries are, in slot order, until `bytesMax` is reached (but one entry at least).
- *
- * Live runs tile [first slot, through] once the newest run wins: whatever was written after a cut at slot c holds every
- * live slot from c on, so a dead row of an older layer can only stand at c or above, where it is never asked for. That is
- * why a lookup need not know which rows of the database are already dead.
+ * Locates live entries in slot order, up to `bytesMax` but at least one.
+ * Where runs overlap, the newest wins. After a truncation at slot c, newer runs hold all live slots from c on, and all
+ * dead rows of older layers are at c or above. A lookup therefore never reaches a dead row, even if it is still in the
+ * database.
  */
 export async function locate(index: LogIndex, log: GroupLog, range: SlotRange): Promise<readonly RunSlice[]> {
   const from = Math.max(range.from, firstSlotOf(log))
@@ -51,7 +50,7 @@ export async function locate(index: LogIndex, log: GroupLog, range: SlotRange): 
   return withRepairs(log, found.slices)
 }
 
-/** Single slots may have been written anew elsewhere. */
+/** Redirects repaired slots to their repair records. */
 function withRepairs({ repaired }: GroupLog, slices: readonly RunSlice[]): readonly RunSlice[] {
   if (repaired === undefined || repaired.size === 0) return slices
   return slices.flatMap(({ run, first, last }) => {
@@ -75,7 +74,7 @@ export async function chainAt(index: LogIndex, log: GroupLog, slot: number): Pro
   if (state !== undefined && slot === emptyThrough(state)) return state.logStart.chain
   const [slice] = await locate(index, log, { from: slot, to: slot, bytesMax: 1 })
   if (slice === undefined)
-    throw new DamagedEntryError(log.group, slot as Slot, 'the log does not reach it', true)
+    throw new DamagedEntryError(log.group, slot as Slot, 'it is outside the log', true)
   return runEntry(slice.run, slot).chain
 }
 
@@ -88,11 +87,11 @@ interface Found {
   isFull: boolean
 }
 
-/** Takes what the run holds up to `end`, where a newer run begins. */
+/** Adds the run's slots up to `end`, after which a newer run begins. */
 function takeSlice(log: GroupLog, found: Found, run: Run | undefined, end: number): void {
   const first = found.slot
   if (run === undefined || run.first > first || run.last < first) {
-    throw new DamagedEntryError(log.group, first as Slot, 'the index does not know where it is', true)
+    throw new DamagedEntryError(log.group, first as Slot, 'it is missing from the index', true)
   }
   const limit = Math.min(run.last, end, found.to)
   while (found.slot <= limit) {
@@ -108,7 +107,7 @@ function takeSlice(log: GroupLog, found: Found, run: Run | undefined, end: numbe
   if (found.slot > first) found.slices.push({ run, first, last: found.slot - 1 })
 }
 
-/** Runs of the layers in memory, ascending; the older layer only below what the newer one cut. */
+/** The runs of the in-memory layers, ascending, without those that the newer layer truncated. */
 function memoryRuns(index: LogIndex, log: GroupLog): readonly Run[] {
   const older = index.flushing?.groups.get(log.group)
   const newer = index.pending.groups.get(log.group)
@@ -128,7 +127,7 @@ async function nextRuns(index: LogIndex, log: GroupLog, from: number, below: num
   return pairs.map(({ key, value }) => {
     const run = readRun(key, groupNumberOf(key), value)
     if (run === undefined)
-      throw new DamagedEntryError(log.group, groupNumberOf(key) as Slot, 'its index row does not hold', true)
+      throw new DamagedEntryError(log.group, groupNumberOf(key) as Slot, 'its index row fails its checksum', true)
     return run
   })
 }

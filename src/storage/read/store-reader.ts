@@ -24,7 +24,7 @@ export interface StoreReaderOptions {
   readonly onDamaged: (report: DamageReport) => void
 }
 
-/** Reads of a running store. What they find damaged is told, and never handed out. */
+/** The read half of `JournaledStore`. It reports damaged data and never returns it. */
 export class StoreReader {
   readonly #options: StoreReaderOptions
 
@@ -32,7 +32,7 @@ export class StoreReader {
     this.#options = options
   }
 
-  /** A read that raced with a deletion, a trim or a cut found rows gone: that is no damage. */
+  /** Rows that disappear because of a concurrent deletion, trim or truncation do not count as damage. */
   async #read<T>(group: GroupId, whenUnknown: T, read: (log: GroupLog) => Promise<T>): Promise<T> {
     const { index, guard, isRecovered, lives } = this.#options
     invariant(isRecovered(), 'A store recovers before it is read.')
@@ -49,7 +49,7 @@ export class StoreReader {
         if (lives.isOver(group) || lives.numberOf(group) !== number) throw groupGone(group, error)
         if (firstSlotOf(log) !== firstSlot)
           throw new TrimmedSlotError(group, firstSlotOf(log), { cause: error })
-        // What is not chosen may be replaced while it is read: then it is read as it is now.
+        // Unchosen entries may be replaced during the read. Retry to get the new ones.
         if (log.cutLsn !== cutLsn && error instanceof DamagedEntryError) continue
         guard.notice(error)
         throw error
@@ -57,7 +57,6 @@ export class StoreReader {
     }
   }
 
-  /** As `LogStore.readEntries`. */
   async readEntries(group: GroupId, range: SlotRange): Promise<readonly Entry[]> {
     const entries: Entry[] = []
     for (const slot of await this.readSlots(group, range)) {
@@ -71,7 +70,7 @@ export class StoreReader {
     return entries
   }
 
-  /** Everything in the range, damaged or not; the damaged ones are told. */
+  /** Returns all slots in the range, including damaged ones, which it also reports. */
   async readSlots(group: GroupId, range: SlotRange): Promise<readonly ReadSlot[]> {
     return await this.#read(group, [], async (log) => {
       const firstSlot = firstSlotOf(log)
@@ -88,13 +87,12 @@ export class StoreReader {
     })
   }
 
-  /** As `LogStore.readPart`. */
   async readPart(group: GroupId, place: PartPlace): Promise<Uint8Array | undefined> {
     const { journal, index } = this.#options
     return await this.#read(group, undefined, (log) => readPart(journal, index, log, place))
   }
 
-  /** How many parts of the checkpoints that the state record names cannot be read. */
+  /** Counts the unreadable parts of the checkpoints in the state record. */
   async countDamagedParts(group: GroupId): Promise<number> {
     return await this.#read(group, 0, async (log) => {
       let count = 0
@@ -107,7 +105,7 @@ export class StoreReader {
     })
   }
 
-  /** A part that went with a checkpoint that is named no more is not missed. */
+  /** A part may be missing if its checkpoint was dropped during the read. */
   async #isPartWhole(log: GroupLog, place: PartPlace): Promise<boolean> {
     const { journal, index, guard } = this.#options
     try {
@@ -146,7 +144,7 @@ export class StoreReader {
       const value = await readValue(this.#options.journal, key)
       const record = value === undefined ? undefined : decodeRecord(key, value)
       const isHeld = record?.kind === 'persist' && record.group === log.group && record.state !== undefined
-      // A newer one was written meanwhile: then the older may have left the journal.
+      // If a newer state record was written meanwhile, the older one may have been collected.
       if (isHeld || log.stateLsn !== stateLsn) return true
       this.#tell({ group, entries: [], isStateLost: true })
       return false

@@ -10,9 +10,9 @@ import { chainAt, locate } from '../read/run-reader.ts'
 import { DamagedEntryError, DamagedStoreError } from '../storage-errors.ts'
 
 const PAGE_BYTES = 8 * 1024 * 1024
-/** Slots that are read at once: of small entries many go into few bytes, and each costs much more than its body meanwhile. */
+/** Also limit a page by count, because a small entry takes far more memory than its body. */
 const PAGE_SLOTS = 8_192
-/** What an entry takes beside its body, about, where each came in a persist of its own. */
+/** Approximate memory overhead of an entry that has its own journal record. */
 const ENTRY_BYTES = 800
 
 interface ReadTail {
@@ -21,14 +21,14 @@ interface ReadTail {
   readonly damaged: readonly DamagedEntry[]
 }
 
-/** What a start may still hold of entries that were chosen and not applied. */
+/** Remaining memory budget for chosen but unapplied entries. */
 interface Room {
   bytes: number
 }
 
 /**
- * What a start hands out of a group, once the index is at the end of the journal. Throws when the log is not whole; entries
- * of which only the contents are lost are told beside it. `suspects` are slots whose bodies the replay found damaged.
+ * Loads a group after the journal has been replayed. Throws if the log is incomplete. Entries that lost only their
+ * contents are returned as `damaged`. `suspects` are the slots whose bodies failed their checksums during replay.
  */
 export async function recoverGroup(
   source: LogSource,
@@ -79,8 +79,8 @@ export async function recoverGroup(
 }
 
 /**
- * Up to where the log is chosen: what the newest record says that tells where the log ends. An older one may speak of entries that
- * others have replaced since. Where that record is lost nothing is known, and others are asked.
+ * Reads the commit index from the newest record that defines the end of the log. An older record may refer to entries
+ * that have been replaced. If the record is lost, returns the applied slot, and the replica learns the rest from peers.
  */
 async function readKnown({ journal, index, log }: LogSource): Promise<Slot> {
   const { applied, lastSlot, stateLsn, group } = log
@@ -93,7 +93,7 @@ async function readKnown({ journal, index, log }: LogSource): Promise<Slot> {
   return Math.max(applied.slot, isOurs ? record.known : 0) as Slot
 }
 
-/** Looks every live slot up: a rebuilt index has to cover all of them. */
+/** Checks that a rebuilt index covers every live slot. */
 async function checkTiling({ index, log }: LogSource): Promise<void> {
   for (let slot = firstSlotOf(log); slot <= log.lastSlot;) {
     const to = Math.min(slot + PAGE_SLOTS - 1, log.lastSlot)
@@ -102,7 +102,7 @@ async function checkTiling({ index, log }: LogSource): Promise<void> {
   }
 }
 
-/** Those of the applied entries that no later record replaced. */
+/** Returns the applied suspects that are still damaged. Later records may have replaced the others. */
 async function readSuspects(source: LogSource, suspects: readonly Slot[]): Promise<readonly DamagedEntry[]> {
   const damaged: DamagedEntry[] = []
   const { applied } = source.log
@@ -114,7 +114,7 @@ async function readSuspects(source: LogSource, suspects: readonly Slot[]): Promi
   return damaged
 }
 
-/** Entries (applied, through], every link of them verified. What is chosen among them is left where it is when it is too much. */
+/** Reads the unapplied entries and verifies their chain. Chosen entries that exceed the budget stay on disk. */
 async function readTail(
   source: LogSource,
   { chainAtApplied, known, room }: { chainAtApplied: number; known: Slot; room: Room },
@@ -139,7 +139,7 @@ async function readTail(
     }
     slot += part.length
     chain = part.at(-1)?.chain ?? chain
-    // Who applies what was left cannot go on at a damaged entry: what follows one is handed out.
+    // The caller cannot replay past a damaged entry, so all entries after one are returned in memory.
     if (damaged.length > 0 || replayedThrough >= deferrable || bytesOf(tail) <= room.bytes) continue
     replayedThrough = Math.max(replayedThrough, Math.min(slot - 1, deferrable))
     tail = tail.filter((entry) => entry.slot > replayedThrough)

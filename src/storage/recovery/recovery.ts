@@ -20,29 +20,29 @@ import { DamagedIndexError, DamagedStoreError, indexDamageOf } from '../storage-
 
 const PAGE_COUNT = 1_024
 const PAGE_BYTES = 8 * 1024 * 1024
-/** Entries of a group that a replay notes as damaged. Others are found when they are read, or by the scrub. */
+/** Damaged entries that replay tracks per group. Later reads or the scrub find the rest. */
 const SUSPECTS_MAX = 1_000
 
 export interface Recovered {
   readonly groups: readonly RecoveredGroup[]
-  /** Highest journal number found; everything found is durable. */
+  /** The highest LSN in the journal. */
   readonly lastLsn: number
-  /** The highest one of a record that is more than a start; a start alone is no progress. */
+  /** The highest LSN, excluding startup records. */
   readonly factLsn: number
   readonly floor: Floor
-  /** Groups whose deletion is on record. */
+  /** Groups that have a deletion record. */
   readonly deleted: ReadonlyMap<GroupId, DeletedRow>
 }
 
 export interface RecoveryOptions {
   readonly unappliedBytesMax: number
-  /** Has to empty a damaged index. */
+  /** Must replace the damaged index with an empty one. */
   setIndexAside(reason: string): Promise<void>
 }
 
 /**
- * Recovers, once more from an empty index when this one is damaged. What an index that can still be read says of the journal's
- * end is held against the journal first (J2).
+ * Recovers the store. If the index is damaged, retries with an empty one. The readable part of a damaged index is first
+ * used to check that the journal has not lost its tail (rule J2 in ../DESIGN.md).
  */
 export async function recoverStore(
   journal: KeyValue,
@@ -66,9 +66,9 @@ export async function recoverStore(
 }
 
 /**
- * Brings the index to the end of the journal, or says why that cannot be done without guessing. The index is believed up to
- * the first batch number that is missing (J1); from there the journal is replayed, or from its beginning when the index is
- * behind the floor. Intermediate batches give no trust, so a crash meanwhile starts the same recovery again.
+ * Brings the index up to date with the journal, or throws if that is not safely possible. The index is trusted up to
+ * the first missing batch (J1), and the journal is replayed from there. An index that is behind the floor is rebuilt
+ * from the whole journal. Intermediate batches are untrusted, so a crash restarts the same recovery.
  */
 async function recoverOnce(
   journal: KeyValue,
@@ -78,17 +78,17 @@ async function recoverOnce(
   const floor = await findFloor(journal)
   const lastLsn = await findLastLsn(journal)
   if (floor.lsn > 0 && lastLsn <= floor.lsn) {
-    throw new DamagedStoreError(`The journal ends at number ${lastLsn}, at or below its floor ${floor.lsn}.`)
+    throw new DamagedStoreError(`The journal ends at record ${lastLsn}, at or below its floor ${floor.lsn}.`)
   }
   if (lastLsn < floor.atLsn) {
     throw new DamagedStoreError(
-      `The journal ends at number ${lastLsn}, but it had ${floor.atLsn} when its floor was written.`,
+      `The journal ends at record ${lastLsn}, but it had ${floor.atLsn} when its floor was written.`,
     )
   }
   const found = await readIndex(index.base, floor.lsn)
   if (found.highestLsn > lastLsn) {
     throw new DamagedStoreError(
-      `The journal ends at number ${lastLsn}, but the index has seen ${found.highestLsn}.`,
+      `The journal ends at record ${lastLsn}, but the index has seen ${found.highestLsn}.`,
     )
   }
   if (found.isDamaged) throw new DamagedIndexError('A row of the index cannot be read.')
@@ -99,7 +99,7 @@ async function recoverOnce(
     log.isAhead = head.lastLsn > found.trusted.lsn
     log.repaired = found.repaired.get(group)
     index.groups.set(group, log)
-    // A stop may have come before all below the log's start was freed.
+    // The broker may have stopped before the sweeper freed all trimmed rows.
     if (head.state.logStart.slot > 1) index.trimmed.add(group)
   }
   const replay = new Replay(index, floor, found)
@@ -121,7 +121,7 @@ async function recoverOnce(
   return { groups, lastLsn, factLsn, floor, deleted: replay.deleted }
 }
 
-/** A record that the index has seen is not forgotten when the journal has lost it: its entries are damaged, no more. */
+/** A record that the index has seen does not count as a lost write if it is missing. Only its entries are damaged. */
 function lastSeenOf(index: LogIndex, deleted: ReadonlyMap<GroupId, DeletedRow>): number {
   let last = 0
   for (const { lastLsn } of index.groups.values()) last = Math.max(last, lastLsn)
@@ -137,14 +137,14 @@ async function findFloor(journal: KeyValue): Promise<Floor> {
   return floor
 }
 
-/** 0 for an empty journal. The newest key is never deleted (../gc/sweeper.ts). */
+/** Returns 0 for an empty journal. The newest key is never deleted (../gc/collector.ts). */
 async function findLastLsn(journal: KeyValue): Promise<number> {
   const range = tagRange(JOURNAL_TAG.RECORD, JOURNAL_TAG.RECORD + 1)
   const [newest] = await journal.scan({ ...range, reverse: true, countMax: 1 })
   return newest === undefined ? 0 : numberOf(newest.key)
 }
 
-/** Starts that nothing followed say nothing: a store that is started again and again must not seem to go on. */
+/** Skips trailing startup records, so that repeated restarts cannot hide lost writes. */
 async function findFactLsn(journal: KeyValue): Promise<number> {
   const { from } = tagRange(JOURNAL_TAG.RECORD, JOURNAL_TAG.RECORD + 1)
   let { below } = tagRange(JOURNAL_TAG.RECORD, JOURNAL_TAG.RECORD + 1)
@@ -156,10 +156,10 @@ async function findFactLsn(journal: KeyValue): Promise<number> {
   }
 }
 
-/** Reads the journal from what the index is trusted for and tells the index of every record. */
+/** Feeds the journal records after the trusted position into the index. */
 class Replay {
   readonly deleted: Map<GroupId, DeletedRow>
-  /** Slots of entries that were read and whose bodies do not hold; later records may have replaced them. */
+  /** Slots whose bodies failed their checksums. Later records may have replaced them. */
   readonly suspects = new Map<GroupId, Slot[]>()
   readonly #index: LogIndex
   readonly #floor: Floor
@@ -173,7 +173,7 @@ class Replay {
     this.deleted = new Map(found.deleted)
   }
 
-  /** Up to the newest key, which a search from the end found: a key that rotted in its table is found from one side alone. */
+  /** Must reach `lastLsn`, which a reverse scan found. A corrupt key may be visible in only one scan direction. */
   async run(journal: KeyValue, lastLsn: number): Promise<void> {
     const from = recordKey(this.#found.trusted.lsn + 1)
     const { below } = tagRange(JOURNAL_TAG.RECORD, JOURNAL_TAG.RECORD + 1)
@@ -189,7 +189,7 @@ class Replay {
     const reached = Math.max(this.#lastLsn, this.#found.trusted.lsn)
     if (reached < lastLsn) {
       throw new DamagedStoreError(
-        `The journal's newest number is ${lastLsn}, but none is found above ${reached}.`,
+        `The journal's newest record is ${lastLsn}, but none is found above ${reached}.`,
       )
     }
   }
@@ -197,12 +197,12 @@ class Replay {
   #take(lsn: number, key: Uint8Array, value: Uint8Array): void {
     const missing = Math.max(this.#lastLsn, this.#found.trusted.lsn, this.#floor.lsn) + 1
     if (lsn > missing) {
-      throw new DamagedStoreError(`The journal has lost number ${missing}, though it goes on to ${lsn}.`)
+      throw new DamagedStoreError(`The journal has lost record ${missing}, although it continues at ${lsn}.`)
     }
     this.#lastLsn = lsn
     const record = decodeRecord(key, value)
-    // Nothing is known of it: it may have been a promise.
-    if (record === undefined) throw new DamagedStoreError(`Journal number ${lsn} fails its checksum.`)
+    // The record's contents are unknown, and it may have held a promise.
+    if (record === undefined) throw new DamagedStoreError(`Journal record ${lsn} fails its checksum.`)
     this.#apply(lsn, record, value.length)
   }
 
@@ -230,7 +230,7 @@ class Replay {
     }
     const isKnown = this.#index.groups.has(record.group)
     if (!this.#found.isRebuilt && !isKnown && record.born <= this.#found.trusted.lsn) {
-      throw new DamagedIndexError(`The index has no head of group ${record.group}, which is older.`)
+      throw new DamagedIndexError(`The index has no head row for the existing group ${record.group}.`)
     }
     if (record.kind === 'rows') {
       this.#index.recordPersist(record.group, record.born, indexedRows(lsn, record))
@@ -242,13 +242,13 @@ class Replay {
     this.#index.recordPersist(record.group, record.born, persist)
   }
 
-  /** Only where no record can be missing: behind a log whose end is known, above the floor. */
+  /** Checks continuity only where no record may be missing: above the floor, in a log whose end is known. */
   #checkFollows(lsn: number, record: PersistRecord): void {
     const log = this.#index.groups.get(record.group)
     if (this.#found.isRebuilt || log === undefined || log.isAhead) return
     if (!followsLog(log, record)) {
       throw new DamagedStoreError(
-        `Journal number ${lsn} leaves a hole behind slot ${log.lastSlot} of group ${log.group}.`,
+        `Journal record ${lsn} leaves a hole after slot ${log.lastSlot} of group ${log.group}.`,
       )
     }
     const first = record.entries[0]
@@ -261,7 +261,7 @@ class Replay {
   }
 }
 
-/** How many groups of those that the floor counted must be there: an index that lost a head has forgotten its promise. */
+/** Checks that all groups counted by the floor still exist. A lost head row would be a forgotten promise. */
 function checkGroupCount(
   index: LogIndex,
   floor: Floor,
@@ -277,7 +277,7 @@ function checkGroupCount(
   throw new DamagedIndexError(`The index ${sentence}`)
 }
 
-/** A key that no row of this store begins with was another one once, and that one is missing. */
+/** A key with an unknown tag is a corrupted valid key, so a row is missing. */
 async function checkStrays(index: KeyValue): Promise<void> {
   for (const [first, below] of [
     [0, INDEX_TAG.BATCH],
@@ -285,6 +285,6 @@ async function checkStrays(index: KeyValue): Promise<void> {
     [INDEX_TAG.MARK + 1, 0xff],
   ] as const) {
     const strays = await index.scan({ ...tagRange(first, below), countMax: 1 })
-    if (strays.length > 0) throw new DamagedIndexError('The index has a row of no known kind.')
+    if (strays.length > 0) throw new DamagedIndexError('The index has a row of an unknown kind.')
   }
 }

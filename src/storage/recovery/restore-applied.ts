@@ -14,8 +14,8 @@ const PAGE_COUNT = 1_024
 export const REPLAY_FLUSH_BYTES = 4 * 1024 * 1024
 
 /**
- * Applied state of a batch that is not trusted may stand beside rows of an older one: it is thrown away as a whole and the
- * state machine starts over from the log.
+ * Restores each group's applied position. State from an untrusted batch may be mixed with older rows, so it is
+ * discarded completely, and the state machine replays the log.
  */
 export async function restoreApplied(
   journal: KeyValue,
@@ -43,7 +43,7 @@ export async function restoreApplied(
     if (deleted.has(group)) await forgetApplied(index, group)
     else
       throw new DamagedIndexError(
-        `Group ${group} has applied slot ${row.slot}, but the index has no head of it.`,
+        `Group ${group} has applied slot ${row.slot}, but the index has no head row for it.`,
       )
   }
 }
@@ -52,10 +52,7 @@ function appliedOf({ slot, nextOffset, lastAppendedAtMs, logBytes }: AppliedRow)
   return { slot, nextOffset, lastAppendedAtMs, logBytes }
 }
 
-/**
- * What is applied again makes its rows of marks anew, and may part them at other offsets: an old one must not stand between
- * two of them.
- */
+/** Replaying the log may split marks into rows at different offsets, so old rows must not remain among the new ones. */
 async function dropMarks(index: LogIndex, { group, applied }: GroupLog): Promise<void> {
   const { below } = groupRange(INDEX_TAG.MARK, group)
   const range = { from: markKey(group, applied.nextOffset), below, countMax: PAGE_COUNT }
@@ -63,7 +60,7 @@ async function dropMarks(index: LogIndex, { group, applied }: GroupLog): Promise
     index.pending.addOperations(page.map(({ key }) => ({ type: 'del', key })))
 }
 
-/** The table as of the log's start replaces whatever the index has; from there the machine applies the log again. */
+/** Resets the state machine's rows to the checkpoint at the log start. */
 async function startFromCheckpoint(
   journal: KeyValue,
   index: LogIndex,

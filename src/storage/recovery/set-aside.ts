@@ -2,13 +2,12 @@ import { appendFile, mkdir, rename } from 'node:fs/promises'
 import { join } from 'node:path'
 import { exists, syncFolder } from '../folder.ts'
 
-/** What a store has besides; some of it may be all that proves that its journal must not be used. */
+/** The store's other files. One of them may be the only evidence that the journal must not be used. */
 const BESIDE = ['index', 'index-damaged', 'clean.json', 'short-runs.json', 'outsider.json']
 
 /**
- * Moves a store that must not be used any more into a folder of its own within the data folder, and returns that folder's
- * name. Nothing is deleted, and what this broker knows of other stores stays where it is. A crash in between is mended by
- * doing it again.
+ * Moves an unusable store into a subfolder of the data folder and returns the subfolder's name. Deletes nothing, and
+ * leaves the notes about other stores in place. Safe to repeat after a crash.
  */
 export async function setStoreAside(folder: string, storeId: string): Promise<string> {
   const name = `damaged-${storeId}`

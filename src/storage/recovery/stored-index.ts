@@ -30,22 +30,22 @@ import {
 
 const PAGE_COUNT = 4_096
 
-/** What a start finds in the index, before the journal is looked at. */
+/** The contents of the index at startup, before the journal is replayed. */
 export interface FoundIndex {
   readonly trusted: Trust
-  /** Of all batches that left a trace, also behind a missing one. */
+  /** The maximum over all batches found, including those after a gap. */
   readonly highestNumber: number
   readonly highestLsn: number
-  /** Rows of batches, also unreadable ones: the recovery's own batch replaces them. */
+  /** Keys of all batch rows, including damaged ones. The final batch of the recovery deletes them. */
   readonly batchKeys: readonly Uint8Array[]
-  /** It is behind the floor: `clearIndex`, then replay every key of the journal. */
+  /** The index is behind the floor: call `clearIndex`, then replay the whole journal. */
   readonly isRebuilt: boolean
-  /** A row cannot be read, or a run of the broker met one: nothing in the index is to be used. */
+  /** A row is damaged, or the index was marked as damaged earlier. None of it may be used. */
   readonly isDamaged: boolean
   readonly heads: ReadonlyMap<GroupId, Head>
   readonly applied: ReadonlyMap<GroupId, AppliedRow>
   readonly deleted: ReadonlyMap<GroupId, DeletedRow>
-  /** Of groups that have some, by slot. */
+  /** Repaired entries by group and slot. */
   readonly repaired: ReadonlyMap<GroupId, Map<number, Run>>
 }
 
@@ -61,9 +61,8 @@ interface Collected {
 }
 
 /**
- * Reads all that a start needs in one pass: batches, heads, applied rows and deletions lie side by side. When the index cannot
- * be brought up to date from where it is, what follows from the journal is to be rebuilt from all of it; what state machines
- * did stays, as far as it is trusted, because chosen entries do not change.
+ * Reads the index rows that recovery needs. If the index is behind the floor, all rows derived from the journal must be
+ * rebuilt. Trusted applied state is kept even then, because chosen entries never change.
  */
 export async function readIndex(base: KeyValue, floorLsn: number): Promise<FoundIndex> {
   const collected = await collect(base)
@@ -78,8 +77,8 @@ export async function readIndex(base: KeyValue, floorLsn: number): Promise<Found
 }
 
 /**
- * Takes the trust back first, then the rows: a crash meanwhile must find an index that asks to be rebuilt. Each batch is
- * synced, because a later one that survives alone would be believed.
+ * Resets the trusted position before deleting rows, so that the rebuild restarts after a crash. Every batch is synced,
+ * because recovery would trust the index if only a later batch survived.
  */
 export async function clearIndex(base: KeyValue, found: FoundIndex): Promise<void> {
   const key = batchKey(BASE_NUMBER)
@@ -101,7 +100,7 @@ export async function clearIndex(base: KeyValue, found: FoundIndex): Promise<voi
   }
 }
 
-/** As `clearIndex`, for an index of which nothing is used, not even what state machines did. */
+/** Deletes all rows, including applied state. */
 export async function emptyIndex(base: KeyValue): Promise<void> {
   for await (const page of scanPages(base, { ...tagRange(0, 0xff), countMax: PAGE_COUNT })) {
     await base.batch(
@@ -158,7 +157,7 @@ function collectRow(collected: Collected, key: Uint8Array, value: Uint8Array): v
     if (row === undefined || numberOf(key) !== BASE_NUMBER) collected.batchKeys.push(key)
     return
   }
-  // Of an index whose groups had fewer bytes nothing can be used.
+  // An index in the old format, with shorter group numbers, must be rebuilt.
   if (key.length !== GROUP_KEY_BYTES) return void (collected.isDamaged = true)
   const group = groupOf(key) as GroupId
   const isKept =
@@ -176,7 +175,7 @@ function keep<T>(rows: Map<GroupId, T>, group: GroupId, row: T | undefined): boo
   return true
 }
 
-/** Up to the first number that is missing: LevelDB may lose the middle of what was not synced and keep its end (J1). */
+/** Trusts batches up to the first gap: LevelDB may lose unsynced batches and still keep later ones (J1). */
 function trustOf(collected: Collected): Trust {
   let number = collected.base?.number ?? 0
   let lsn = collected.base?.toLsn ?? 0

@@ -1,4 +1,4 @@
-/** The bytes are not what this side understands; nothing of them was used. The lane on which they came is closed. */
+/** The bytes are truncated or invalid. The transport closes the lane on which they arrived. */
 export class MalformedFrameError extends Error {
   override readonly name = 'MalformedFrameError'
 }
@@ -8,7 +8,7 @@ export class DamagedBodyError extends Error {
   override readonly name = 'DamagedBodyError'
 }
 
-/** Reads big-endian values one after the other. Throws `MalformedFrameError` instead of reading beyond the end. */
+/** Reads big-endian values in sequence. Throws `MalformedFrameError` instead of reading past the end. */
 export class ByteReader {
   readonly #bytes: Buffer
   #position = 0
@@ -33,7 +33,7 @@ export class ByteReader {
     return this.#bytes.readUInt32BE(this.#advance(4))
   }
 
-  /** A whole number up to 2^53 - 1, in eight bytes. */
+  /** Limited to safe integers. */
   count(): number {
     const at = this.#advance(8)
     const high = this.#bytes.readUInt32BE(at)
@@ -43,7 +43,7 @@ export class ByteReader {
 
   boolean(): boolean {
     const value = this.u8()
-    if (value > 1) throw new MalformedFrameError(`A truth value is 0 or 1, not ${value}.`)
+    if (value > 1) throw new MalformedFrameError(`A boolean must be 0 or 1, not ${value}.`)
     return value === 1
   }
 
@@ -53,25 +53,25 @@ export class ByteReader {
     return this.#bytes.subarray(at, at + length)
   }
 
-  /** UTF-8 with a length of one byte. */
+  /** UTF-8 with a one-byte length prefix. */
   shortText(): string {
     return this.bytes(this.u8()).toString('utf8')
   }
 
-  /** All that is left, as a view. */
+  /** A view of the remaining bytes. */
   rest(): Buffer {
     return this.bytes(this.remaining)
   }
 
   expectEnd(): void {
     if (this.remaining !== 0)
-      throw new MalformedFrameError(`${this.remaining} bytes follow the end of a frame.`)
+      throw new MalformedFrameError(`The data has ${this.remaining} trailing bytes.`)
   }
 
   #advance(length: number): number {
     const at = this.#position
     if (length > this.#bytes.length - at) {
-      throw new MalformedFrameError(`A frame ends ${length - this.remaining} bytes too early.`)
+      throw new MalformedFrameError(`The data ends ${length - this.remaining} bytes too early.`)
     }
     this.#position = at + length
     return at

@@ -1,17 +1,17 @@
 import { invariant } from '../../types/invariant.ts'
 
-/** Bodies from this size on are referred to, not copied. */
+/** Byte arrays of at least this size are referenced instead of copied. */
 const REFERENCE_BYTES_MIN = 4_096
 const BLOCK_BYTES = 256
 
 /**
- * Writes big-endian values one after the other into a list of buffers, in which large bodies stay where they are.
- * Whoever hands in a large body must not change it until the list has been sent.
+ * Writes big-endian values in sequence to a list of buffers. Large byte arrays are not copied, so the caller must not
+ * modify them while the list is in use.
  */
 export class ByteWriter {
   readonly #chunks: Buffer[] = []
   #block = Buffer.allocUnsafe(BLOCK_BYTES)
-  /** Bytes of the block before `#start` are in the list already. */
+  /** The block's bytes before this position are already in `#chunks`. */
   #start = 0
   #position = 0
   #listedBytes = 0
@@ -32,7 +32,6 @@ export class ByteWriter {
     this.#position = this.#room(4).writeUInt32BE(value, this.#position)
   }
 
-  /** A whole number up to 2^53 - 1, in eight bytes. */
   count(value: number): void {
     invariant(Number.isSafeInteger(value) && value >= 0, 'A count is a whole number from 0.', value)
     const block = this.#room(8)
@@ -44,7 +43,7 @@ export class ByteWriter {
     this.u8(value ? 1 : 0)
   }
 
-  /** UTF-8 with a length of one byte. */
+  /** UTF-8 with a one-byte length prefix. */
   shortText(value: string): void {
     const bytes = Buffer.from(value, 'utf8')
     invariant(bytes.length <= 0xff, 'A short text has at most 255 bytes.', bytes.length)
@@ -63,7 +62,7 @@ export class ByteWriter {
     this.#listedBytes += value.length
   }
 
-  /** The buffers in order; the writer is used up. */
+  /** Returns the buffers in order. The writer must not be used afterwards. */
   finish(): Buffer[] {
     this.#list()
     return this.#chunks

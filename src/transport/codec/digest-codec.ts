@@ -9,7 +9,7 @@ import { invariant } from '../../types/invariant.ts'
 import { MalformedFrameError, type ByteReader } from './byte-reader.ts'
 import type { ByteWriter } from './byte-writer.ts'
 
-/** A kind's number on the wire is its index here: keep them stable. */
+/** The index is the kind's number on the wire, so do not reorder. */
 const KINDS: readonly DigestKind[] = ['probe', 'reply', 'ack']
 
 /** `u8 kind | u8 count | (u32 group, u64 slot, u32 chain, u64 next offset) …` */
@@ -34,7 +34,7 @@ export function encodeDigest(writer: ByteWriter, digest: Digest): void {
 export function decodeDigest(reader: ByteReader): Digest {
   const number = reader.u8()
   const kind = KINDS[number]
-  if (kind === undefined) throw new MalformedFrameError(`There is no digest of kind ${number}.`)
+  if (kind === undefined) throw new MalformedFrameError(`Unknown digest kind ${number}.`)
   const count = reader.u8()
   if (count > DIGEST_POSITIONS_MAX) throw new MalformedFrameError(`A digest has ${count} positions.`)
   const positions: AppliedPosition[] = []

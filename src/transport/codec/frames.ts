@@ -11,7 +11,7 @@ import { FRAME_BYTES_MAX } from '../limits.ts'
 import { encodeMessage } from './message-codec.ts'
 import { MESSAGE_TYPES } from './message-fields.ts'
 
-/** Type bytes of the frames that are no messages; those are in `message-fields.ts`. Keep them stable. */
+/** Type bytes of all frames except Paxos messages, which are in `message-codec.ts`. Do not renumber them. */
 export const FRAME_TYPE = {
   HEARTBEAT: 64,
   DIGEST: 65,
@@ -21,29 +21,29 @@ export const FRAME_TYPE = {
   CANCEL: 83,
 } as const
 
-/** `u32 length | u32 group | u8 type`; the length counts what follows it. */
+/** `u32 length | u32 group | u8 type`. The length excludes its own four bytes. */
 export const FRAME_HEADER_BYTES = 9
 const LENGTH_BYTES = 4
 
-/** A message has grown beyond what one frame may hold. */
+/** A message exceeds `FRAME_BYTES_MAX`. */
 export class FrameTooLargeError extends Error {
   override readonly name = 'FrameTooLargeError'
 }
 
-/** A frame ready to leave: its buffers in order, the first of which begins with the header. */
+/** A frame that is ready to send. The first chunk starts with the header. */
 export interface EncodedFrame {
   readonly chunks: readonly Buffer[]
   readonly byteLength: number
 }
 
-/** A frame as it came in; the payload is a view. */
+/** The payload is a view of the received flush. */
 export interface ReceivedFrame {
   readonly group: GroupId
   readonly type: number
   readonly payload: Buffer
 }
 
-/** Error: `FrameTooLargeError` when the frame is larger than `FRAME_BYTES_MAX`. */
+/** Throws `FrameTooLargeError`. */
 export function encodeFrame(group: number, type: number, write: (writer: ByteWriter) => void): EncodedFrame {
   const writer = new ByteWriter()
   writer.u32(0)
@@ -52,7 +52,7 @@ export function encodeFrame(group: number, type: number, write: (writer: ByteWri
   write(writer)
   const byteLength = writer.byteLength
   if (byteLength > FRAME_BYTES_MAX) {
-    throw new FrameTooLargeError(`A frame of ${byteLength} bytes is above the bound of ${FRAME_BYTES_MAX}.`)
+    throw new FrameTooLargeError(`A frame of ${byteLength} bytes exceeds the limit of ${FRAME_BYTES_MAX}.`)
   }
   const chunks = writer.finish()
   const first = chunks[0]
@@ -73,7 +73,7 @@ export function encodeDigestFrame(digest: Digest): EncodedFrame {
   return encodeFrame(0, FRAME_TYPE.DIGEST, (writer) => encodeDigest(writer, digest))
 }
 
-/** The frames of one verified flush, in order. Throws `MalformedFrameError` where they end in the middle. */
+/** Splits a verified flush into frames. Throws `MalformedFrameError` at a truncated frame. */
 export function* framesOf(flush: Buffer): Generator<ReceivedFrame> {
   let position = 0
   while (position < flush.length) {

@@ -16,12 +16,12 @@ export function encodeHeartbeat(writer: ByteWriter, heartbeat: Heartbeat): void 
   invariant(heard.length <= 0xffff, `A heartbeat names at most 65535 brokers.`)
   invariant(
     store.seen.length <= SEEN_MAX,
-    'A heartbeat tells of a bounded number of stores.',
+    'A heartbeat lists at most 255 stores.',
     store.seen.length,
   )
   invariant(
     store.starts.length <= STARTS_MAX,
-    'A heartbeat tells of a bounded number of starts.',
+    'A heartbeat lists at most 255 startups.',
     store.starts.length,
   )
   writer.shortText(heartbeat.bootId)
@@ -84,7 +84,7 @@ function readStore(reader: ByteReader, isFenced: boolean): StoreReport {
   const starts: StoreStart[] = []
   for (let left = reader.u8(); left > 0; left--)
     starts.push({ bootId: reader.shortText(), recovered: reader.count() })
-  if (starts.length === 0) throw new MalformedFrameError('A heartbeat tells of no start.')
+  if (starts.length === 0) throw new MalformedFrameError('A heartbeat lists no startup.')
   const durableLsn = reader.count()
   const view = { bootId: reader.shortText(), lost: reader.count() }
   const seen: SeenStore[] = []
@@ -95,7 +95,7 @@ function readStore(reader: ByteReader, isFenced: boolean): StoreReport {
 
 function readStoreId(reader: ByteReader): StoreId {
   const text = reader.shortText()
-  if (!/^[0-9a-f]{32}$/.test(text)) throw new MalformedFrameError('A heartbeat names a store that is none.')
+  if (!/^[0-9a-f]{32}$/.test(text)) throw new MalformedFrameError('A heartbeat has an invalid store id.')
   return text as StoreId
 }
 

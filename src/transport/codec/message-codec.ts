@@ -12,10 +12,7 @@ import { fieldsOf, type FieldForm } from './message-fields.ts'
 const ENTRY_HEADER_BYTES = 35
 const ENTRY_KINDS: ReadonlySet<EntryKind> = new Set(Object.values(ENTRY_KIND))
 
-/**
- * Writes the fields of a message in the order of `message-fields.ts`; the kind itself is the frame's type.
- * Large bodies are referred to, not copied.
- */
+/** Writes the message's fields. Its kind is encoded as the frame type. Large bodies are not copied. */
 export function encodeMessage(writer: ByteWriter, message: Message): void {
   const fields = fieldsOf(message.kind)
   invariant(fields !== undefined, 'A message is of a known kind.', message.kind)
@@ -24,8 +21,8 @@ export function encodeMessage(writer: ByteWriter, message: Message): void {
 }
 
 /**
- * The message in a frame of this kind. Bodies are views into the frame, verified by `checksum`.
- * Throws `MalformedFrameError` for bytes that are no such message, `DamagedBodyError` when a body lacks its checksum.
+ * Bodies are views of the frame. Throws `MalformedFrameError` for invalid bytes, and `DamagedBodyError` if a body fails
+ * its checksum.
  */
 export function decodeMessage(kind: MessageKind, reader: ByteReader, checksum: Checksum): Message {
   const fields = fieldsOf(kind)
@@ -33,7 +30,7 @@ export function decodeMessage(kind: MessageKind, reader: ByteReader, checksum: C
   const message: Record<string, unknown> = { kind }
   for (const [name, form] of fields) message[name] = readField(reader, form)
   reader.expectEnd()
-  // Checked last, so that what is malformed is never called damaged.
+  // Verify bodies last, so that a malformed frame is never reported as damaged.
   for (const [name, form] of fields) {
     if (form === 'entry') verifyBody(message[name] as Entry, checksum)
     if (form === 'entries') for (const entry of message[name] as readonly Entry[]) verifyBody(entry, checksum)
@@ -147,6 +144,6 @@ function readEntryKind(reader: ByteReader): EntryKind {
 
 function verifyBody(entry: Entry, checksum: Checksum): void {
   if (checksum(entry.body, 0) !== entry.crc) {
-    throw new DamagedBodyError(`The body of slot ${entry.slot} does not have its checksum.`)
+    throw new DamagedBodyError(`The body of slot ${entry.slot} fails its checksum.`)
   }
 }

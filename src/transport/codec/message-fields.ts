@@ -3,7 +3,7 @@ import type { Ballot } from '../../paxos/ballot.ts'
 import type { Message, MessageKind } from '../../paxos/messages.ts'
 import type { Checkpoint, Entry } from '../../paxos/state.ts'
 
-/** How a field of a message travels. `count`: a whole number up to 2^53 - 1; `u32`: up to 2^32 - 1. */
+/** The wire type of a field. `count` is a non-negative safe integer. */
 export type FieldForm =
   'slot' | 'ballot' | 'u32' | 'count' | 'boolean' | 'entry' | 'entries' | 'checkpoint' | 'bytes'
 
@@ -30,8 +30,8 @@ type FieldsOf<M extends Message> = {
 }
 
 /**
- * Every field of every message, in wire order: both codecs, binary and JSON, read this table. It compiles only when it
- * names each field of `paxos/messages.ts` with a fitting form.
+ * The fields of every message in wire order, for both the binary and the JSON codec. The table compiles only if it
+ * lists each field of `paxos/messages.ts` with a matching type.
  */
 const FIELDS = {
   preVote: { configNumber: 'u32', commit: 'slot', accepted: 'ballot', lastSlot: 'slot', attempt: 'u32' },
@@ -67,7 +67,7 @@ const FIELDS = {
   repairTrimmed: { logStart: 'slot' },
 } as const satisfies { readonly [K in MessageKind]: FieldsOf<Extract<Message, { readonly kind: K }>> }
 
-/** The type byte of each message's frame. They are spoken between versions: keep them stable, never use one twice. */
+/** The frame type of each message. These numbers are part of the wire format: never change or reuse one. */
 export const MESSAGE_TYPES = {
   preVote: 1,
   preVoteGranted: 2,
@@ -111,7 +111,7 @@ export function fieldsOf(kind: string): readonly Field[] | undefined {
   return FIELDS_BY_KIND.get(kind as MessageKind)
 }
 
-/** The kind that a frame's type byte names; undefined for other frames. */
+/** Returns undefined if the frame type is not a Paxos message. */
 export function messageKindOf(type: number): MessageKind | undefined {
   return KIND_BY_TYPE.get(type)
 }

@@ -16,14 +16,14 @@ import { fieldsOf, type FieldForm } from './message-fields.ts'
 import { isObject } from './request-codec.ts'
 
 const U32_MAX = 0xffffffff
-/** What a person who asks for the first part of a checkpoint, or for none, need not say. */
+/** Fields that may be omitted unless a later checkpoint part is meant. */
 const DEFAULTS: ReadonlyMap<string, unknown> = new Map([
   ['resetSlot', 0],
   ['part', 0],
 ])
 const ENTRY_FIELDS = ['slot', 'kind', 'origin', 'recordCount', 'body', 'crc', 'chain']
 
-/** As people write and read it: ballots 'config.round.broker', bodies base64, kinds of entries by name. */
+/** The human-readable form: ballots as 'config.round.broker', bodies in base64, entry kinds by name. */
 export function messageToJson(message: Message): Record<string, unknown> {
   const values = message as unknown as Readonly<Record<string, unknown>>
   const json: Record<string, unknown> = { kind: message.kind }
@@ -32,9 +32,8 @@ export function messageToJson(message: Message): Record<string, unknown> {
 }
 
 /**
- * A message of this kind that a person wrote. Of an entry, `crc` may be left out, and `chain` too when `chainBefore`
- * stands beside the entries (in acceptSync `chainAtBase` does): both are then computed.
- * Error: RequestProblem 400 that names the field.
+ * Parses a handwritten message. An entry's `crc` is computed if omitted. So is its `chain`, if the message has
+ * `chainBefore` or `chainAtBase`. Throws a RequestProblem 400 that names the invalid field.
  */
 export function messageFromJson(
   kind: MessageKind,
@@ -60,12 +59,12 @@ export function messageFromJson(
 /** Error: RequestProblem 400. */
 export function numberFromJson(name: string, value: unknown, max: number): number {
   if (typeof value !== 'number' || !Number.isInteger(value) || value < 0 || value > max) {
-    throw bad(`'${name}' is a whole number from 0 to ${max}, not ${JSON.stringify(value) ?? 'missing'}.`)
+    throw bad(`'${name}' must be an integer from 0 to ${max}, but is ${JSON.stringify(value) ?? 'missing'}.`)
   }
   return value
 }
 
-/** What an entry needs to compute its chain value when the person left it out. */
+/** State for computing omitted chain values. */
 interface Chain {
   before: unknown
   readonly checksum: Checksum
@@ -101,14 +100,14 @@ function fieldFromJson(form: FieldForm, name: string, value: unknown, chain: Cha
       return numberFromJson(name, value, U32_MAX)
     case 'boolean':
       if (typeof value !== 'boolean')
-        throw bad(`'${name}' is true or false, not ${JSON.stringify(value) ?? 'missing'}.`)
+        throw bad(`'${name}' must be true or false, but is ${JSON.stringify(value) ?? 'missing'}.`)
       return value
     case 'ballot':
       return ballotFromJson(name, value)
     case 'entry':
       return entryFromJson(name, value, chain)
     case 'entries':
-      if (!Array.isArray(value)) throw bad(`'${name}' is a list of entries.`)
+      if (!Array.isArray(value)) throw bad(`'${name}' must be a list of entries.`)
       return value.map((entry, index) => entryFromJson(`${name}[${index}]`, entry, chain))
     case 'checkpoint':
       return checkpointFromJson(name, value)
@@ -124,10 +123,10 @@ function ballotFromJson(name: string, value: unknown): Ballot {
   if (typeof value === 'string') {
     const parts = /^(\d{1,10})\.(\d{1,10})\.(\d{1,5})$/.exec(value)
     if (parts === null)
-      throw bad(`'${name}' is a ballot like "1.4.2" (configuration, round, broker), not "${value}".`)
+      throw bad(`'${name}' must be a ballot like "1.4.2" (configuration, round, broker), not "${value}".`)
     return ballotOf(name, { config: Number(parts[1]), round: Number(parts[2]), broker: Number(parts[3]) })
   }
-  if (!isObject(value)) throw bad(`'${name}' is a ballot like "1.4.2", or "0" for none.`)
+  if (!isObject(value)) throw bad(`'${name}' must be a ballot like "1.4.2", or "0" for none.`)
   return ballotOf(name, value)
 }
 
@@ -140,7 +139,7 @@ function ballotOf(name: string, parts: Record<string, unknown>): Ballot {
 }
 
 function checkpointFromJson(name: string, value: unknown): Checkpoint {
-  if (!isObject(value)) throw bad(`'${name}' is a checkpoint as syncReset shows it.`)
+  if (!isObject(value)) throw bad(`'${name}' must be a checkpoint object, as in a syncReset response.`)
   const number = (field: string, max = Number.MAX_SAFE_INTEGER): number =>
     numberFromJson(`${name}.${field}`, value[field], max)
   return {
@@ -155,7 +154,7 @@ function checkpointFromJson(name: string, value: unknown): Checkpoint {
 }
 
 function configurationFromJson(name: string, value: unknown): Configuration {
-  if (!isObject(value)) throw bad(`'${name}' is an object with number, voters, learners and fromSlot.`)
+  if (!isObject(value)) throw bad(`'${name}' must be an object with number, voters, learners and fromSlot.`)
   return {
     number: numberFromJson(`${name}.number`, value['number'], U32_MAX),
     voters: replicasFromJson(`${name}.voters`, value['voters']),
@@ -165,18 +164,18 @@ function configurationFromJson(name: string, value: unknown): Configuration {
 }
 
 function replicasFromJson(name: string, value: unknown): readonly Replica[] {
-  if (!Array.isArray(value)) throw bad(`'${name}' is a list of {broker, store}.`)
+  if (!Array.isArray(value)) throw bad(`'${name}' must be a list of {broker, store}.`)
   return value.map((replica: unknown, index) => {
     const store = isObject(replica) ? replica['store'] : undefined
     if (!isObject(replica) || typeof store !== 'string' || !/^[0-9a-f]{32}$/.test(store))
-      throw bad(`'${name}[${index}]' is {broker, store}, the store id in 32 hex digits.`)
+      throw bad(`'${name}[${index}]' must be {broker, store}, with a store id of 32 hex digits.`)
     const broker = numberFromJson(`${name}[${index}].broker`, replica['broker'], 0xffff) as BrokerId
     return { broker, store: store as StoreId }
   })
 }
 
 function entryFromJson(name: string, value: unknown, chain: Chain): Entry {
-  if (!isObject(value)) throw bad(`'${name}' is an object with ${ENTRY_FIELDS.join(', ')}.`)
+  if (!isObject(value)) throw bad(`'${name}' must be an object with ${ENTRY_FIELDS.join(', ')}.`)
   const unknown = Object.keys(value).find((field) => !ENTRY_FIELDS.includes(field))
   if (unknown !== undefined)
     throw bad(`'${name}' has no field '${unknown}'.`, `Its fields: ${ENTRY_FIELDS.join(', ')}.`)
@@ -185,7 +184,7 @@ function entryFromJson(name: string, value: unknown, chain: Chain): Entry {
   if (value['crc'] !== undefined && value['crc'] !== crc) {
     throw bad(
       `'${name}.crc' is ${crc} for this body, not ${JSON.stringify(value['crc'])}.`,
-      'It may be left out.',
+      'Omit it to have it computed.',
     )
   }
   const facts = {
@@ -210,7 +209,7 @@ function chainFromJson(
   if (chain.before === undefined) {
     throw bad(
       `'${name}.chain' is missing.`,
-      "Give it, or give 'chainBefore', the chain value of the slot before the first.",
+      "Set it, or set 'chainBefore' to the chain value of the slot before the first entry.",
     )
   }
   return chainOf(numberFromJson('chainBefore', chain.before, U32_MAX), facts, chain.checksum)
@@ -221,7 +220,7 @@ function kindFromJson(name: string, value: unknown): EntryKind {
   const kind = kinds.find(([label, number]) => value === label || value === number)
   if (kind === undefined) {
     throw bad(
-      `'${name}.kind' is one of ${kinds.map(([label]) => label).join(', ')}, not ${JSON.stringify(value)}.`,
+      `'${name}.kind' must be one of ${kinds.map(([label]) => label).join(', ')}, not ${JSON.stringify(value)}.`,
     )
   }
   return kind[1]
@@ -229,7 +228,7 @@ function kindFromJson(name: string, value: unknown): EntryKind {
 
 function bytesFromJson(name: string, value: unknown): Buffer {
   const isBase64 = typeof value === 'string' && /^[A-Za-z0-9+/]*={0,2}$/.test(value) && value.length % 4 === 0
-  if (!isBase64) throw bad(`'${name}' is base64.`)
+  if (!isBase64) throw bad(`'${name}' must be base64.`)
   return Buffer.from(value, 'base64')
 }
 

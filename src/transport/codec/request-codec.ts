@@ -3,16 +3,16 @@ import { invariant } from '../../types/invariant.ts'
 import { MalformedFrameError, type ByteReader } from './byte-reader.ts'
 import type { ByteWriter } from './byte-writer.ts'
 
-/** What travels on the lane `fwd`: a request with the time that is left for it, its answer or error, its cancellation. */
+/** The header of a request on the `fwd` lane. */
 export interface RequestHeader {
-  /** Chosen by the asker, never used twice in a session. */
+  /** Chosen by the sender. Unique within a session. */
   readonly id: number
-  /** Milliseconds that were left when the request left. No clock is compared. */
+  /** The time remaining when the request was sent. It is relative, so clocks need not agree. */
   readonly deadlineMs: number
   readonly kind: string
 }
 
-/** Facts larger than this stay at home: the code and the sentence matter more. */
+/** A larger error is sent without its facts. */
 const ERROR_BYTES_MAX = 64 * 1024
 
 export function encodeRequest(writer: ByteWriter, header: RequestHeader, body: Uint8Array): void {
@@ -22,7 +22,7 @@ export function encodeRequest(writer: ByteWriter, header: RequestHeader, body: U
   writer.bytes(body)
 }
 
-/** Where `deadlineMs` stands in an encoded request, so that it can be told anew when the request leaves. */
+/** Position of `deadlineMs` in an encoded request, so that it can be updated just before sending. */
 export const REQUEST_DEADLINE_OFFSET = 8
 
 /** The body is a view. Throws `MalformedFrameError`. */
@@ -51,7 +51,7 @@ export function decodeCancel(reader: ByteReader): number {
   return id
 }
 
-/** Everything but the cause, which is the sender's own matter. */
+/** Omits the error's cause, which is internal to the sender. */
 export function encodeError(writer: ByteWriter, id: number, error: SynodError): void {
   writer.count(id)
   const whole = Buffer.from(JSON.stringify(errorToJson(error)))
@@ -67,10 +67,10 @@ export function decodeError(reader: ByteReader): { readonly id: number; readonly
   try {
     json = JSON.parse(reader.rest().toString('utf8'), withoutPrototype)
   } catch {
-    throw new MalformedFrameError('An error frame holds no JSON.')
+    throw new MalformedFrameError('An error frame contains invalid JSON.')
   }
   const error = errorFromJson(json)
-  if (error === undefined) throw new MalformedFrameError('An error frame holds no error.')
+  if (error === undefined) throw new MalformedFrameError('An error frame lacks a code or detail.')
   return { id, error }
 }
 
@@ -92,7 +92,7 @@ export function errorToJson(error: SynodError): ErrorJson {
   }
 }
 
-/** Undefined when it is none. A code that this version does not know reads as 'internal'. */
+/** Returns undefined if the value is not an error. An unknown code becomes 'internal'. */
 export function errorFromJson(json: unknown): SynodError | undefined {
   if (!isObject(json) || typeof json['code'] !== 'string' || typeof json['detail'] !== 'string')
     return undefined
@@ -108,7 +108,7 @@ export function isObject(value: unknown): value is Record<string, unknown> {
   return typeof value === 'object' && value !== null && !Array.isArray(value)
 }
 
-/** A reviver for JSON.parse: keys that could reach a prototype are left out. */
+/** A reviver for JSON.parse that drops keys that could pollute a prototype. */
 export function withoutPrototype(key: string, value: unknown): unknown {
   return key === '__proto__' || key === 'constructor' || key === 'prototype' ? undefined : value
 }

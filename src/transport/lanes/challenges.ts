@@ -1,7 +1,7 @@
 import { freshNonce } from './lane-handshake.ts'
 import { CHALLENGE_TTL_MS, CHALLENGES_MAX } from '../limits.ts'
 
-/** Nonces that were handed out and are good for one use within `CHALLENGE_TTL_MS`. At the bound the oldest is void. */
+/** Single-use nonces that expire after `CHALLENGE_TTL_MS`. At the limit, the oldest is evicted. */
 export class Challenges {
   readonly #issuedAtMs = new Map<string, number>()
 
@@ -15,7 +15,7 @@ export class Challenges {
     return challenge
   }
 
-  /** True once for each challenge. */
+  /** Returns true at most once per challenge. */
   redeem(challenge: string, nowMs: number = performance.now()): boolean {
     const issuedAtMs = this.#issuedAtMs.get(challenge)
     this.#issuedAtMs.delete(challenge)

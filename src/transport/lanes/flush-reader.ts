@@ -2,21 +2,21 @@ import { createCipheriv, timingSafeEqual } from 'node:crypto'
 import { invariant } from '../../types/invariant.ts'
 import { MalformedFrameError } from '../codec/byte-reader.ts'
 
-/** The bytes were not sent by the peer of this session, or not in this order. */
+/** A flush failed authentication: it was forged, corrupted, replayed or reordered. */
 export class ForgedFlushError extends Error {
   override readonly name = 'ForgedFlushError'
 }
 
 const LENGTH_BYTES = 4
-/** Of the code that ends a flush. */
+/** Size of the authentication tag at the end of a flush. */
 export const CODE_BYTES = 16
 const NONCE_BYTES = 12
 
 /**
- * A flush is `u32 length | frames | code`. The code is GMAC, the tag that AES-256-GCM gives to frames as associated data: a fifth
- * of the time of HMAC-SHA256 for large flushes, and no more for small ones. GMAC must never see a nonce twice with a key:
- * each session and direction has a key of its own, and the nonce is the flush's sequence in it. That counts from 0 and is
- * not sent: a flush that is missing, repeated or moved does not verify.
+ * A flush is `u32 length | frames | tag`. The tag is a GMAC (AES-256-GCM with the frames as associated data), which is
+ * five times faster than HMAC-SHA256 on large flushes. GMAC must never reuse a nonce with the same key, so each session
+ * and direction has its own key, and the nonce is the flush's sequence number. Both sides count it from 0 without
+ * sending it, so a missing, repeated or reordered flush fails verification.
  */
 export function flushCode(key: Buffer, sequence: number, parts: readonly Buffer[]): Buffer {
   const nonce = Buffer.alloc(NONCE_BYTES)
@@ -27,19 +27,19 @@ export function flushCode(key: Buffer, sequence: number, parts: readonly Buffer[
   return gmac.getAuthTag()
 }
 
-/** Puts flushes together from what the socket gives, and hands on each only when its code has been verified. */
+/** Reassembles flushes from socket chunks, and delivers each one only after verifying its tag. */
 export class FlushReader {
   readonly #key: Buffer
   readonly #onFlush: (flush: Buffer) => void
   #bytesMax: number
   #sequence = 0
   #chunks: Buffer[] = []
-  /** Bytes of the first chunk that are used up. */
+  /** Bytes already consumed from the first chunk. */
   #used = 0
   #available = 0
   #isClosed = false
 
-  /** `bytesMax` is checked against the announced length, before anything is kept for it. */
+  /** `bytesMax` is checked against the announced length before the flush is buffered. */
   constructor(options: { key: Buffer; bytesMax: number; onFlush: (flush: Buffer) => void }) {
     this.#key = options.key
     this.#bytesMax = options.bytesMax
@@ -47,11 +47,11 @@ export class FlushReader {
   }
 
   set bytesMax(value: number) {
-    invariant(value > 0, 'A flush may hold something.')
+    invariant(value > 0, 'The flush limit must be positive.')
     this.#bytesMax = value
   }
 
-  /** Throws `MalformedFrameError` or `ForgedFlushError`, and is then not to be used any more. */
+  /** Throws `MalformedFrameError` or `ForgedFlushError`. The reader must not be used after an error. */
   push(chunk: Buffer): void {
     if (this.#isClosed) return
     this.#chunks.push(chunk)
@@ -66,13 +66,13 @@ export class FlushReader {
       const frames = whole.subarray(LENGTH_BYTES, LENGTH_BYTES + length)
       const code = flushCode(this.#key, this.#sequence++, [frames])
       if (!timingSafeEqual(code, whole.subarray(LENGTH_BYTES + length))) {
-        throw new ForgedFlushError('A flush does not have the code of its session.')
+        throw new ForgedFlushError('A flush has an invalid authentication tag.')
       }
       this.#onFlush(frames)
     }
   }
 
-  /** Nothing more is handed on, also of what has been pushed. */
+  /** Stops delivery, including flushes that are already buffered. */
   close(): void {
     this.#isClosed = true
     this.#chunks = []
@@ -88,18 +88,18 @@ export class FlushReader {
     this.#chunks.unshift(header)
     this.#available += LENGTH_BYTES
     if (this.#used > 0) {
-      // The second chunk is used in part: only the first may be.
+      // Only the first chunk may be partly consumed, so trim the one that is now second.
       const second = this.#chunks[1]
-      invariant(second !== undefined, 'A chunk that is used in part is there.')
+      invariant(second !== undefined, 'The partly consumed chunk exists.')
       this.#chunks[1] = second.subarray(this.#used)
       this.#used = 0
     }
     return header.readUInt32BE(0)
   }
 
-  /** The next bytes in one buffer: a view when one chunk holds them, else a copy. */
+  /** Consumes bytes. Returns a view if they are in one chunk, and a copy otherwise. */
   #take(length: number): Buffer {
-    invariant(length <= this.#available, 'Only what has come can be taken.')
+    invariant(length <= this.#available, 'Only buffered bytes can be consumed.')
     this.#available -= length
     const first = this.#chunks[0]
     if (first !== undefined && first.length - this.#used >= length) {

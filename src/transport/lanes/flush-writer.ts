@@ -9,8 +9,8 @@ import type { LaneQueue } from './lane-queue.ts'
 const JOIN_BYTES_MAX = 64 * 1024
 
 /**
- * Empties a lane's queue into one body of an HTTP exchange: once per turn of the event loop, all that was queued in it
- * as one flush with its code. Waits while the kernel takes nothing; the queue then fills up to its bound.
+ * Drains a lane's queue into an HTTP body, with one flush per event loop iteration. Under socket backpressure it waits,
+ * and the queue fills up to its limit.
  */
 export class FlushWriter {
   readonly #sink: OutgoingMessage
@@ -29,7 +29,7 @@ export class FlushWriter {
     key: Buffer
     queue: LaneQueue
     counters: LaneCounters
-    /** The kernel took nothing for very long: close the lane. */
+    /** The socket has accepted no data for too long. The callback must close the lane. */
     onStalled: () => void
   }) {
     this.#sink = options.sink
@@ -39,7 +39,7 @@ export class FlushWriter {
     this.#onStalled = options.onStalled
   }
 
-  /** To be called after something was queued. */
+  /** Call it after queueing a frame. */
   wake(): void {
     if (this.#isScheduled || this.#isClosed || this.#inFlightBytes >= IN_FLIGHT_BYTES_MAX) return
     this.#isScheduled = true
@@ -51,7 +51,7 @@ export class FlushWriter {
     })
   }
 
-  /** A flush without frames: proves the key, or shows that this side lives. Skipped while the kernel takes nothing. */
+  /** Sends an empty flush, as proof of the key or as a keepalive. Skipped under backpressure. */
   writeEmpty(): void {
     if (this.#isClosed || this.#inFlightBytes >= IN_FLIGHT_BYTES_MAX) return
     this.#write([], 0)
@@ -98,7 +98,7 @@ export class FlushWriter {
 
   #taken(byteLength: number): void {
     this.#inFlightBytes -= byteLength
-    invariant(this.#inFlightBytes >= 0, 'The kernel takes what it was given, once.')
+    invariant(this.#inFlightBytes >= 0, 'Each write completes only once.')
     clearTimeout(this.#stallTimer)
     this.#stallTimer = undefined
     if (this.#isClosed) return
@@ -111,7 +111,7 @@ export class FlushWriter {
   }
 }
 
-/** Neighbouring small buffers become one; large ones stay as they are. */
+/** Concatenates adjacent small buffers without copying large ones. */
 function joinSmall(chunks: readonly Buffer[]): Buffer[] {
   const joined: Buffer[] = []
   let run: Buffer[] = []

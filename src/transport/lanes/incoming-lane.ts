@@ -39,9 +39,9 @@ export interface IncomingLaneOptions {
   readonly log: QuietLog
   /** The cluster id of now: a lane that was opened under another one is closed. */
   currentClusterId(): string
-  /** The peer has proven that it knows the key now. */
+  /** Called when the peer's first flush has proven that it holds the session key. */
   onProven(lane: IncomingLane): void
-  /** A verified flush came. */
+  /** Called for each verified flush. */
   onHeard(): void
   onEnd(lane: IncomingLane): void
 }
@@ -68,7 +68,7 @@ export class IncomingLane {
     this.bootId = options.bootId
     this.#options = options
     const { request, response, counters, lane } = options
-    // Nothing but an empty flush is taken before the key is proven.
+    // Accept only an empty flush until the peer has proven the key.
     this.#reader = new FlushReader({
       key: options.keys.forward,
       bytesMax: 0,
@@ -115,7 +115,7 @@ export class IncomingLane {
 
   #onData(chunk: Buffer): void {
     this.#options.counters.lanes[this.lane].bytesIn += chunk.length
-    // Also for a part of a flush: a large one may be on its way for longer than the peer waits for a sign.
+    // Also respond to a partial flush, because a large one may take longer than the peer's keepalive timeout.
     if (this.#isProven) this.#showLife()
     try {
       this.#reader.push(chunk)
@@ -151,7 +151,7 @@ export class IncomingLane {
       return handlers.onDigest(this.from, decodeDigest(new ByteReader(frame.payload)))
     }
     const kind = messageKindOf(frame.type)
-    if (kind === undefined) throw new MalformedFrameError(`There is no frame of type ${frame.type}.`)
+    if (kind === undefined) throw new MalformedFrameError(`Unknown frame type ${frame.type}.`)
     let message
     try {
       message = decodeMessage(kind, new ByteReader(frame.payload), checksum)
@@ -159,12 +159,14 @@ export class IncomingLane {
       if (!(error instanceof DamagedBodyError)) throw error
       counters.damagedFrames++
       const facts = { from: this.from, group: frame.group, kind, reason: error.message }
-      return this.#options.log.warnOnce(`damaged from ${this.from}`, 'A broker sends a damaged entry.', facts)
+      return this.#options.log.warnOnce(`damaged from ${this.from}`, 'Dropped a damaged entry from a peer.', facts)
     }
     handlers.onMessage(this.from, frame.group, message)
   }
 
-  /** Answers wait in a bounded queue. A small one that finds no room ends the lane: the asker must not take it for unsent. */
+  /**
+   * Closes the lane if a response does not fit. A lost response must never look like a request that was not executed.
+   */
   #reply(frame: EncodedFrame): void {
     if (this.#hasEnded) return
     if (!this.#queue.hasRoomFor(frame.byteLength)) return this.close()
@@ -172,7 +174,7 @@ export class IncomingLane {
     this.#writer.wake()
   }
 
-  /** The peer's only sign that what it sends on this lane still arrives. */
+  /** The keepalive is the peer's only evidence that its data still arrives on this lane. */
   #showLife(): void {
     const now = performance.now()
     if (now - this.#signOfLifeAtMs < SIGN_OF_LIFE_MS) return
@@ -185,10 +187,10 @@ export class IncomingLane {
     const facts = { from: this.from, lane: this.lane, reason: (error as Error).message }
     if (error instanceof ForgedFlushError) {
       counters.authenticationFailures++
-      log.warnOnce(`forged from ${this.from}`, 'A lane carried bytes that its broker did not send.', facts)
+      log.warnOnce(`forged from ${this.from}`, 'Closing the connection: data from the peer failed authentication.', facts)
     } else if (error instanceof MalformedFrameError) {
       counters.malformedFrames++
-      log.warnOnce(`malformed from ${this.from}`, 'A broker does not speak the language of this one.', facts)
+      log.warnOnce(`malformed from ${this.from}`, 'Closing the connection: malformed frame from the peer.', facts)
     } else {
       throw error
     }

@@ -29,31 +29,35 @@ export interface IncomingLanesOptions {
   readonly checksum: Checksum
   readonly log: QuietLog
   onHeard(peer: BrokerId): void
-  /** The peer has opened its lane `ctl`: it is there, and may be dialled at once. */
+  /** The peer has opened its `ctl` lane, so it is up and can be dialled immediately. */
   onArrived(peer: BrokerId): void
 }
 
 const BOOT_ID_LENGTH_MAX = 128
-/** Who was heard so lately runs, perhaps held up, and no other process is the same broker. The lanes of one that has ended are gone. */
+/**
+ * A process that was heard within this time counts as running, so another process with its broker id is a duplicate. A
+ * restart is not affected, because the old process's lanes close when it exits.
+ */
 const PRESENT_MS = 5_000
 
 /**
- * The lanes that peers have opened to this broker, at most one of a kind from each: a newer one replaces the older,
- * whose connection may be dead without a word. Of two processes with one id the first stays: a second would take its lanes at
- * each turn, and the store of the first its votes. Brokers that are not known yet are let in if they know the key.
+ * The lanes that peers have opened to this broker, at most one of each kind per peer. A new lane replaces the old one,
+ * whose connection may have died silently. If two processes use the same broker id, the first one wins. Otherwise they
+ * would keep replacing each other's lanes and could get the first store fenced. Unknown brokers are accepted if they
+ * have the key.
  */
 export class IncomingLanes {
   readonly #options: IncomingLanesOptions
   readonly #proven = new Map<string, IncomingLane>()
   readonly #all = new Set<IncomingLane>()
-  /** Brokers that were peers and are none any more. */
+  /** Former peers. */
   readonly #removed = new Set<BrokerId>()
 
   constructor(options: IncomingLanesOptions) {
     this.#options = options
   }
 
-  /** Takes over the exchange. Throws a RequestProblem that says why not. */
+  /** Turns the HTTP exchange into a lane, or throws a RequestProblem. */
   accept(request: IncomingMessage, response: ServerResponse, laneName: string | null): void {
     const { context, handlers, checksum, log } = this.#options
     const opening = this.#openingOf(request, laneName)
@@ -89,7 +93,7 @@ export class IncomingLanes {
     this.#all.add(lane)
   }
 
-  /** Closes the broker's lanes and lets it in no more, until it is admitted again. */
+  /** Closes the broker's lanes and rejects new ones until `admit` is called. */
   remove(broker: BrokerId): void {
     this.#removed.add(broker)
     for (const lane of [...this.#all]) if (lane.from === broker) lane.close()
@@ -119,7 +123,7 @@ export class IncomingLanes {
     this.#options.context.counters.lanesLost++
   }
 
-  /** The proof comes before every other check, so that strangers learn nothing. */
+  /** Verifies the proof first, so that an unauthenticated client learns nothing about the cluster. */
   #openingOf(request: IncomingMessage, laneName: string | null): Opening {
     const { context } = this.#options
     const opening = claimedOpening(request, laneName)
@@ -131,12 +135,12 @@ export class IncomingLanes {
       throw new RequestProblem(421, 'Wrong broker', detail, 'Check the addresses of the seeds.')
     }
     if (opening.from === context.self) {
-      const detail = `Broker ${opening.from} is this one: two brokers must not have the same id.`
+      const detail = `This broker also has id ${opening.from}: two brokers must not have the same id.`
       throw new RequestProblem(409, SAME_BROKER_ID, detail)
     }
-    // The first broker of a new cluster knows of it a moment before the others: nobody has done anything wrong.
+    // This is normal during bootstrap: the first broker learns the cluster id just before the others.
     if (context.clusterId() === '' && opening.clusterId !== '')
-      throw new RequestProblem(503, 'No cluster yet', 'This broker is part of no cluster yet.')
+      throw new RequestProblem(503, 'No cluster yet', 'This broker has not joined a cluster yet.')
     if (opening.clusterId !== context.clusterId()) {
       const detail = `This broker is in cluster '${context.clusterId()}', not in '${opening.clusterId}'.`
       throw new RequestProblem(409, 'Another cluster', detail)
@@ -174,7 +178,7 @@ function claimedOpening(request: IncomingMessage, laneName: string | null): Open
     throw new RequestProblem(
       400,
       'Incomplete opening',
-      'A lane is opened with a boot id and a nonce of 32 hex digits.',
+      'Opening a lane requires a boot id and a nonce of 32 hex digits.',
     )
   }
   return {
@@ -195,7 +199,7 @@ export function brokerHeader(request: IncomingMessage, name: string): BrokerId {
     throw new RequestProblem(
       400,
       'Unknown broker',
-      `The header ${name} is a broker id, 1..65535, not '${text}'.`,
+      `The header ${name} must be a broker id from 1 to 65535, not '${text}'.`,
     )
   }
   return value as BrokerId

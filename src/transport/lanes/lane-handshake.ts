@@ -3,15 +3,15 @@ import type { BrokerId } from '../../types/ids.ts'
 import { invariant } from '../../types/invariant.ts'
 import type { LaneName } from '../limits.ts'
 
-/** Counts up when frames or proofs change their meaning; both sides must speak the same one. */
+/** Increment it when frames, requests or proofs change incompatibly. Both brokers must use the same version. */
 export const PROTOCOL_VERSION = 3
 
 export const LANE_PATH = '/internal/v1/paxos/stream'
 
-/** Title of the refusal of a broker under whose id another process runs. */
+/** The problem title that reports a duplicate broker id. */
 export const SAME_BROKER_ID = 'Same broker id'
 
-/** Names of the headers of both legs; HTTP compares them without case. */
+/** Headers of the handshake request and response. */
 export const HEADER = {
   VERSION: 'synod-version',
   FROM: 'synod-from',
@@ -24,7 +24,7 @@ export const HEADER = {
   PROOF: 'synod-proof',
 } as const
 
-/** What the side that opens a lane says of itself. */
+/** The dialer's half of the handshake. */
 export interface Opening {
   readonly lane: LaneName
   readonly clusterId: string
@@ -34,22 +34,22 @@ export interface Opening {
   readonly nonce: string
 }
 
-/** What the side that accepts adds. With it both know the session. */
+/** The listener's half of the handshake. */
 export interface Acceptance {
   readonly bootId: string
   readonly nonce: string
 }
 
 export interface SessionKeys {
-  /** For what the opener sends, and for what the accepter sends. */
+  /** `forward` authenticates the dialer's flushes, and `backward` the listener's. */
   readonly forward: Buffer
   readonly backward: Buffer
 }
 
 /**
- * A lane begins with two proofs of the cluster's key in headers (reliability, section 4): the opener's over what it
- * says, the accepter's over both nonces. The opener's freshness is proven by its first flush, which is empty: its code
- * is made with a session key that depends on the accepter's nonce, and nothing is accepted before it.
+ * Both sides prove the cluster key in their headers: the dialer over its own fields, the listener over those of both
+ * sides. The dialer's proof could be replayed, so the listener also requires an empty first flush. Its tag uses a
+ * session key that depends on the listener's nonce.
  */
 export function openingProof(key: Buffer, opening: Opening): string {
   return prove(key, 'open', [...openingFacts(opening)])
@@ -67,14 +67,14 @@ export function sessionKeys(key: Buffer, opening: Opening, acceptance: Acceptanc
   }
 }
 
-/** HMAC-SHA256 over a purpose and facts, hex. JSON keeps the facts apart, so that no two lists give the same bytes. */
+/** HMAC-SHA256 in hex. The input is JSON, so that different lists never produce the same bytes. */
 export function prove(key: Buffer, purpose: string, facts: readonly (string | number)[]): string {
   return createHmac('sha256', key)
     .update(JSON.stringify([`synod/${PROTOCOL_VERSION}/${purpose}`, ...facts]))
     .digest('hex')
 }
 
-/** Compares in constant time; false for anything that is no proof. */
+/** Compares in constant time. Returns false for a missing or malformed proof. */
 export function sameProof(given: string | undefined, expected: string): boolean {
   invariant(/^[0-9a-f]{64}$/.test(expected), 'A proof is 64 hex digits.')
   if (given === undefined || !/^[0-9a-f]{64}$/.test(given)) return false
@@ -90,8 +90,8 @@ export function isNonce(value: string | undefined): value is string {
 }
 
 /**
- * The key of a cluster. Brokers that are bound to loopback may go without a secret: then everybody on the machine knows
- * the key, and the codes only find damaged bytes and foreign clusters.
+ * Brokers on loopback may run without a secret. The key is then public, so authentication detects only corrupted bytes
+ * and brokers of other clusters.
  */
 export function clusterKey(secret: Buffer | undefined): Buffer {
   return secret ?? Buffer.from('synod: no secret, loopback only  ', 'latin1')

@@ -2,18 +2,18 @@ import { invariant } from '../../types/invariant.ts'
 import type { EncodedFrame } from '../codec/frames.ts'
 import { FRAME_OVERHEAD_BYTES } from '../limits.ts'
 
-/** What is given up first when a queue is full: Accepts (the leader sends them again), then the rest, heartbeats never. */
+/** Decides which frames a full queue drops. Accepts go first, because the leader retransmits them. */
 export type FrameRank = 'accept' | 'ordinary' | 'heartbeat'
 
 export interface OutgoingFrame extends EncodedFrame {
   readonly rank: FrameRank
-  /** Called once, right before the bytes are handed to the socket: from then on the peer may get them. */
+  /** Called once, just before the frame is written to the socket. The peer may receive it from then on. */
   readonly onLeave?: (() => void) | undefined
-  /** Called once when the frame is given up: it certainly never left. */
+  /** Called once if the frame is dropped. It was certainly not sent. */
   readonly onDropped?: (() => void) | undefined
 }
 
-/** A frame's place in a queue; `frame` is undefined once it was taken or dropped, so that its bytes are not held. */
+/** A handle to a queued frame. `frame` is cleared when it is sent or dropped, to release its memory. */
 export interface QueuePlace {
   readonly frame: OutgoingFrame | undefined
 }
@@ -22,7 +22,7 @@ interface Place {
   frame: OutgoingFrame | undefined
 }
 
-/** Below this many places nothing is swept. */
+/** Shorter arrays are not compacted. */
 const SWEEP_MIN = 64
 
 /**
@@ -33,9 +33,9 @@ export class LaneQueue {
   readonly #bytesMax: number
   readonly #onDropped: () => void
   #places: Place[] = []
-  /** Places before it are empty. */
+  /** All handles before this index are empty. */
   #head = 0
-  /** The places of Accepts, in order. */
+  /** The handles of Accepts, in order. */
   #accepts: Place[] = []
   #acceptsHead = 0
   #heartbeat: Place | undefined
@@ -43,12 +43,12 @@ export class LaneQueue {
   #count = 0
 
   constructor(bytesMax: number, onDropped: () => void) {
-    invariant(bytesMax > 0, 'A queue holds something.')
+    invariant(bytesMax > 0, 'The queue limit must be positive.')
     this.#bytesMax = bytesMax
     this.#onDropped = onDropped
   }
 
-  /** What waits, each frame with its overhead. */
+  /** Size of the queued frames, including their overhead. */
   get byteLength(): number {
     return this.#bytes
   }
@@ -57,7 +57,7 @@ export class LaneQueue {
     return this.#count === 0
   }
 
-  /** Whether a frame of this size finds room without anything being dropped. */
+  /** Whether a frame of this size fits without dropping another. */
   hasRoomFor(byteLength: number): boolean {
     return this.#bytes + byteLength + FRAME_OVERHEAD_BYTES <= this.#bytesMax
   }
@@ -70,12 +70,12 @@ export class LaneQueue {
     this.#count++
     if (frame.rank === 'accept') this.#accepts.push(place)
     if (frame.rank === 'heartbeat') this.#heartbeat = place
-    // A single frame above the bound may wait alone: frames have a bound of their own.
+    // A single frame may exceed the queue's limit. Frames have their own size limit.
     while (this.#bytes > this.#bytesMax && this.#dropOldestBut(place)) this.#sweep()
     return place
   }
 
-  /** The next frame; its `onLeave` has been called. */
+  /** Removes the next frame and calls its `onLeave`. */
   take(): OutgoingFrame | undefined {
     this.#skipEmptyPlaces()
     const place = this.#places[this.#head]
@@ -86,14 +86,14 @@ export class LaneQueue {
     return frame
   }
 
-  /** Gives up one frame if it still waits. */
+  /** Drops the frame if it is still queued. */
   withdraw(place: QueuePlace): void {
     if (place.frame === undefined) return
     this.#drop(place)
     this.#sweep()
   }
 
-  /** Gives up all that waits, as when the lane broke. */
+  /** Drops all queued frames. */
   clear(): void {
     const places = this.#places
     this.#places = []
@@ -104,7 +104,7 @@ export class LaneQueue {
     invariant(this.#bytes === 0 && this.#count === 0, 'A cleared queue is empty.')
   }
 
-  /** False when nothing but `newest` and a heartbeat is left. */
+  /** Returns false if only `newest` and a heartbeat remain. */
   #dropOldestBut(newest: Place): boolean {
     for (; this.#acceptsHead < this.#accepts.length; this.#acceptsHead++) {
       const accept = this.#accepts[this.#acceptsHead]
@@ -131,7 +131,7 @@ export class LaneQueue {
 
   #empty(place: Place): OutgoingFrame {
     const { frame } = place
-    invariant(frame !== undefined, 'A frame leaves its place once.')
+    invariant(frame !== undefined, 'A frame is removed only once.')
     place.frame = undefined
     this.#bytes -= frame.byteLength + FRAME_OVERHEAD_BYTES
     this.#count--
@@ -143,7 +143,7 @@ export class LaneQueue {
     while (this.#head < this.#places.length && this.#places[this.#head]?.frame === undefined) this.#head++
   }
 
-  /** Empty places are removed when they are the greater part. */
+  /** Removes the empty handles once they make up half of the array. */
   #sweep(): void {
     if (this.#places.length < SWEEP_MIN || this.#places.length < this.#count * 2) return
     this.#places = this.#places.filter((place) => place.frame !== undefined)

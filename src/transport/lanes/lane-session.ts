@@ -23,8 +23,14 @@ import { lookupBroker } from '../shared-lookup.ts'
 import type { PeerAddress } from '../transport.ts'
 
 /**
- * Why a session is over. `refused`: nobody listens there. `unreachable`: no answer in time, no way, or not yet (503).
- * `rejected`: the peer said no. `twin`: it said that another process has the id of this broker. `forged`: something is not from the peer. `malformed`: it does not speak our language. `lost`: it broke.
+ * Why a session ended:
+ * - `refused`: no process listens at the address.
+ * - `unreachable`: timeout, network error, or the peer is not ready (503).
+ * - `rejected`: the peer rejected the handshake.
+ * - `duplicate`: the peer reported that another process uses this broker's id.
+ * - `forged`, `malformed`: received data failed authentication or decoding.
+ * - `lost`: the connection broke.
+ * - `closed`: this broker closed it.
  */
 export type SessionEndKind =
   'refused' | 'unreachable' | 'rejected' | 'twin' | 'forged' | 'malformed' | 'lost' | 'closed'
@@ -46,22 +52,22 @@ export interface SessionOptions {
   readonly key: Buffer
   /** Both sides have proven the key; frames may be written into `sink`. */
   onOpen(session: LaneSession, keys: SessionKeys): void
-  /** Verified frames of the peer, from the answer's body. */
+  /** Receives the verified frames of the response body. */
   onFlush(flush: Buffer): void
-  /** Called once, also for an attempt that failed and for `close`. */
+  /** Called exactly once, even after a failed attempt or `close`. */
   onEnd(end: SessionEnd): void
 }
 
-/** Answers that say no have a short reason; more of it is not read. */
+/** Maximum number of bytes read from an error response. */
 const REASON_BYTES_MAX = 2_048
 
-/** One attempt to open a lane, and the lane's life if it succeeds: one HTTP exchange whose two bodies stay open. */
+/** One connection attempt and, if it succeeds, the connection: an HTTP exchange in which both bodies stay open. */
 export class LaneSession {
   readonly sink: ClientRequest
   readonly clusterId: string
-  /** Resolves when the socket is gone. */
+  /** Resolves when the socket is closed. */
   readonly gone: Promise<void>
-  /** When something last came from the peer, if only a part of a large flush. */
+  /** When data last arrived from the peer, even a partial flush. */
   heardAtMs = 0
   readonly #options: SessionOptions
   readonly #opening: Opening
@@ -105,10 +111,10 @@ export class LaneSession {
     })
     this.sink.flushHeaders()
     this.#dialTimer = setTimeout(() => {
-      // After this process stood still the answer may be there and not be read yet.
+      // After a pause of this process, the response may have arrived but not been read yet.
       setImmediate(() => {
         if (!this.#isAnswered)
-          this.#end({ kind: 'unreachable', detail: `No answer within ${DIAL_TIMEOUT_MS} ms.` })
+          this.#end({ kind: 'unreachable', detail: `No response within ${DIAL_TIMEOUT_MS} ms.` })
       })
     }, DIAL_TIMEOUT_MS)
   }
@@ -126,7 +132,7 @@ export class LaneSession {
     const { key } = this.#options
     const proof = headerOf(response, HEADER.PROOF)
     if (acceptance === undefined || !sameProof(proof, acceptanceProof(key, this.#opening, acceptance))) {
-      return this.#end({ kind: 'forged', detail: 'The peer does not prove the cluster secret.' })
+      return this.#end({ kind: 'forged', detail: 'The peer sent an invalid proof of the cluster secret.' })
     }
     const keys = sessionKeys(key, this.#opening, acceptance)
     const reader = new FlushReader({
@@ -160,7 +166,7 @@ export class LaneSession {
       const reason = Buffer.concat(chunks).subarray(0, REASON_BYTES_MAX).toString('utf8')
       const no = reason.includes(SAME_BROKER_ID) ? 'twin' : 'rejected'
       const kind = response.statusCode === 503 ? 'unreachable' : no
-      this.#end({ kind, detail: reasonOf(reason) ?? `It answered ${response.statusCode}.` })
+      this.#end({ kind, detail: reasonOf(reason) ?? `The peer responded with status ${response.statusCode}.` })
     }
     response.on('data', (chunk: Buffer) => {
       chunks.push(chunk)
@@ -198,7 +204,7 @@ function acceptanceOf(response: IncomingMessage): Acceptance | undefined {
   return bootId === undefined || !isNonce(nonce) ? undefined : { bootId, nonce }
 }
 
-/** The sentence in a problem document. */
+/** Extracts `detail` from a problem document. */
 function reasonOf(body: string): string | undefined {
   try {
     const problem: unknown = JSON.parse(body)

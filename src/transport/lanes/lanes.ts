@@ -1,7 +1,7 @@
 import type { Message, MessageKind } from '../../paxos/messages.ts'
 import { CONTROL_MESSAGE_BYTES_MAX, type LaneName } from '../limits.ts'
 
-/** Votes and commits in `ctl`, entries and their acceptance in `data`, catching up and repair in `bulk`. */
+/** Elections and commits use `ctl`, replication uses `data`, and catch-up and repair use `bulk`. */
 const LANE_OF_KIND: Readonly<Record<MessageKind, LaneName>> = {
   preVote: 'ctl',
   preVoteGranted: 'ctl',
@@ -27,7 +27,7 @@ const LANE_OF_KIND: Readonly<Record<MessageKind, LaneName>> = {
   repairTrimmed: 'bulk',
 }
 
-/** The lane for a message of this size. A promise with a large suffix goes with the data: heartbeats wait for nothing. */
+/** A promise with a large suffix uses `data`, so that it does not delay heartbeats. */
 export function laneOf(message: Message, byteLength: number): LaneName {
   const lane = LANE_OF_KIND[message.kind]
   return lane === 'ctl' && byteLength > CONTROL_MESSAGE_BYTES_MAX ? 'data' : lane

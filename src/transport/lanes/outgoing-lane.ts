@@ -15,7 +15,7 @@ import {
 import { SilenceWatch } from './silence-watch.ts'
 import type { PeerAddress } from '../transport.ts'
 
-/** What all lanes of a broker share. */
+/** State shared by all lanes of a broker. */
 export interface LaneContext {
   readonly self: BrokerId
   readonly bootId: string
@@ -29,22 +29,22 @@ export interface OutgoingLaneOptions {
   readonly lane: LaneName
   readonly peer: BrokerId
   readonly context: LaneContext
-  /** Asked before each attempt. */
+  /** Called before each attempt. */
   address(): PeerAddress
-  /** Asked before each attempt; who says no has to call `dial` later. */
+  /** Called before each attempt. After returning false, the owner must call `dial` later. */
   mayDial(): boolean
   onOpen(): void
   onFlush(flush: Buffer): void
-  /** After the queue was cleared. */
+  /** Called after the queue has been cleared. */
   onEnd(end: SessionEnd): void
 }
 
-/** `idle`: no attempt yet. `failed`: the last attempt or session ended; what is offered now is dropped. */
+/** `idle`: not dialled yet. `failed`: the last attempt or session has ended, and new frames are dropped. */
 export type LaneState = 'idle' | 'opening' | 'open' | 'failed' | 'closed'
 
 /**
- * One lane to one peer, opened again and again. Frames wait while it is being opened; when it breaks, what waits is
- * given up, because the peer will ask again for what still matters.
+ * One lane to one peer, with automatic reconnection. Frames are queued while it connects. They are dropped when the
+ * connection breaks, because the protocol retransmits whatever is still needed.
  */
 export class OutgoingLane {
   readonly #options: OutgoingLaneOptions
@@ -69,12 +69,12 @@ export class OutgoingLane {
     return this.#state
   }
 
-  /** Whether a frame of this size can be queued without giving up another. */
+  /** Whether a frame of this size fits without dropping another. */
   hasRoomFor(byteLength: number): boolean {
     return this.#queue.hasRoomFor(byteLength)
   }
 
-  /** Queues a frame. Undefined when it was dropped because the lane is down; its `onDropped` has then been called. */
+  /** Queues a frame. If the lane is down, calls the frame's `onDropped` and returns undefined. */
   offer(frame: OutgoingFrame): QueuePlace | undefined {
     if (this.#state === 'failed' || this.#state === 'closed') {
       this.#counters.dropped++
@@ -82,7 +82,7 @@ export class OutgoingLane {
       return undefined
     }
     if (this.#session !== undefined && this.#session.clusterId !== this.#options.context.clusterId()) {
-      this.#session.close({ kind: 'closed', detail: 'The cluster was formed: lanes begin anew.' })
+      this.#session.close({ kind: 'closed', detail: 'Reconnecting because the cluster id changed.' })
       return this.offer(frame)
     }
     this.#silence.used()
@@ -123,27 +123,27 @@ export class OutgoingLane {
     void session.gone.then(() => this.#gone.delete(session.gone))
   }
 
-  /** Called now and then: opens the lane anew when nothing has come back on it for long, though it was asked. */
+  /** Call it periodically. Probes a quiet lane, and reconnects if the probe times out. */
   checkSilence(): void {
     if (this.#session === undefined || this.#writer === undefined) return
     const finding = this.#silence.look(performance.now(), this.#session.heardAtMs)
     if (finding === 'ask') this.#writer.writeEmpty()
-    if (finding === 'lost') this.reset(`Nothing came back on this lane for ${SILENCE_MS_MAX} ms.`)
+    if (finding === 'lost') this.reset(`No data arrived on this lane for ${SILENCE_MS_MAX} ms.`)
   }
 
-  /** Ends the present session or attempt; the lane is opened again as after any loss. */
+  /** Ends the current session or attempt. The lane then reconnects. */
   reset(detail: string): void {
     this.#session?.close({ kind: 'lost', detail })
   }
 
-  /** What waits for an attempt that will not come soon is given up. */
+  /** Drops the queued frames of a lane that has not been dialled and will not be soon. */
   giveUpWaiting(): void {
     if (this.#state !== 'idle') return
     this.#state = 'failed'
     this.#queue.clear()
   }
 
-  /** For good. Resolves when every socket of this lane is gone. */
+  /** Closes the lane permanently. Resolves when all its sockets are closed. */
   async close(): Promise<void> {
     clearTimeout(this.#timer)
     const session = this.#session
@@ -162,10 +162,10 @@ export class OutgoingLane {
       key,
       queue: this.#queue,
       counters: this.#counters,
-      onStalled: () => this.reset('The peer took nothing for a long time.'),
+      onStalled: () => this.reset('The peer stopped accepting data.'),
     })
     this.#writer = writer
-    // The first flush is empty: it proves that this side knows the key now, not only once upon a time.
+    // The empty first flush proves that the handshake was not a replay.
     writer.writeEmpty()
     writer.wake()
     this.#options.onOpen()
@@ -185,7 +185,7 @@ export class OutgoingLane {
     this.#timer = setTimeout(() => this.dial(), this.#nextDelayMs(end))
   }
 
-  /** None after a good session, then doubling; the longest for who said no or is not who it should be. */
+  /** Exponential backoff that starts at zero after a stable session. A rejection or forgery gets the maximum delay. */
   #nextDelayMs(end: SessionEnd): number {
     const failures = this.#failures++
     if (end.kind === 'closed') return 0

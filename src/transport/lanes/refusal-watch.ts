@@ -1,6 +1,6 @@
 /**
- * Tells a process that is gone from one that is silent: two refused connections in a row, 50 ms apart, with nothing
- * heard since before the first (docs/protocol.md#leader-election). Anything heard voids what was seen. Who calls it spaces the attempts.
+ * Distinguishes a dead process from a silent one. The peer is dead after two consecutive refused connections with no
+ * data received since the first (docs/protocol.md#leader-election). The caller spaces the attempts 50 ms apart.
  */
 export class RefusalWatch {
   #firstAtMs: number | undefined
@@ -11,7 +11,7 @@ export class RefusalWatch {
     this.#heardAtMs = nowMs
   }
 
-  /** A connection was refused. True when this proves that the peer's process is gone; once until it is heard again. */
+  /** Records a refused connection. Returns true if the peer is dead, but only once per outage. */
   refused(nowMs: number): boolean {
     if (this.#firstAtMs === undefined || this.#heardAtMs >= this.#firstAtMs) {
       this.#firstAtMs = nowMs
@@ -23,7 +23,7 @@ export class RefusalWatch {
     return true
   }
 
-  /** An attempt ended in another way: refusals are not in a row any more. */
+  /** Records any other outcome of an attempt, which ends the series of refusals. */
   interrupted(): void {
     this.#firstAtMs = undefined
   }
