@@ -15,7 +15,7 @@ await build({
   target: 'node20',
   sourcemap: true,
   // Compiled for the machine, and found where npm put them.
-  external: ['classic-level', 'bufferutil'],
+  external: ['level', 'bufferutil'],
   // Some libraries are CommonJS, and ask for modules of Node.
   banner: {
     js: "import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);",

@@ -1,4 +1,4 @@
-import { ClassicLevel } from 'classic-level'
+import { Level } from 'level'
 import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -98,7 +98,7 @@ async function leaderUrl(cluster: DevCluster, topic: string): Promise<string> {
 }
 
 async function syncedPutMs(folder: string): Promise<number> {
-  const db = new ClassicLevel<string, string>(join(folder, 'fsync'))
+  const db = new Level<string, string>(join(folder, 'fsync'))
   const times: number[] = []
   for (let i = 0; i < 300; i++) {
     const startMs = performance.now()

@@ -3,7 +3,7 @@
  * writes all pending POSTs as one synced LevelDB value, streams it to both followers, and responds once two disks have
  * it. There are no ballots, recovery or topics, so this is an upper bound for a broker.
  */
-import { ClassicLevel } from 'classic-level'
+import { Level } from 'level'
 import { createServer, request, type ClientRequest, type IncomingMessage } from 'node:http'
 import { once } from 'node:events'
 
@@ -11,7 +11,7 @@ const LENGTH_BYTES = 4
 const NUMBER_BYTES = 8
 
 const [folder, port, ...followers] = process.argv.slice(2) as [string, string, ...string[]]
-const database = new ClassicLevel<Buffer, Buffer>(folder, {
+const database = new Level<Buffer, Buffer>(folder, {
   keyEncoding: 'buffer',
   valueEncoding: 'buffer',
   compression: false,

@@ -1,4 +1,4 @@
-import { ClassicLevel } from 'classic-level'
+import { Level } from 'level'
 import { contradictsItself, READING } from './journal-trial.ts'
 
 const KEYS_AT_ONCE = 1_000
@@ -8,7 +8,7 @@ const KEYS_AT_ONCE = 1_000
  * LevelDB assertion then aborts this process instead of the broker.
  */
 async function read(folder: string): Promise<number> {
-  const database = new ClassicLevel<Uint8Array, Uint8Array>(folder, {
+  const database = new Level<Uint8Array, Uint8Array>(folder, {
     keyEncoding: 'buffer',
     valueEncoding: 'buffer',
     createIfMissing: false,
@@ -28,7 +28,7 @@ async function read(folder: string): Promise<number> {
   }
 }
 
-async function isInOrder(database: ClassicLevel<Uint8Array, Uint8Array>): Promise<boolean> {
+async function isInOrder(database: Level<Uint8Array, Uint8Array>): Promise<boolean> {
   const keys = database.keys({ fillCache: false })
   let previous: Uint8Array | undefined
   for (;;) {

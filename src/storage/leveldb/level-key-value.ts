@@ -1,5 +1,11 @@
-import { ClassicLevel } from 'classic-level'
+import { Level } from 'level'
 import type { KeyRange, KeyValue, Operation, Pair, Scan } from '../key-value.ts'
+
+/** In Node.js, `level` exports the LevelDB binding. Its types omit the methods that browsers lack. */
+type Database = Level<Uint8Array,Uint8Array> & {
+approximateSize(from: Uint8Array, below: Uint8Array): Promise<number>
+compactRange(from: Uint8Array, below: Uint8Array): Promise<void>
+}
 
 export interface LevelOptions {
   readonly writeBufferBytes: number
@@ -29,9 +35,9 @@ export class LevelKeyValue implements KeyValue {
   readonly #folder: string
   readonly #options: LevelOptions
   #hasFailed = false
-  #database: ClassicLevel<Uint8Array, Uint8Array>
+  #database: Database
 
-  private constructor(folder: string, options: LevelOptions, database: ClassicLevel<Uint8Array, Uint8Array>) {
+  private constructor(folder: string, options: LevelOptions, database: Database) {
     this.#folder = folder
     this.#options = options
     this.#database = database
@@ -139,8 +145,8 @@ export function damageOf(error: unknown): string | undefined {
 async function openDatabase(
   folder: string,
   options: LevelOptions,
-): Promise<ClassicLevel<Uint8Array, Uint8Array>> {
-  const database = new ClassicLevel<Uint8Array, Uint8Array>(folder, {
+): Promise<Database> {
+  const database = new Level<Uint8Array, Uint8Array>(folder, {
     keyEncoding: 'buffer',
     valueEncoding: 'buffer',
     createIfMissing: options.mayCreate,
@@ -149,5 +155,5 @@ async function openDatabase(
     cacheSize: options.cacheBytes,
   })
   await database.open()
-  return database
+  return database as Database
 }
