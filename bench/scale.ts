@@ -1,4 +1,4 @@
-import { ByteReader } from '../src/transport/codec/byte-reader.ts'
+import { ByteReader } from '../src/codec/bytes.ts'
 import { decodeHeartbeat } from '../src/transport/codec/heartbeat-codec.ts'
 import { departureFigures, takeoverFigures } from './scale-failures.ts'
 import { encodedHeartbeat, heartbeatFigures, placementFigures } from './scale-figures.ts'

@@ -1,4 +1,4 @@
-const BASE = ['types', 'errors.ts', 'time']
+const BASE = ['types', 'errors.ts', 'time', 'codec/bytes.ts']
 const PAXOS_TYPES = ['entry', 'ballot', 'state', 'messages', 'effects'].map((name) => `paxos/${name}.ts`)
 
 // Each step of the gateway may import the steps before it.
@@ -30,8 +30,9 @@ export const LAYERS = {
   paxos: ['types'],
   detector: ['types', 'paxos/link-view.ts', 'paxos/may-vote.ts'],
 
-  storage: [...BASE, ...PAXOS_TYPES],
-  transport: [...BASE, ...PAXOS_TYPES, 'detector/heartbeat.ts'],
+  codec: ['types', ...PAXOS_TYPES],
+  storage: [...BASE, 'codec', ...PAXOS_TYPES],
+  transport: [...BASE, 'codec', ...PAXOS_TYPES, 'detector/heartbeat.ts'],
 
   partition: [...BASE, 'observability', 'paxos', 'detector', 'storage', 'transport'],
   // These three serve every kind of group, so they know nothing about records.

@@ -12,11 +12,11 @@ const FULL_BYTES_MAX = 10 * 1024 * MEBIBYTE
 /**
  * Hysteresis: a full disk needs this multiple of the threshold to recover, because compactions make free space vary.
  */
-const ROOM_AGAIN = 1.2
+const RECOVERY_FACTOR = 1.2
 
 export function isFull(freeBytes: number, totalBytes: number, wasFull: boolean): boolean {
   const bound = Math.min(Math.max(totalBytes * FULL_SHARE, FULL_BYTES_MIN), FULL_BYTES_MAX)
-  return freeBytes < (wasFull ? bound * ROOM_AGAIN : bound)
+  return freeBytes < (wasFull ? bound * RECOVERY_FACTOR : bound)
 }
 
 /** Returns a function that measures the free space on the folder's disk. */

@@ -1,4 +1,5 @@
-import { mkdir, open, readFile, stat } from 'node:fs/promises'
+import { mkdir, open, readFile, rename, stat } from 'node:fs/promises'
+import { dirname } from 'node:path'
 import { DataFolderError } from './storage-errors.ts'
 
 /** Makes the creation, renaming and removal of files in the folder durable. */
@@ -52,4 +53,17 @@ export function unreadable(path: string, cause: unknown): DataFolderError {
     `${path} cannot be read (${reason}); nothing was changed, so start the broker again when its disk can be read.`,
     { cause },
   )
+}
+
+/** Replaces a file atomically and durably. */
+export async function replaceFile(path: string, text: string): Promise<void> {
+  const file = await open(`${path}.new`, 'w')
+  try {
+    await file.writeFile(text)
+    await file.sync()
+  } finally {
+    await file.close()
+  }
+  await rename(`${path}.new`, path)
+  await syncFolder(dirname(path))
 }

@@ -1,25 +1,26 @@
+import { asBuffer } from '../codec/bytes.ts'
 import type { StateRecord } from '../paxos/state.ts'
 import type { GroupId } from '../types/ids.ts'
 import { invariant } from '../types/invariant.ts'
-import type { PersistParts, PersistRecord } from './journal/journal-record.ts'
-import type { CheckpointPart, GroupChanges } from './index/index-layer.ts'
-import { repairedKey, runKey } from './keys.ts'
-import { encodeRun, type Head, type Run, type RunEntry } from './index/rows.ts'
+import {
+  runBytes,
+  type DeletedRow,
+  type Run,
+  type CheckpointPart,
+  type Head,
+  type AppliedProgress,
+  type IndexedPersist,
+} from './index/rows.ts'
+import type { Operation } from './key-value.ts'
+import type { OffsetMark } from './log-store.ts'
 
-export interface AppliedFacts {
-  readonly slot: number
-  readonly nextOffset: number
-  readonly lastAppendedAtMs: number
-  readonly logBytes: number
-}
-
-const NOTHING_APPLIED: AppliedFacts = { slot: 0, nextOffset: 0, lastAppendedAtMs: 0, logBytes: 0 }
+const NOTHING_APPLIED: AppliedProgress = { slot: 0, nextOffset: 0, lastAppendedAtMs: 0, logBytes: 0 }
 
 /** The store's in-memory state of one group. The state record is shared with the Paxos core. */
 export interface GroupLog {
   readonly group: GroupId
   /** LSN of the group's first record. */
-  readonly born: number
+  readonly firstLsn: number
   lastLsn: number
   /** Undefined only during journal replay. */
   state: StateRecord | undefined
@@ -32,7 +33,7 @@ export interface GroupLog {
   chain: number | undefined
   /** Approximate size of the entries. Truncations are not subtracted. */
   bytes: number
-  applied: AppliedFacts
+  applied: AppliedProgress
   /** Locations of repaired entries, by slot. Undefined until the first repair. */
   repaired: Map<number, Run> | undefined
   /**
@@ -42,10 +43,10 @@ export interface GroupLog {
   isAhead: boolean
 }
 
-export function newGroupLog(group: GroupId, born: number): GroupLog {
+export function newGroupLog(group: GroupId, firstLsn: number): GroupLog {
   return {
     group,
-    born,
+    firstLsn,
     lastLsn: 0,
     state: undefined,
     stateLsn: 0,
@@ -61,78 +62,7 @@ export function newGroupLog(group: GroupId, born: number): GroupLog {
 }
 
 export function groupLogOf(group: GroupId, head: Head): GroupLog {
-  return {
-    group,
-    born: head.born,
-    lastLsn: head.lastLsn,
-    state: head.state,
-    stateLsn: head.stateLsn,
-    stateRunFirst: head.stateRunFirst,
-    lastSlot: head.lastSlot,
-    cutLsn: 0,
-    chain: head.chain,
-    bytes: head.bytes,
-    applied: NOTHING_APPLIED,
-    repaired: undefined,
-    isAhead: false,
-  }
-}
-
-/** The parts of a persist that the index keeps. */
-export interface IndexedPersist {
-  readonly lsn: number
-  readonly isRepair: boolean
-  readonly state: StateRecord | undefined
-  readonly run: Run | undefined
-  /** A checkpoint part. Such a persist contains nothing else. */
-  readonly part: CheckpointPart | undefined
-  readonly lastChain: number
-  readonly bytes: number
-}
-
-/** Like `indexedPersist`, for a persist that was just written. */
-export function indexedParts(lsn: number, group: GroupId, parts: PersistParts): IndexedPersist {
-  const { state, isRepair, rows } = parts
-  if (rows !== undefined) return indexedRows(lsn, rows)
-  const entries = parts.entries.map(({ slot, origin, chain, body }) => ({
-    slot,
-    origin,
-    chain,
-    bodyLength: body.length,
-  }))
-  return indexedPersist(lsn, group, { state, entries, isRepair })
-}
-
-interface PersistFacts {
-  readonly state: StateRecord | undefined
-  readonly entries: readonly (RunEntry & { readonly slot: number })[]
-  readonly isRepair: boolean
-}
-
-/** Like `indexedPersist`, for a checkpoint part. */
-export function indexedRows(
-  lsn: number,
-  { slot, part, bytes }: { readonly slot: number; readonly part: number; readonly bytes: Uint8Array },
-): IndexedPersist {
-  const found = { slot, part, lsn, byteLength: bytes.length }
-  return { lsn, isRepair: false, state: undefined, run: undefined, part: found, lastChain: 0, bytes: 0 }
-}
-
-/** The entries must be contiguous. */
-export function indexedPersist(
-  lsn: number,
-  group: GroupId,
-  { state, entries, isRepair }: PersistFacts,
-): IndexedPersist {
-  const first = entries[0]?.slot
-  if (first === undefined)
-    return { lsn, isRepair, state, run: undefined, part: undefined, lastChain: 0, bytes: 0 }
-  let bytes = 0
-  for (const entry of entries) bytes += entry.bodyLength
-  const key = isRepair ? repairedKey(group, first) : runKey(group, first)
-  const value = encodeRun(key, lsn, entries)
-  const run = { first, last: first + entries.length - 1, lsn, value }
-  return { lsn, isRepair, state, run, part: undefined, lastChain: entries.at(-1)?.chain ?? 0, bytes }
+  return { ...newGroupLog(group, head.firstLsn), ...head }
 }
 
 /**
@@ -211,15 +141,136 @@ export function emptyThrough(state: StateRecord): number {
   return state.logStart.slot - 1
 }
 
-/** Whether the record continues the log without a gap. */
-export function followsLog(log: GroupLog, record: PersistRecord): boolean {
-  const first = record.entries[0]
-  const base = record.state === undefined ? log.lastSlot : Math.max(log.lastSlot, emptyThrough(record.state))
-  if (first !== undefined) return first.slot <= base + 1
-  return record.state !== undefined && record.state.lastSlot <= base
-}
-
 /** Slot of the newest checkpoint in a state record. */
 export function newestCheckpoint({ logStart, checkpoints }: StateRecord): number {
   return checkpoints.at(-1)?.slot ?? logStart.slot
+}
+
+/** Approximate memory overhead of a pending row. */
+const ROW_BYTES = 48
+
+/** Approximate memory size of a pending offset mark. */
+const MARK_BYTES = 64
+
+/** Approximate size of a journal value that holds only a state record. */
+export const STATE_VALUE_BYTES = 256
+
+/** The changes to one group within one index batch. */
+export class GroupChanges {
+  isHeadChanged = false
+  /** Live runs, ascending. A run that is truncated within the same batch never reaches the database. */
+  readonly runs: Run[] = []
+  /** Runs of older batches are dead from this slot on, if their LSN is below `cutLsn`. */
+  cutFrom = Infinity
+  cutLsn = 0
+  readonly droppedRuns: Run[] = []
+  /** `runFirst` is the first slot of the run in the same journal record, or 0 if there is none. */
+  readonly supersededStates: { readonly lsn: number; readonly runFirst: number }[] = []
+  /** Keyed by slot. Undefined deletes the repair. */
+  readonly repairs = new Map<number, Run | undefined>()
+  marks: OffsetMark[] = []
+  readonly parts: CheckpointPart[] = []
+  applied: AppliedProgress | undefined
+  /** Keyed by the row's key as latin1. An undefined value deletes the row. */
+  readonly machineRows = new Map<
+    string,
+    { readonly key: Uint8Array; readonly value: Uint8Array | undefined }
+  >()
+  /** The batch deletes all older rows of the state machine. */
+  isMachineReset = false
+  deleted: DeletedRow | undefined
+  readonly #layer: IndexLayer
+
+  constructor(layer: IndexLayer) {
+    this.#layer = layer
+  }
+
+  addRun(run: Run): void {
+    this.runs.push(run)
+    this.#layer.bytes += run.value.length + ROW_BYTES
+  }
+
+  cut(fromSlot: number, lsn: number): void {
+    for (let last = this.runs.at(-1); last !== undefined && last.first >= fromSlot; last = this.runs.at(-1)) {
+      this.droppedRuns.push(last)
+      this.runs.pop()
+    }
+    this.cutFrom = Math.min(this.cutFrom, fromSlot)
+    this.cutLsn = Math.max(this.cutLsn, lsn)
+  }
+
+  /** `older` is an earlier repair of the same slot. */
+  addRepair(run: Run, older: Run | undefined): void {
+    if (older !== undefined) this.dropRepair(older)
+    this.repairs.set(run.first, run)
+    this.#layer.bytes += run.value.length + ROW_BYTES
+  }
+
+  dropRepair(run: Run): void {
+    this.repairs.set(run.first, undefined)
+    this.#layer.addGarbage(run.lsn, runBytes(run))
+  }
+
+  supersedeState(lsn: number, runFirst: number): void {
+    if (runFirst === 0) this.#layer.addGarbage(lsn, STATE_VALUE_BYTES)
+    else this.supersededStates.push({ lsn, runFirst })
+  }
+
+  addMarks(marks: readonly OffsetMark[]): void {
+    for (const mark of marks) this.marks.push(mark)
+    this.#layer.bytes += marks.length * MARK_BYTES
+  }
+
+  addPart(part: CheckpointPart): void {
+    this.parts.push(part)
+    this.#layer.bytes += 28 + ROW_BYTES
+  }
+
+  /** Discards the pending rows and marks, because a checkpoint has replaced the log that produced them. */
+  resetMachine(): void {
+    this.isMachineReset = true
+    this.machineRows.clear()
+    this.marks = []
+  }
+
+  putMachineRow(key: Uint8Array, value: Uint8Array | undefined): void {
+    this.machineRows.set(asBuffer(key).toString('latin1'), { key, value })
+    this.#layer.bytes += key.length + (value?.length ?? 0) + ROW_BYTES
+  }
+}
+
+/** Index changes that are buffered in memory and then written as one batch. */
+export class IndexLayer {
+  readonly groups = new Map<GroupId, GroupChanges>()
+  /** LSNs that the index no longer refers to, with the approximate size of their records. */
+  readonly garbage = new Map<number, number>()
+  /** Operations that are written unchanged, such as the deletion of freed rows. */
+  readonly operations: Operation[] = []
+  bytes = 0
+
+  get isEmpty(): boolean {
+    return this.groups.size === 0 && this.garbage.size === 0 && this.operations.length === 0
+  }
+
+  of(log: GroupLog): GroupChanges {
+    let changes = this.groups.get(log.group)
+    if (changes === undefined) {
+      changes = new GroupChanges(this)
+      this.groups.set(log.group, changes)
+      this.bytes += 4 * ROW_BYTES
+    }
+    return changes
+  }
+
+  addGarbage(lsn: number, valueBytes: number): void {
+    this.garbage.set(lsn, Math.max(valueBytes, this.garbage.get(lsn) ?? 0))
+    this.bytes += ROW_BYTES
+  }
+
+  addOperations(operations: readonly Operation[]): void {
+    for (const operation of operations) {
+      this.operations.push(operation)
+      this.bytes += operation.key.length + ROW_BYTES
+    }
+  }
 }

@@ -1,10 +1,10 @@
+import { asBuffer } from '../codec/bytes.ts'
 import { brokerId, storeId } from '../types/ids.ts'
 import type { KeyValue } from './key-value.ts'
-import { asBuffer, IDENTITY_KEY, tagRange } from './keys.ts'
+import { IDENTITY_KEY, tagRange, isSealed, seal, SEAL_BYTES } from './keys.ts'
 import type { StoreIdentity } from './log-store.ts'
 import type { Notes } from './notes.ts'
 import type { StoreOptions } from './options.ts'
-import { isSealed, seal, SEAL_BYTES } from './journal/seal.ts'
 import { DamagedStoreError, DataFolderError } from './storage-errors.ts'
 
 const STORE_FORMAT = 1
@@ -38,12 +38,12 @@ export async function openIdentity(
   options: Pick<StoreOptions, 'brokerId' | 'randomStoreId' | 'onWarning'>,
 ): Promise<StoreIdentity> {
   const stored = await journal.get(IDENTITY_KEY)
-  const beside = await file.read().catch((error: unknown) => {
+  const inFile = await file.read().catch((error: unknown) => {
     if (stored !== undefined && error instanceof DamagedStoreError) return undefined
     throw error
   })
   if (stored === undefined) {
-    if (beside !== undefined) throw new DamagedStoreError(`Store ${beside.storeId} has lost its journal.`)
+    if (inFile !== undefined) throw new DamagedStoreError(`Store ${inFile.storeId} has lost its journal.`)
     const isEmpty = (await journal.scan({ ...tagRange(0, 0xff), countMax: 1 })).length === 0
     if (!isEmpty) throw new DamagedStoreError('The journal contains data but no store identity.')
     const fresh = {
@@ -68,10 +68,10 @@ export async function openIdentity(
       `The store belongs to broker ${identity.brokerId}, not to broker ${options.brokerId}.`,
     )
   }
-  if (beside !== undefined && formatIdentity(beside) === formatIdentity(identity)) return identity
+  if (inFile !== undefined && formatIdentity(inFile) === formatIdentity(identity)) return identity
   // A crash while the store joined its cluster leaves the file one step behind.
-  const isBehind = beside?.storeId === identity.storeId && beside.clusterId === ''
-  if (beside !== undefined) await checkJournalBelongs(identity, beside, notes)
+  const isBehind = inFile?.storeId === identity.storeId && inFile.clusterId === ''
+  if (inFile !== undefined) await checkJournalBelongs(identity, inFile, notes)
   await file.write(identity)
   if (!isBehind)
     options.onWarning?.('store.json was missing or damaged, and has been restored from the journal.')
@@ -90,7 +90,9 @@ async function checkJournalBelongs(
       `store.json belongs to store ${file.storeId}, but the journal belongs to store ${journal.storeId}.`,
     )
   if (file.clusterId !== '' && journal.clusterId === '')
-    throw new DamagedStoreError(`store.json belongs to cluster '${file.clusterId}', but the journal belongs to no cluster.`)
+    throw new DamagedStoreError(
+      `store.json belongs to cluster '${file.clusterId}', but the journal belongs to no cluster.`,
+    )
 }
 
 /** The operation that writes the journal's copy of the identity. */

@@ -1,4 +1,5 @@
-import { invariant } from '../types/invariant.ts'
+import { crc32 } from 'node:zlib'
+import { asBuffer, readU64, writeU64 } from '../codec/bytes.ts'
 import type { KeyRange } from './key-value.ts'
 
 /**
@@ -48,22 +49,6 @@ const GROUP_BYTES = 6
 /** Length of a key that holds only a tag and a group. */
 export const GROUP_KEY_BYTES = 1 + GROUP_BYTES
 
-/** Writes a safe integer as u64. */
-export function writeU64(buffer: Buffer, value: number, at: number): void {
-  invariant(Number.isSafeInteger(value) && value >= 0, 'A stored number is a whole number from 0.', value)
-  buffer.writeUInt32BE(Math.floor(value / 2 ** 32), at)
-  buffer.writeUInt32BE(value % 2 ** 32, at + 4)
-}
-
-export function readU64(buffer: Buffer, at: number): number {
-  return buffer.readUInt32BE(at) * 2 ** 32 + buffer.readUInt32BE(at + 4)
-}
-
-/** The same bytes as a Buffer, without a copy. */
-export function asBuffer(bytes: Uint8Array): Buffer {
-  return bytes instanceof Buffer ? bytes : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength)
-}
-
 function numberKey(tag: number, value: number): Buffer {
   const key = Buffer.allocUnsafe(9)
   key[0] = tag
@@ -71,17 +56,15 @@ function numberKey(tag: number, value: number): Buffer {
   return key
 }
 
-function groupKey(tag: number, group: number): Buffer {
-  const key = Buffer.allocUnsafe(GROUP_KEY_BYTES)
+function groupKey(tag: number, group: number, suffixBytes = 0): Buffer {
+  const key = Buffer.allocUnsafe(GROUP_KEY_BYTES + suffixBytes)
   key[0] = tag
   key.writeUIntBE(group, 1, GROUP_BYTES)
   return key
 }
 
 function groupNumberKey(tag: number, group: number, value: number): Buffer {
-  const key = Buffer.allocUnsafe(GROUP_KEY_BYTES + 8)
-  key[0] = tag
-  key.writeUIntBE(group, 1, GROUP_BYTES)
+  const key = groupKey(tag, group, 8)
   writeU64(key, value, GROUP_KEY_BYTES)
   return key
 }
@@ -100,9 +83,7 @@ export const markKey = (group: number, baseOffset: number): Buffer =>
   groupNumberKey(INDEX_TAG.MARK, group, baseOffset)
 
 export function checkpointKey(group: number, slot: number, part: number): Buffer {
-  const key = Buffer.allocUnsafe(GROUP_KEY_BYTES + 12)
-  key[0] = INDEX_TAG.CHECKPOINT
-  key.writeUIntBE(group, 1, GROUP_BYTES)
+  const key = groupKey(INDEX_TAG.CHECKPOINT, group, 12)
   writeU64(key, slot, GROUP_KEY_BYTES)
   key.writeUInt32BE(part, GROUP_KEY_BYTES + 8)
   return key
@@ -110,9 +91,7 @@ export function checkpointKey(group: number, slot: number, part: number): Buffer
 
 /** `key` is chosen by the state machine. */
 export function machineKey(group: number, key: Uint8Array): Buffer {
-  const whole = Buffer.allocUnsafe(GROUP_KEY_BYTES + key.length)
-  whole[0] = INDEX_TAG.MACHINE
-  whole.writeUIntBE(group, 1, GROUP_BYTES)
+  const whole = groupKey(INDEX_TAG.MACHINE, group, key.length)
   whole.set(key, GROUP_KEY_BYTES)
   return whole
 }
@@ -135,4 +114,29 @@ export function tagRange(first: number, below: number): KeyRange {
 export function groupRange(tag: number, group: number): KeyRange {
   const isLast = group === 2 ** (8 * GROUP_BYTES) - 1
   return { from: groupKey(tag, group), below: isLast ? Buffer.from([tag + 1]) : groupKey(tag, group + 1) }
+}
+
+/** Every stored value starts with a checksum, called its seal. */
+export const SEAL_BYTES = 4
+
+/**
+ * Writes the seal. It also covers the key, because LevelDB does not verify reads and may return a value under the wrong
+ * key. `end` excludes trailing bytes that have their own checksums.
+ */
+export function seal(key: Uint8Array, value: Buffer, end = value.length): Buffer {
+  value.writeUInt32BE(sealOf(key, value, end), 0)
+  return value
+}
+
+export function isSealed(key: Uint8Array, value: Buffer, end = value.length): boolean {
+  return (
+    value.length >= SEAL_BYTES &&
+    end >= SEAL_BYTES &&
+    end <= value.length &&
+    value.readUInt32BE(0) === sealOf(key, value, end)
+  )
+}
+
+function sealOf(key: Uint8Array, value: Buffer, end: number): number {
+  return crc32(value.subarray(SEAL_BYTES, end), crc32(key))
 }

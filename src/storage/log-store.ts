@@ -1,7 +1,6 @@
-import type { BrokerId, GroupId, Slot, StoreId } from '../types/ids.ts'
-import type { Ballot } from '../paxos/ballot.ts'
 import type { Write } from '../paxos/effects.ts'
 import type { DamagedEntry, Entry, StateRecord } from '../paxos/state.ts'
+import type { BrokerId, GroupId, Slot, StoreId } from '../types/ids.ts'
 import type { Notes } from './notes.ts'
 
 /** Identifies the owner of a data folder. `clusterId` is empty until the broker joins a cluster. */
@@ -84,13 +83,6 @@ export interface RecoveredGroup {
   readonly tail: readonly Entry[]
   /** All damaged entries of the tail, plus older ones that recovery happened to read. In slot order. */
   readonly damaged: readonly DamagedEntry[]
-}
-
-/** Facts of a stored entry without its body. */
-export interface EntryLocation {
-  readonly slot: Slot
-  readonly origin: Ballot
-  readonly chain: number
 }
 
 export interface StoreUsage {

@@ -1,5 +1,5 @@
+import { asBuffer } from '../codec/bytes.ts'
 import { invariant } from '../types/invariant.ts'
-import { asBuffer } from './keys.ts'
 import type { KeyRange, KeyValue, Operation, Pair, Scan } from './key-value.ts'
 
 /**

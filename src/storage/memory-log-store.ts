@@ -1,8 +1,8 @@
 import { MemoryIdentityFile } from './identity.ts'
-import { JournaledStore, type StoreFiles } from './journaled-store.ts'
+import { JournaledStore } from './journaled-store.ts'
 import { MemoryKeyValue } from './memory-key-value.ts'
 import { MemoryNotes } from './notes.ts'
-import type { StoreOptions } from './options.ts'
+import type { StoreFiles, StoreOptions } from './options.ts'
 
 /** The persistent state of an in-memory store. Open it again to simulate a restart. */
 export interface MemoryDisk extends StoreFiles {

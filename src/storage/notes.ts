@@ -1,7 +1,7 @@
-import { mkdir, open, rename, rm } from 'node:fs/promises'
+import { mkdir, rm } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { crc32 } from 'node:zlib'
-import { exists, readText, syncFolder } from './folder.ts'
+import { exists, readText, syncFolder, replaceFile } from './folder.ts'
 
 /**
  * Small files next to the journal (docs/protocol.md#lost-writes):
@@ -13,6 +13,9 @@ import { exists, readText, syncFolder } from './folder.ts'
  * - `short-runs`: the number of consecutive early crashes.
  */
 export type NoteName = 'clean' | 'seen' | 'starts' | 'fenced' | 'replaces' | 'short-runs'
+
+/** Existing data folders use this name. A broker that overlooked the file would let a fenced store vote. */
+export const FENCED_FILE = 'outsider.json'
 
 export interface Notes {
   /** Returns undefined if the note is missing or corrupt. Losing a note does not count as damage to the store. */
@@ -58,17 +61,8 @@ export class NotesOnDisk implements Notes {
   }
 
   async write(name: NoteName, content: unknown): Promise<void> {
-    const path = this.#path(name)
     await mkdir(this.#folder, { recursive: true })
-    const file = await open(`${path}.new`, 'w')
-    try {
-      await file.writeFile(encodeNote(content))
-      await file.sync()
-    } finally {
-      await file.close()
-    }
-    await rename(`${path}.new`, path)
-    await syncFolder(dirname(path))
+    await replaceFile(this.#path(name), encodeNote(content))
   }
 
   async remove(name: NoteName): Promise<void> {
@@ -79,8 +73,7 @@ export class NotesOnDisk implements Notes {
   }
 
   #path(name: NoteName): string {
-    // Existing data folders use this file name. A broker that overlooked the file would let a fenced store vote.
-    return join(this.#folder, name === 'fenced' ? 'outsider.json' : `${name}.json`)
+    return join(this.#folder, name === 'fenced' ? FENCED_FILE : `${name}.json`)
   }
 }
 
@@ -97,4 +90,10 @@ function decodeNote(text: string | undefined): unknown {
   } catch {
     return undefined
   }
+}
+
+/** The last LSN at a clean shutdown of this store, or 0 after an unclean one. */
+export async function readClean(notes: Notes, store: string): Promise<number> {
+  const { storeId, walSeq } = ((await notes.read('clean')) ?? {}) as Record<string, unknown>
+  return storeId === store && typeof walSeq === 'number' ? walSeq : 0
 }

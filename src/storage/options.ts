@@ -1,6 +1,8 @@
 import type { BrokerId, StoreId } from '../types/ids.ts'
-import type { SyncInfo } from './journal/journal-writer.ts'
+import type { IdentityFile } from './identity.ts'
+import type { KeyValue } from './key-value.ts'
 import type { DamageReport } from './log-store.ts'
+import type { Notes } from './notes.ts'
 
 /** Limits of a store. The defaults suit thousands of groups. Tests and simulators use smaller values. */
 export interface StoreTuning {
@@ -74,4 +76,22 @@ export interface StoreOptions {
   readonly onSync?: (info: SyncInfo) => void
   readonly space?: () => Promise<{ readonly freeBytes: number; readonly full: boolean }>
   readonly tuning?: Partial<StoreTuning>
+}
+
+/** Everything that a store persists. */
+export interface StoreFiles {
+  readonly journal: KeyValue
+  readonly index: KeyValue
+  readonly identity: IdentityFile
+  /** Default: kept in memory only. */
+  readonly notes?: Notes
+  /** Replaces the index with an empty database. Default: delete all rows. */
+  readonly setIndexAside?: () => Promise<void>
+}
+
+/** Metrics of one synced batch. */
+export interface SyncInfo {
+  readonly durationMs: number
+  readonly writeCount: number
+  readonly bytes: number
 }

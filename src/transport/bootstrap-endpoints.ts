@@ -1,14 +1,22 @@
 import { request as httpRequest, type IncomingMessage, type ServerResponse } from 'node:http'
+import { z } from 'zod'
 import { SynodError } from '../errors.ts'
-import type { BrokerId } from '../types/ids.ts'
+import { brokerId, type BrokerId } from '../types/ids.ts'
 import { InvariantError } from '../types/invariant.ts'
+import { errorFromJson, errorToJson } from './codec/request-codec.ts'
+import { parseJson, readBody, RequestProblem, brokerHeader, headerOf, sendJson } from './http-answers.ts'
 import { Challenges } from './lanes/challenges.ts'
-import { clusterKey, freshNonce, HEADER, isNonce, prove, sameProof } from './lanes/lane-handshake.ts'
-import { parseJson, readBody, RequestProblem } from './http-answers.ts'
-import { brokerHeader } from './lanes/incoming-lanes.ts'
-import { headerOf } from './lanes/lane-session.ts'
-import { JSON_BODY_BYTES_MAX } from './limits.ts'
-import { errorFromJson, errorToJson, isObject } from './codec/request-codec.ts'
+import {
+  clusterKey,
+  freshNonce,
+  HEADER,
+  isNonce,
+  prove,
+  sameProof,
+  PROTOCOL_VERSION,
+  notAuthenticated,
+  versionMismatch,
+} from './lanes/lane-handshake.ts'
 import { lookupBroker } from './shared-lookup.ts'
 import {
   PeerLost,
@@ -24,6 +32,23 @@ export const HELLO_PATH = '/internal/v1/hello'
 export const FORM_PATH = '/internal/v1/form'
 
 const VOTERS_MAX = 7
+
+const brokerSchema = z.int().min(1).max(0xffff).transform(brokerId)
+const storeSchema = z.string().regex(/^[0-9a-f]{32}$/)
+const votersSchema = z
+  .array(z.object({ broker: brokerSchema, store: storeSchema }))
+  .min(1)
+  .max(VOTERS_MAX)
+const bootstrapSchema = z.object({ clusterId: z.string().min(1).max(128), voters: votersSchema })
+const helloSchema = z.object({
+  brokerId: brokerSchema,
+  storeId: storeSchema,
+  clusterId: z.string(),
+  empty: z.boolean(),
+  controllers: votersSchema.optional().catch(undefined),
+  hasController: z.boolean().exactOptional(),
+  founder: brokerSchema.exactOptional(),
+})
 
 export interface ClusterBootstrapOptions {
   readonly self: BrokerId
@@ -46,13 +71,13 @@ export async function askHello(address: PeerAddress, options: ClusterBootstrapOp
  */
 export async function tellFormation(
   address: PeerAddress,
-  formation: ClusterBootstrap,
+  bootstrap: ClusterBootstrap,
   options: ClusterBootstrapOptions,
 ): Promise<void> {
   const { challenge } = await exchangeHello(address, options)
   const key = clusterKey(options.secret)
   const nonce = freshNonce()
-  const body = JSON.stringify(formation)
+  const body = JSON.stringify(bootstrap)
   let reply: Reply
   try {
     reply = await post(address, FORM_PATH, options.timeoutMs, body, {
@@ -62,13 +87,15 @@ export async function tellFormation(
       [HEADER.PROOF]: prove(key, 'form', [options.self, nonce, challenge, body]),
     })
   } catch (error) {
-    throw new PeerLost(`The outcome of the bootstrap request is unknown: ${(error as Error).message}`, { cause: error })
+    throw new PeerLost(`The outcome of the bootstrap request is unknown: ${(error as Error).message}`, {
+      cause: error,
+    })
   }
   if (!sameProof(reply.proof, prove(key, 'formed', [nonce, challenge, reply.status, reply.body]))) {
-    throw refusal(address, reply)
+    throw errorOf(address, reply)
   }
   if (reply.status === 200) return
-  throw errorFromJson(JSON.parse(reply.body)) ?? refusal(address, reply)
+  throw errorFromJson(JSON.parse(reply.body)) ?? errorOf(address, reply)
 }
 
 /** The server side of the hello and bootstrap requests. */
@@ -82,7 +109,7 @@ export class BootstrapEndpoints {
     this.#handlers = handlers
   }
 
-  /** Errors: RequestProblem 400, 401. */
+  /** Throws RequestProblem 400, 401. */
   hello(request: IncomingMessage, response: ServerResponse): void {
     const from = brokerHeader(request, HEADER.FROM)
     const nonce = headerOf(request, HEADER.NONCE)
@@ -96,10 +123,10 @@ export class BootstrapEndpoints {
     const challenge = this.#challenges.issue()
     const body = JSON.stringify(this.#handlers.onHello(from))
     response.setHeader(HEADER.CHALLENGE, challenge)
-    answer(response, 200, body, prove(this.#key, 'welcome', [nonce, challenge, body]))
+    sendJson(response, 200, body, { [HEADER.PROOF]: prove(this.#key, 'welcome', [nonce, challenge, body]) })
   }
 
-  /** Errors: RequestProblem 400, 401, 408, 413. */
+  /** Throws RequestProblem 400, 401, 408, 413. */
   async form(request: IncomingMessage, response: ServerResponse): Promise<void> {
     const from = brokerHeader(request, HEADER.FROM)
     const nonce = headerOf(request, HEADER.NONCE)
@@ -108,29 +135,31 @@ export class BootstrapEndpoints {
     const expected = prove(this.#key, 'form', [from, nonce ?? '', challenge, body.toString('utf8')])
     if (!isNonce(nonce) || !sameProof(headerOf(request, HEADER.PROOF), expected)) throw notAuthenticated()
     if (!this.#challenges.redeem(challenge)) {
-      throw new RequestProblem(
-        401,
-        'Stale challenge',
-        'The challenge is unknown, expired or already used.',
-      )
+      throw new RequestProblem(401, 'Stale challenge', 'The challenge is unknown, expired or already used.')
     }
-    const formation = formationFromJson(parseJson(body))
-    const { status, text } = await this.#take(from, formation)
-    answer(response, status, text, prove(this.#key, 'formed', [nonce, challenge, status, text]))
+    const bootstrap = bootstrapSchema.safeParse(parseJson(body)).data
+    if (bootstrap === undefined) {
+      const detail = `The body needs a 'clusterId' of 1 to 128 characters and 'voters', a list of 1 to ${VOTERS_MAX} replicas.`
+      throw new RequestProblem(400, 'Malformed bootstrap request', detail)
+    }
+    const { status, text } = await this.#take(from, bootstrap)
+    sendJson(response, status, text, {
+      [HEADER.PROOF]: prove(this.#key, 'formed', [nonce, challenge, status, text]),
+    })
   }
 
   async #take(
     from: BrokerId,
-    formation: ClusterBootstrap,
+    bootstrap: ClusterBootstrap,
   ): Promise<{ readonly status: number; readonly text: string }> {
     try {
-      await this.#handlers.onForm(from, formation)
+      await this.#handlers.onForm(from, bootstrap)
       return { status: 200, text: '{}' }
     } catch (error) {
       if (error instanceof InvariantError) throw error
       const detail = error instanceof Error ? error.message : String(error)
-      const told = error instanceof SynodError ? error : new SynodError('internal', detail)
-      return { status: 409, text: JSON.stringify(errorToJson(told)) }
+      const rejection = error instanceof SynodError ? error : new SynodError('internal', detail)
+      return { status: 409, text: JSON.stringify(errorToJson(rejection)) }
     }
   }
 }
@@ -147,16 +176,21 @@ async function exchangeHello(
     [HEADER.PROOF]: prove(key, 'hello', [options.self, nonce]),
   })
   const { challenge } = reply
-  if (reply.status !== 200 || !isNonce(challenge)) throw refusal(address, reply)
+  if (reply.status !== 200 || !isNonce(challenge)) throw errorOf(address, reply)
   if (!sameProof(reply.proof, prove(key, 'welcome', [nonce, challenge, reply.body]))) {
-    throw new Error(`The broker at ${address.host}:${address.port} sent an invalid proof of the cluster secret.`)
+    throw new Error(
+      `The broker at ${address.host}:${address.port} sent an invalid proof of the cluster secret.`,
+    )
   }
-  return { hello: helloFromJson(JSON.parse(reply.body)), challenge }
+  const hello = helloSchema.safeParse(JSON.parse(reply.body)).data
+  if (hello === undefined) throw new Error('The broker sent an invalid hello response.')
+  return { hello, challenge }
 }
 
 interface Reply {
   readonly status: number
   readonly body: string
+  readonly version: string | undefined
   readonly proof: string | undefined
   readonly challenge: string | undefined
 }
@@ -179,20 +213,29 @@ function post(
       method: 'POST',
       agent: false,
       signal: AbortSignal.timeout(timeoutMs),
-      headers: { ...headers, 'content-type': 'application/json', 'content-length': Buffer.byteLength(body) },
+      headers: {
+        ...headers,
+        [HEADER.VERSION]: PROTOCOL_VERSION,
+        'content-type': 'application/json',
+        'content-length': Buffer.byteLength(body),
+      },
     })
     let isConnected = false
     request.once('socket', (socket) => socket.once('connect', () => (isConnected = true)))
     const fail = (error: Error): void => {
+      request.destroy()
       const Failure = isConnected ? PeerSilent : PeerUnreachable
-      reject(new Failure(`The broker at ${host}:${port} does not respond: ${error.message}`, { cause: error }))
+      reject(
+        new Failure(`The broker at ${host}:${port} does not respond: ${error.message}`, { cause: error }),
+      )
     }
     request.on('error', fail)
     request.on('response', (response) => {
-      readBodyOf(response).then((text) => {
+      readBody(response).then((bytes) => {
         resolve({
           status: response.statusCode ?? 0,
-          body: text,
+          body: bytes.toString('utf8'),
+          version: headerOf(response, HEADER.VERSION),
           proof: headerOf(response, HEADER.PROOF),
           challenge: headerOf(response, HEADER.CHALLENGE),
         })
@@ -202,92 +245,14 @@ function post(
   })
 }
 
-async function readBodyOf(response: IncomingMessage): Promise<string> {
-  const chunks: Buffer[] = []
-  let byteLength = 0
-  for await (const chunk of response as AsyncIterable<Buffer>) {
-    chunks.push(chunk)
-    byteLength += chunk.length
-    if (byteLength > JSON_BODY_BYTES_MAX) throw new Error('the answer is too large')
-  }
-  return Buffer.concat(chunks).toString('utf8')
-}
-
-function answer(response: ServerResponse, status: number, body: string, proof: string): void {
-  const headers = {
-    'content-type': 'application/json',
-    'content-length': Buffer.byteLength(body),
-    [HEADER.PROOF]: proof,
-  }
-  response.writeHead(status, headers).end(body)
-}
-
-function refusal(address: PeerAddress, reply: Reply): Error {
+function errorOf(address: PeerAddress, reply: Reply): Error {
   const { host, port } = address
+  // A broker before version 4 sends no version, and rejects the proof.
+  const isBroker = reply.version !== undefined || reply.status === 401
+  if (isBroker && reply.version !== String(PROTOCOL_VERSION))
+    return new Error(`${host}:${port}: ${versionMismatch(reply.version)}`)
   if (reply.status === 401) return new Error(`The broker at ${host}:${port} has a different cluster secret.`)
-  return new Error(`The broker at ${host}:${port} responded with ${reply.status}: ${reply.body.slice(0, 500)}`)
-}
-
-function notAuthenticated(): RequestProblem {
-  return new RequestProblem(401, 'Not authenticated', 'The proof of the cluster secret does not fit.')
-}
-
-function helloFromJson(json: unknown): Hello {
-  if (isObject(json)) {
-    const { brokerId, storeId, clusterId, empty, hasController, founder } = json
-    const controllers = votersFromJson(json['controllers'])
-    if (
-      isBrokerId(brokerId) &&
-      isStoreId(storeId) &&
-      typeof clusterId === 'string' &&
-      typeof empty === 'boolean'
-    ) {
-      return {
-        brokerId,
-        storeId,
-        clusterId,
-        empty,
-        ...(controllers === undefined ? {} : { controllers }),
-        ...(typeof hasController === 'boolean' ? { hasController } : {}),
-        ...(isBrokerId(founder) ? { founder } : {}),
-      }
-    }
-  }
-  throw new Error('The broker answered hello with something else.')
-}
-
-/** Error: RequestProblem 400. */
-function formationFromJson(json: unknown): ClusterBootstrap {
-  const bad = (detail: string): RequestProblem => new RequestProblem(400, 'Malformed formation', detail)
-  if (!isObject(json)) throw bad('A formation is an object.')
-  const { clusterId, voters } = json
-  if (typeof clusterId !== 'string' || clusterId.length === 0 || clusterId.length > 128) {
-    throw bad("'clusterId' is a text of 1 to 128 characters.")
-  }
-  const checked = votersFromJson(voters)
-  if (checked === undefined) {
-    throw bad(
-      `'voters' is a list of 1 to ${VOTERS_MAX} replicas: a broker id and a store id of 32 hex digits each.`,
-    )
-  }
-  return { clusterId, voters: checked }
-}
-
-/** Undefined when it is no list of voters. */
-function votersFromJson(json: unknown): ClusterBootstrap['voters'] | undefined {
-  if (!Array.isArray(json) || json.length === 0 || json.length > VOTERS_MAX) return undefined
-  const voters: ClusterBootstrap['voters'][number][] = []
-  for (const voter of json as readonly unknown[]) {
-    if (!isObject(voter) || !isBrokerId(voter['broker']) || !isStoreId(voter['store'])) return undefined
-    voters.push({ broker: voter['broker'], store: voter['store'] })
-  }
-  return voters
-}
-
-function isBrokerId(value: unknown): value is BrokerId {
-  return typeof value === 'number' && Number.isInteger(value) && value >= 1 && value <= 0xffff
-}
-
-function isStoreId(value: unknown): value is string {
-  return typeof value === 'string' && /^[0-9a-f]{32}$/.test(value)
+  return new Error(
+    `The broker at ${host}:${port} responded with ${reply.status}: ${reply.body.slice(0, 500)}`,
+  )
 }

@@ -1,4 +1,4 @@
-import { LANES, type LaneName } from './limits.ts'
+import type { LaneName } from './limits.ts'
 
 /** Traffic on one kind of lane, summed over all peers. */
 export interface LaneCounters {
@@ -36,11 +36,4 @@ export function newCounters(): TransportCounters {
     lanesOpened: 0,
     lanesLost: 0,
   }
-}
-
-/** A copy that does not change any more. */
-export function copyCounters(counters: TransportCounters): TransportCounters {
-  const copy = newCounters()
-  for (const lane of LANES) Object.assign(copy.lanes[lane], counters.lanes[lane])
-  return { ...counters, lanes: copy.lanes }
 }

@@ -1,6 +1,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
-import { JSON_BODY_BYTES_MAX, JSON_BODY_TIMEOUT_MS } from './limits.ts'
+import type { BrokerId } from '../types/ids.ts'
 import { withoutPrototype } from './codec/request-codec.ts'
+import { JSON_BODY_BYTES_MAX, JSON_BODY_TIMEOUT_MS } from './limits.ts'
 
 /** An error that the internal listener returns as a problem document. */
 export class RequestProblem extends Error {
@@ -18,14 +19,14 @@ export class RequestProblem extends Error {
   }
 }
 
-export function sendJson(response: ServerResponse, status: number, body: unknown): void {
-  const bytes = Buffer.from(`${JSON.stringify(body)}\n`)
+export function sendJson(response: ServerResponse, status: number, json: string, headers = {}): void {
   response.writeHead(status, {
     'content-type': 'application/json',
     'cache-control': 'no-store',
-    'content-length': bytes.length,
+    'content-length': Buffer.byteLength(json),
+    ...headers,
   })
-  response.end(bytes)
+  response.end(json)
 }
 
 /** Also closes the connection, because the request body may be endless. */
@@ -39,17 +40,13 @@ export function sendProblem(
     return
   }
   const { status, title, message: detail, hint } = problem
-  const body = Buffer.from(`${JSON.stringify({ status, title, detail, hint })}\n`)
-  response.writeHead(status, {
-    'content-type': 'application/problem+json',
-    'content-length': body.length,
-    connection: 'close',
-  })
-  response.end(body, () => request.socket.destroySoon())
+  const headers = { 'content-type': 'application/problem+json', connection: 'close' }
+  response.once('finish', () => request.socket.destroySoon())
+  sendJson(response, status, `${JSON.stringify({ status, title, detail, hint })}\n`, headers)
 }
 
 /** Reads a finite body. Rejects with RequestProblem 413 (too large), 408 (too slow) or 400 (connection closed). */
-export function readBody(request: IncomingMessage): Promise<Buffer> {
+export function readBody(message: IncomingMessage): Promise<Buffer> {
   return new Promise((resolve, reject) => {
     const chunks: Buffer[] = []
     let byteLength = 0
@@ -60,10 +57,10 @@ export function readBody(request: IncomingMessage): Promise<Buffer> {
     }, JSON_BODY_TIMEOUT_MS)
     const fail = (problem: RequestProblem): void => {
       clearTimeout(timer)
-      request.removeAllListeners('data')
+      message.removeAllListeners('data')
       reject(problem)
     }
-    request.on('data', (chunk: Buffer) => {
+    message.on('data', (chunk: Buffer) => {
       byteLength += chunk.length
       chunks.push(chunk)
       if (byteLength > JSON_BODY_BYTES_MAX) {
@@ -72,17 +69,17 @@ export function readBody(request: IncomingMessage): Promise<Buffer> {
         )
       }
     })
-    request.on('end', () => {
+    message.on('end', () => {
       clearTimeout(timer)
       resolve(Buffer.concat(chunks, byteLength))
     })
-    request.on('close', () =>
+    message.on('close', () =>
       fail(new RequestProblem(400, 'Body incomplete', 'The connection closed before the body ended.')),
     )
   })
 }
 
-/** Error: RequestProblem 400. */
+/** Throws RequestProblem 400. */
 export function parseJson(body: Buffer): unknown {
   try {
     return JSON.parse(body.toString('utf8'), withoutPrototype)
@@ -90,4 +87,23 @@ export function parseJson(body: Buffer): unknown {
     const detail = `The body is not JSON: ${(error as Error).message}`
     throw new RequestProblem(400, 'Malformed JSON', detail)
   }
+}
+
+export function headerOf(message: IncomingMessage, name: string): string | undefined {
+  const value = message.headers[name]
+  return typeof value === 'string' ? value : undefined
+}
+
+/** Throws RequestProblem 400. */
+export function brokerHeader(request: IncomingMessage, name: string): BrokerId {
+  const text = headerOf(request, name) ?? ''
+  const value = /^[0-9]{1,5}$/.test(text) ? Number(text) : 0
+  if (value < 1 || value > 0xffff) {
+    throw new RequestProblem(
+      400,
+      'Unknown broker',
+      `The header ${name} must be a broker id from 1 to 65535, not '${text}'.`,
+    )
+  }
+  return value as BrokerId
 }

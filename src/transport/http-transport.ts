@@ -1,20 +1,20 @@
-import { crc32 } from 'node:zlib'
+import type { Heartbeat } from '../detector/heartbeat.ts'
+import type { Message } from '../paxos/messages.ts'
 import { PauseDetector } from '../time/pause-detector.ts'
 import type { Digest } from '../types/digest.ts'
 import type { BrokerId, GroupId } from '../types/ids.ts'
 import { invariant } from '../types/invariant.ts'
-import type { Message } from '../paxos/messages.ts'
-import type { Heartbeat } from '../detector/heartbeat.ts'
-import { copyCounters, newCounters, type TransportCounters } from './counters.ts'
+import { isLoopback } from '../types/loopback.ts'
 import { BootstrapEndpoints } from './bootstrap-endpoints.ts'
 import { FrameTooLargeError } from './codec/frames.ts'
-import { clusterKey } from './lanes/lane-handshake.ts'
-import { IncomingLanes } from './lanes/incoming-lanes.ts'
+import { newCounters, type TransportCounters } from './counters.ts'
 import { InternalListener } from './internal-listener.ts'
-import { CONNECTIONS_MAX, SECRET_BYTES_MIN, SIGN_OF_LIFE_MS } from './limits.ts'
-import { QuietLog, type TransportLog } from './quiet-log.ts'
+import { IncomingLanes } from './lanes/incoming-lanes.ts'
+import { clusterKey } from './lanes/lane-handshake.ts'
 import type { LaneContext } from './lanes/outgoing-lane.ts'
+import { CONNECTIONS_MAX, SECRET_BYTES_MIN, KEEPALIVE_MS } from './limits.ts'
 import { PeerLink } from './peer-link.ts'
+import { QuietLog, type TransportLog } from './quiet-log.ts'
 import {
   PeerUnreachable,
   type PeerAddress,
@@ -23,7 +23,6 @@ import {
   type Transport,
   type TransportHandlers,
 } from './transport.ts'
-import { isLoopback } from '../types/loopback.ts'
 
 export interface HttpTransportOptions {
   readonly self: BrokerId
@@ -92,7 +91,7 @@ export class HttpTransport implements Transport {
 
   /** Returns a snapshot. */
   counters(): TransportCounters {
-    return copyCounters(this.#counters)
+    return structuredClone(this.#counters)
   }
 
   /** Resolves when the listener accepts connections. Rejects if the address cannot be bound. */
@@ -103,7 +102,6 @@ export class HttpTransport implements Transport {
     this.#incoming = new IncomingLanes({
       context: this.#context,
       handlers,
-      checksum: crc32,
       log: this.#log,
       onHeard: (peer) => this.#onHeard(peer),
       onArrived: (peer) => this.#links.get(peer)?.open(),
@@ -113,8 +111,7 @@ export class HttpTransport implements Transport {
       connectionsMax: Math.min(connectionsMax, CONNECTIONS_MAX),
       handlers,
       incoming: this.#incoming,
-      formation: new BootstrapEndpoints(secret, handlers),
-      checksum: crc32,
+      bootstrap: new BootstrapEndpoints(secret, handlers),
       counters: this.#counters,
       log: this.#log,
     })
@@ -131,9 +128,8 @@ export class HttpTransport implements Transport {
 
   /** Drops messages to brokers that are not peers. */
   sendMessage(to: BrokerId, group: GroupId, message: Message): void {
-    invariant(to !== this.#options.self, 'A broker sends nothing to itself.')
     try {
-      this.#links.get(to)?.sendMessage(group, message)
+      this.#linkTo(to)?.sendMessage(group, message)
     } catch (error) {
       if (!(error instanceof FrameTooLargeError)) throw error
       this.#counters.oversizedFrames++
@@ -143,13 +139,11 @@ export class HttpTransport implements Transport {
   }
 
   sendHeartbeat(to: BrokerId, heartbeat: Heartbeat): void {
-    invariant(to !== this.#options.self, 'A broker sends nothing to itself.')
-    this.#links.get(to)?.sendHeartbeat(heartbeat)
+    this.#linkTo(to)?.sendHeartbeat(heartbeat)
   }
 
   sendDigest(to: BrokerId, digest: Digest): void {
-    invariant(to !== this.#options.self, 'A broker sends nothing to itself.')
-    this.#links.get(to)?.sendDigest(digest)
+    this.#linkTo(to)?.sendDigest(digest)
   }
 
   /** Also rejects with SynodError 'overloaded' if too many requests to this peer are in flight. */
@@ -158,8 +152,7 @@ export class HttpTransport implements Transport {
     request: PeerRequest,
     options: { readonly timeoutMs: number; readonly signal?: AbortSignal | undefined },
   ): Promise<Uint8Array> {
-    invariant(to !== this.#options.self, 'A broker sends nothing to itself.')
-    const link = this.#links.get(to)
+    const link = this.#linkTo(to)
     if (link === undefined) return Promise.reject(new PeerUnreachable(`Broker ${to} is not a known peer.`))
     return link.request(request, options)
   }
@@ -172,6 +165,11 @@ export class HttpTransport implements Transport {
     this.#incoming?.close()
     await this.#listener?.close()
     await Promise.all(this.#closing)
+  }
+
+  #linkTo(peer: BrokerId): PeerLink | undefined {
+    invariant(peer !== this.#options.self, 'A broker must not send to itself.')
+    return this.#links.get(peer)
   }
 
   #onHeard(peer: BrokerId): void {
@@ -213,10 +211,10 @@ export class HttpTransport implements Transport {
   }
 
   #watchSilence(): void {
-    const pauses = new PauseDetector(SIGN_OF_LIFE_MS * 3, performance.now())
+    const pauses = new PauseDetector(KEEPALIVE_MS * 3, performance.now())
     this.#silenceTimer = setInterval(() => {
       if (pauses.check(performance.now()) > 0) return
       for (const link of this.#links.values()) link.checkSilence()
-    }, SIGN_OF_LIFE_MS)
+    }, KEEPALIVE_MS)
   }
 }

@@ -1,7 +1,7 @@
+import { ByteReader, MalformedBytesError } from '../codec/bytes.ts'
 import { SynodError } from '../errors.ts'
 import type { BrokerId } from '../types/ids.ts'
 import { InvariantError } from '../types/invariant.ts'
-import { ByteReader, MalformedFrameError } from './codec/byte-reader.ts'
 import {
   encodeFrame,
   FRAME_TYPE,
@@ -9,10 +9,9 @@ import {
   type EncodedFrame,
   type ReceivedFrame,
 } from './codec/frames.ts'
+import { decodeCancel, decodeRequest, encodeResponse, encodeError } from './codec/request-codec.ts'
+import { REQUEST_DEADLINE_MS_MAX, OUTSTANDING_REQUESTS_MAX, SMALL_RESPONSE_BYTES_MAX } from './limits.ts'
 import type { QuietLog } from './quiet-log.ts'
-import { OUTSTANDING_REQUESTS_MAX, SMALL_ANSWER_BYTES_MAX } from './limits.ts'
-import { decodeCancel, decodeRequest, encodeAnswer, encodeError } from './codec/request-codec.ts'
-import { RunningRequest } from './running-request.ts'
 import type { PeerRequest, TransportHandlers } from './transport.ts'
 
 export interface IncomingRequestsOptions {
@@ -34,7 +33,7 @@ export class IncomingRequests {
     this.#options = options
   }
 
-  /** Throws `MalformedFrameError`. */
+  /** Throws `MalformedBytesError`. */
   receive(frame: ReceivedFrame): void {
     const reader = new ByteReader(frame.payload)
     if (frame.type === FRAME_TYPE.CANCEL) {
@@ -42,7 +41,7 @@ export class IncomingRequests {
     } else if (frame.type === FRAME_TYPE.REQUEST) {
       this.#onRequest(frame, reader)
     } else {
-      throw new MalformedFrameError(`A frame of type ${frame.type} is not a request.`)
+      throw new MalformedBytesError(`A frame of type ${frame.type} is not a request.`)
     }
   }
 
@@ -60,7 +59,7 @@ export class IncomingRequests {
 
   #onRequest(frame: ReceivedFrame, reader: ByteReader): void {
     const { id, deadlineMs, kind, body } = decodeRequest(reader)
-    if (this.#running.has(id)) throw new MalformedFrameError(`Request ${id} is already running.`)
+    if (this.#running.has(id)) throw new MalformedBytesError(`Request ${id} is already running.`)
     if (this.#running.size >= OUTSTANDING_REQUESTS_MAX) {
       this.#replyError(
         id,
@@ -77,8 +76,8 @@ export class IncomingRequests {
     // No response is needed after a cancellation or a lost lane.
     const isAwaited = (): boolean => this.#running.get(id) === running
     try {
-      const answer = await this.#options.onRequest(this.#options.from, request, running)
-      if (isAwaited()) this.#replyAnswer(id, answer)
+      const response = await this.#options.onRequest(this.#options.from, request, running)
+      if (isAwaited()) this.#replyBody(id, response)
     } catch (error) {
       if (error instanceof InvariantError) throw error
       if (isAwaited()) this.#replyError(id, this.#expected(request.kind, error))
@@ -89,10 +88,10 @@ export class IncomingRequests {
   }
 
   /** Only reads have large responses. A read has no side effects, so it can still be rejected if the queue is full. */
-  #replyAnswer(id: number, answer: Uint8Array): void {
+  #replyBody(id: number, response: Uint8Array): void {
     try {
-      const frame = encodeFrame(0, FRAME_TYPE.ANSWER, (writer) => encodeAnswer(writer, id, answer))
-      const isLarge = frame.byteLength > SMALL_ANSWER_BYTES_MAX
+      const frame = encodeFrame(0, FRAME_TYPE.RESPONSE, (writer) => encodeResponse(writer, id, response))
+      const isLarge = frame.byteLength > SMALL_RESPONSE_BYTES_MAX
       if (!isLarge || this.#options.hasRoomFor(frame.byteLength)) return this.#options.reply(frame)
       const detail = 'Too many responses are queued for the requesting broker.'
       this.#replyError(id, new SynodError('overloaded', detail, { retryAfterMs: 1_000 }))
@@ -117,8 +116,49 @@ export class IncomingRequests {
 }
 
 /** Rethrows outside the promise chain to crash the process. A broker must not continue after a violated invariant. */
-function stopProcess(error: unknown): void {
+export function stopProcess(error: unknown): void {
   setImmediate(() => {
     throw error
   })
+}
+
+/**
+ * A peer's request in progress. Few handlers use the signal, so it and its timer are created lazily. Creating them
+ * eagerly took 5% of the time of a forwarded append.
+ */
+class RunningRequest {
+  readonly deadlineMs: number
+  readonly #endMs: number
+  #controller: AbortController | undefined
+  #timer: NodeJS.Timeout | undefined
+  #abortReason: Error | undefined
+
+  constructor(deadlineMs: number) {
+    this.deadlineMs = deadlineMs
+    this.#endMs = performance.now() + Math.min(deadlineMs, REQUEST_DEADLINE_MS_MAX)
+  }
+
+  /** Aborted when the sender cancels, the lane breaks, or the deadline passes. */
+  get signal(): AbortSignal {
+    if (this.#controller !== undefined) return this.#controller.signal
+    this.#controller = new AbortController()
+    if (this.#abortReason !== undefined) this.#controller.abort(this.#abortReason)
+    else
+      this.#timer = setTimeout(
+        () => this.abort(new Error('The deadline of the request passed.')),
+        this.#endMs - performance.now(),
+      ).unref()
+    return this.#controller.signal
+  }
+
+  abort(reason: Error): void {
+    this.#abortReason = reason
+    this.end()
+    this.#controller?.abort(reason)
+  }
+
+  /** Call it when the request has completed or been abandoned. */
+  end(): void {
+    clearTimeout(this.#timer)
+  }
 }

@@ -1,16 +1,16 @@
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http'
 import { SynodError } from '../errors.ts'
 import { invariant, InvariantError } from '../types/invariant.ts'
-import type { Checksum } from '../paxos/state.ts'
-import type { TransportCounters } from './counters.ts'
 import { FORM_PATH, HELLO_PATH, type BootstrapEndpoints } from './bootstrap-endpoints.ts'
-import { LANE_PATH } from './lanes/lane-handshake.ts'
+import type { TransportCounters } from './counters.ts'
 import { RequestProblem, sendJson, sendProblem } from './http-answers.ts'
+import { stopProcess } from './incoming-requests.ts'
 import type { IncomingLanes } from './lanes/incoming-lanes.ts'
+import { LANE_PATH, HEADER, PROTOCOL_VERSION, requireVersion } from './lanes/lane-handshake.ts'
 import { CONNECTIONS_CHECK_MS, HEADERS_COUNT_MAX, HEADERS_TIMEOUT_MS } from './limits.ts'
 import type { QuietLog } from './quiet-log.ts'
 import type { TransportHandlers } from './transport.ts'
-import { answerTypedMessage, isTypedMessagePath } from './typed-messages.ts'
+import { handleTypedMessage, isTypedMessagePath } from './typed-messages.ts'
 
 export interface InternalListenerOptions {
   readonly secret: Buffer | undefined
@@ -18,8 +18,7 @@ export interface InternalListenerOptions {
   readonly connectionsMax: number
   readonly handlers: TransportHandlers
   readonly incoming: IncomingLanes
-  readonly formation: BootstrapEndpoints
-  readonly checksum: Checksum
+  readonly bootstrap: BootstrapEndpoints
   readonly counters: TransportCounters
   readonly log: QuietLog
 }
@@ -40,7 +39,7 @@ export class InternalListener {
         connectionsCheckingInterval: CONNECTIONS_CHECK_MS,
       },
       (request, response) => {
-        this.#answer(request, response).catch((error: unknown) => this.#onError(request, response, error))
+        this.#handle(request, response).catch((error: unknown) => this.#onError(request, response, error))
       },
     )
     server.maxHeadersCount = HEADERS_COUNT_MAX
@@ -87,37 +86,29 @@ export class InternalListener {
     await closed
   }
 
-  async #answer(request: IncomingMessage, response: ServerResponse): Promise<void> {
+  async #handle(request: IncomingMessage, response: ServerResponse): Promise<void> {
+    response.setHeader(HEADER.VERSION, PROTOCOL_VERSION)
     // Any web page can post to localhost. Without a secret, only the Origin header reveals such a request.
     if (request.headers.origin !== undefined)
       throw new RequestProblem(403, 'Not for browsers', 'The internal port does not accept browser requests.')
     const [path = '', query] = (request.url ?? '').split('?', 2)
-    const isKnown = [LANE_PATH, HELLO_PATH, FORM_PATH].includes(path) || isTypedMessagePath(path)
-    if (!isKnown)
+    const isForBrokers = [LANE_PATH, HELLO_PATH, FORM_PATH].includes(path)
+    if (!isForBrokers && !isTypedMessagePath(path))
       throw new RequestProblem(404, 'Not found', `The internal listener has no endpoint ${path}.`)
     if (request.method !== 'POST') {
       throw new RequestProblem(405, 'Method not allowed', `${path} takes POST, not ${request.method ?? ''}.`)
     }
-    const { incoming, formation, handlers, secret, checksum } = this.#options
+    const { incoming, bootstrap, handlers, secret } = this.#options
+    if (isForBrokers) requireVersion(request)
     if (path === LANE_PATH) return incoming.accept(request, response, new URLSearchParams(query).get('lane'))
-    if (path === HELLO_PATH) return formation.hello(request, response)
-    if (path === FORM_PATH) return formation.form(request, response)
-    const answer = await answerTypedMessage(request, path, {
-      secret,
-      checksum,
-      onTypedMessage: (from, group, message) => handlers.onTypedMessage(from, group, message),
-    })
-    sendJson(response, 200, answer)
+    if (path === HELLO_PATH) return bootstrap.hello(request, response)
+    if (path === FORM_PATH) return bootstrap.form(request, response)
+    const replies = await handleTypedMessage(request, path, secret, handlers)
+    sendJson(response, 200, `${JSON.stringify(replies)}\n`)
   }
 
   #onError(request: IncomingMessage, response: ServerResponse, error: unknown): void {
-    if (error instanceof InvariantError) {
-      // Out of the promise, so that the process ends: a broker that contradicts itself must not go on.
-      setImmediate(() => {
-        throw error
-      })
-      return
-    }
+    if (error instanceof InvariantError) return stopProcess(error)
     if (error instanceof RequestProblem) {
       if (error.status === 401) this.#onUnauthenticated(request)
       return sendProblem(request, response, error)
@@ -127,7 +118,11 @@ export class InternalListener {
     }
     const reason = error instanceof Error ? error.message : String(error)
     this.#options.log.warnOnce(`internal ${reason}`, 'A request on the internal listener failed.', { reason })
-    sendProblem(request, response, new RequestProblem(500, 'Internal error', 'The broker failed to handle the request.'))
+    sendProblem(
+      request,
+      response,
+      new RequestProblem(500, 'Internal error', 'The broker failed to handle the request.'),
+    )
   }
 
   #onUnauthenticated(request: IncomingMessage): void {

@@ -29,10 +29,10 @@ export const FRAME_OVERHEAD_BYTES = 128
 /** Concurrent requests per peer, in each direction. */
 export const OUTSTANDING_REQUESTS_MAX = 10_000
 /** Responses up to this size may report a side effect, so they are never dropped. */
-export const SMALL_ANSWER_BYTES_MAX = 1 * KIB
+export const SMALL_RESPONSE_BYTES_MAX = 1 * KIB
 /** Queue space that large responses must leave free, so that every request can get a small response. */
-export const SMALL_ANSWERS_ROOM_BYTES =
-  OUTSTANDING_REQUESTS_MAX * (SMALL_ANSWER_BYTES_MAX + FRAME_OVERHEAD_BYTES)
+export const SMALL_RESPONSES_RESERVED_BYTES =
+  OUTSTANDING_REQUESTS_MAX * (SMALL_RESPONSE_BYTES_MAX + FRAME_OVERHEAD_BYTES)
 /** Caps the deadline that a peer sends. A timer above 2^31 ms would fire immediately. */
 export const REQUEST_DEADLINE_MS_MAX = 3_600_000
 /** How long a request waits for a lane that is being opened. */
@@ -51,7 +51,7 @@ export const CONTROL_REOPEN_DELAY_MAX_MS = 250
 /** A session that lasts this long resets the backoff. */
 export const STABLE_SESSION_MS = 1_000
 /** Interval of the keepalives that a broker returns while it receives data on a lane. */
-export const SIGN_OF_LIFE_MS = 500
+export const KEEPALIVE_MS = 500
 /** A lane reconnects after waiting this long for a keepalive. */
 export const SILENCE_MS_MAX = 3_000
 /** An idle lane is probed this often, so that firewalls keep the connection open. */

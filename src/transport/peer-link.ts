@@ -1,24 +1,23 @@
+import { ByteReader, MalformedBytesError } from '../codec/bytes.ts'
+import type { Heartbeat } from '../detector/heartbeat.ts'
+import type { Message } from '../paxos/messages.ts'
 import type { Digest } from '../types/digest.ts'
 import type { BrokerId, GroupId } from '../types/ids.ts'
-import type { Message } from '../paxos/messages.ts'
-import type { Heartbeat } from '../detector/heartbeat.ts'
-import { ByteReader, MalformedFrameError } from './codec/byte-reader.ts'
 import {
   FRAME_TYPE,
   encodeDigestFrame,
   encodeHeartbeatFrame,
   encodeMessageFrame,
   framesOf,
+  laneOf,
   type EncodedFrame,
 } from './codec/frames.ts'
+import { decodeResponse, decodeError } from './codec/request-codec.ts'
 import type { SessionEnd } from './lanes/lane-session.ts'
-import { laneOf } from './lanes/lanes.ts'
-import { LANES, SILENCE_MS_MAX, type LaneName } from './limits.ts'
-import type { QuietLog } from './quiet-log.ts'
 import { OutgoingLane, type LaneContext } from './lanes/outgoing-lane.ts'
+import { LANES, SILENCE_MS_MAX, type LaneName } from './limits.ts'
 import { PendingRequests } from './pending-requests.ts'
-import { RefusalWatch } from './lanes/refusal-watch.ts'
-import { decodeAnswer, decodeError } from './codec/request-codec.ts'
+import type { QuietLog } from './quiet-log.ts'
 import { isSameAddress, type PeerAddress, type PeerPlace, type PeerRequest } from './transport.ts'
 
 export interface PeerLinkOptions {
@@ -32,7 +31,7 @@ export interface PeerLinkOptions {
 }
 
 /** One attempt in this many uses the fallback address. That still allows two consecutive refusals at the main one. */
-const ATTEMPTS_A_ROUND = 4
+const FALLBACK_PERIOD = 4
 
 /**
  * The four lanes from this broker to one peer. `ctl` always reconnects. The others connect only while it is open, so an
@@ -64,8 +63,8 @@ export class PeerLink {
 
   /** The address that is currently connected or being dialled. */
   get address(): PeerAddress {
-    const isElsewhere = this.#failures % ATTEMPTS_A_ROUND === ATTEMPTS_A_ROUND - 1
-    return isElsewhere && this.#place.otherwise !== undefined ? this.#place.otherwise : this.#place
+    const isFallback = this.#failures % FALLBACK_PERIOD === FALLBACK_PERIOD - 1
+    return isFallback && this.#place.otherwise !== undefined ? this.#place.otherwise : this.#place
   }
 
   /** Updates the peer's addresses. Returns false if the current address changed, so the link must be replaced. */
@@ -112,8 +111,9 @@ export class PeerLink {
    * separately, because a firewall may drop a single connection.
    */
   checkSilence(): void {
-    const isSpokenTo = this.#lanes.ctl.state === 'open' && this.#controlSentAtMs > this.#controlHeardAtMs
-    if (isSpokenTo && performance.now() - this.#controlHeardAtMs >= SILENCE_MS_MAX) {
+    const isAwaitingKeepalive =
+      this.#lanes.ctl.state === 'open' && this.#controlSentAtMs > this.#controlHeardAtMs
+    if (isAwaitingKeepalive && performance.now() - this.#controlHeardAtMs >= SILENCE_MS_MAX) {
       for (const lane of LANES) this.#lanes[lane].reset(`No data arrived for ${SILENCE_MS_MAX} ms.`)
     }
     for (const lane of LANES) this.#lanes[lane].checkSilence()
@@ -161,25 +161,25 @@ export class PeerLink {
     try {
       for (const frame of framesOf(flush)) {
         this.#options.context.counters.lanes[lane].framesIn++
-        if (lane !== 'fwd') throw new MalformedFrameError(`Unexpected response frame on lane ${lane}.`)
-        this.#onAnswer(frame.type, new ByteReader(frame.payload))
+        if (lane !== 'fwd') throw new MalformedBytesError(`Unexpected response frame on lane ${lane}.`)
+        this.#onResponse(frame.type, new ByteReader(frame.payload))
       }
     } catch (error) {
-      if (!(error instanceof MalformedFrameError)) throw error
+      if (!(error instanceof MalformedBytesError)) throw error
       this.#lanes[lane].reset(error.message)
       this.#options.context.counters.malformedFrames++
     }
   }
 
-  #onAnswer(type: number, reader: ByteReader): void {
-    if (type === FRAME_TYPE.ANSWER) {
-      const { id, body } = decodeAnswer(reader)
-      this.#requests.answered(id, body)
+  #onResponse(type: number, reader: ByteReader): void {
+    if (type === FRAME_TYPE.RESPONSE) {
+      const { id, body } = decodeResponse(reader)
+      this.#requests.succeeded(id, body)
     } else if (type === FRAME_TYPE.ERROR) {
       const { id, error } = decodeError(reader)
       this.#requests.failed(id, error)
     } else {
-      throw new MalformedFrameError(`A frame of type ${type} is not a response.`)
+      throw new MalformedBytesError(`A frame of type ${type} is not a response.`)
     }
   }
 
@@ -192,8 +192,8 @@ export class PeerLink {
     if (lane !== 'ctl') return
     if (!this.#isReached) this.#failures++
     this.#isReached = false
-    for (const other of LANES) this.#lanes[other].giveUpWaiting()
-    if (end.kind === 'twin') this.#options.onDuplicateBrokerId(end.detail)
+    for (const other of LANES) this.#lanes[other].dropQueued()
+    if (end.kind === 'duplicate') this.#options.onDuplicateBrokerId(end.detail)
     if (end.kind !== 'refused') return this.#refusals.interrupted()
     if (this.#refusals.refused(performance.now())) this.#options.onRefused()
   }
@@ -205,10 +205,8 @@ export class PeerLink {
     const facts = { peer, lane, address: `${address.host}:${address.port}`, reason: end.detail }
     const isOrdinary = end.kind === 'refused' || end.kind === 'unreachable' || end.kind === 'lost'
     log.warnOnce(
-      this.#topic(end.kind === 'twin' ? 'rejected' : end.kind),
-      isOrdinary
-        ? 'A broker cannot be reached.'
-        : 'A peer rejected the connection or sent invalid data.',
+      this.#topic(end.kind === 'duplicate' ? 'rejected' : end.kind),
+      isOrdinary ? 'A broker cannot be reached.' : 'A peer rejected the connection or sent invalid data.',
       facts,
     )
   }
@@ -216,5 +214,36 @@ export class PeerLink {
   #topic(kind?: SessionEnd['kind']): string {
     const isOrdinary = kind === undefined || kind === 'refused' || kind === 'unreachable' || kind === 'lost'
     return `peer ${this.#options.peer} ${isOrdinary ? 'away' : kind}`
+  }
+}
+
+/**
+ * Distinguishes a dead process from a silent one. The peer is dead after two consecutive refused connections with no
+ * data received since the first (docs/protocol.md#leader-election). The caller spaces the attempts 50 ms apart.
+ */
+export class RefusalWatch {
+  #firstAtMs: number | undefined
+  #heardAtMs = -Infinity
+  #hasReported = false
+
+  heard(nowMs: number): void {
+    this.#heardAtMs = nowMs
+  }
+
+  /** Records a refused connection. Returns true if the peer is dead, but only once per outage. */
+  refused(nowMs: number): boolean {
+    if (this.#firstAtMs === undefined || this.#heardAtMs >= this.#firstAtMs) {
+      this.#firstAtMs = nowMs
+      this.#hasReported = false
+      return false
+    }
+    if (this.#hasReported) return false
+    this.#hasReported = true
+    return true
+  }
+
+  /** Records any other outcome of an attempt, which ends the series of refusals. */
+  interrupted(): void {
+    this.#firstAtMs = undefined
   }
 }

@@ -1,24 +1,20 @@
 import { SynodError } from '../errors.ts'
 import { encodeFrame, FRAME_HEADER_BYTES, FRAME_TYPE } from './codec/frames.ts'
-import type { OutgoingFrame, QueuePlace } from './lanes/lane-queue.ts'
-import { OPENING_WAIT_MS_MAX, OUTSTANDING_REQUESTS_MAX } from './limits.ts'
 import { encodeCancel, encodeRequest, REQUEST_DEADLINE_OFFSET } from './codec/request-codec.ts'
+import type { OutgoingFrame, QueueHandle } from './lanes/lane-queue.ts'
+import { OutgoingLane } from './lanes/outgoing-lane.ts'
+import { OPENING_WAIT_MS_MAX, OUTSTANDING_REQUESTS_MAX } from './limits.ts'
 import { PeerLost, PeerUnreachable, type PeerRequest } from './transport.ts'
 
-export interface RequestLane {
-  readonly state: string
-  hasRoomFor(byteLength: number): boolean
-  offer(frame: OutgoingFrame): QueuePlace | undefined
-  withdraw(place: QueuePlace): void
-}
+type RequestLane = Pick<OutgoingLane, 'state' | 'hasRoomFor' | 'offer' | 'withdraw'>
 
 interface Pending {
   /** The request may have reached the peer. */
-  hasLeft: boolean
-  place: QueuePlace | undefined
+  isSent: boolean
+  handle: QueueHandle | undefined
   /** Clears the timers and the abort listener. */
   release(): void
-  resolve(answer: Uint8Array): void
+  resolve(response: Uint8Array): void
   reject(error: unknown): void
 }
 
@@ -65,14 +61,14 @@ export class PendingRequests {
         clearTimeout(openingTimer)
         signal?.removeEventListener('abort', onAbort)
       }
-      const pending: Pending = { hasLeft: false, place: undefined, release, resolve, reject }
+      const pending: Pending = { isSent: false, handle: undefined, release, resolve, reject }
       this.#pending.set(id, pending)
-      pending.place = this.#lane.offer(this.#frameOf(id, pending, request, deadlineAtMs))
+      pending.handle = this.#lane.offer(this.#frameOf(id, pending, request, deadlineAtMs))
     })
   }
 
   /** Ignores a response to a request that has already settled. */
-  answered(id: number, body: Uint8Array): void {
+  succeeded(id: number, body: Uint8Array): void {
     this.#settle(id)?.resolve(body)
   }
 
@@ -85,7 +81,7 @@ export class PendingRequests {
     for (const id of [...this.#pending.keys()]) {
       const pending = this.#settle(id)
       if (pending === undefined) continue
-      pending.reject(pending.hasLeft ? new PeerLost(detail) : new PeerUnreachable(detail))
+      pending.reject(pending.isSent ? new PeerLost(detail) : new PeerUnreachable(detail))
     }
   }
 
@@ -96,8 +92,8 @@ export class PendingRequests {
     return {
       ...frame,
       rank: 'ordinary',
-      onLeave: () => {
-        pending.hasLeft = true
+      onSend: () => {
+        pending.isSent = true
         const leftMs = Math.max(0, Math.floor(deadlineAtMs - performance.now()))
         frame.chunks[0]?.writeUInt32BE(
           Math.min(leftMs, 0xffffffff),
@@ -118,8 +114,8 @@ export class PendingRequests {
   #giveUp(id: number, detail: string): void {
     const pending = this.#settle(id)
     if (pending === undefined) return
-    if (!pending.hasLeft) {
-      if (pending.place !== undefined) this.#lane.withdraw(pending.place)
+    if (!pending.isSent) {
+      if (pending.handle !== undefined) this.#lane.withdraw(pending.handle)
       return pending.reject(new PeerUnreachable(detail))
     }
     const cancel = encodeFrame(0, FRAME_TYPE.CANCEL, (writer) => encodeCancel(writer, id))

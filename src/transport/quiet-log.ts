@@ -9,26 +9,22 @@ export const QUIET_TOPICS_MAX = 1_000
 /** Suppresses repeated warnings, because a rejected peer may retry for hours. */
 export class QuietLog {
   readonly #log: TransportLog
-  readonly #said = new Set<string>()
+  readonly #logged = new Set<string>()
 
   constructor(log: TransportLog) {
     this.#log = log
   }
 
-  info(message: string, facts?: Readonly<Record<string, unknown>>): void {
-    this.#log.info(message, facts)
-  }
-
   /** Logs once per `topic`. When too many topics are remembered, all of them are forgotten. */
   warnOnce(topic: string, message: string, facts?: Readonly<Record<string, unknown>>): void {
-    if (this.#said.has(topic)) return
-    if (this.#said.size >= QUIET_TOPICS_MAX) this.#said.clear()
-    this.#said.add(topic)
+    if (this.#logged.has(topic)) return
+    if (this.#logged.size >= QUIET_TOPICS_MAX) this.#logged.clear()
+    this.#logged.add(topic)
     this.#log.warn(message, facts)
   }
 
   /** Allows the topic's warning to be logged again. */
   ended(topic: string): void {
-    this.#said.delete(topic)
+    this.#logged.delete(topic)
   }
 }

@@ -1,12 +1,11 @@
-import type { IncomingMessage } from 'node:http'
 import { createHash, timingSafeEqual } from 'node:crypto'
+import type { IncomingMessage } from 'node:http'
+import type { MessageKind } from '../paxos/messages.ts'
 import type { BrokerId, GroupId } from '../types/ids.ts'
 import { isLoopback } from '../types/loopback.ts'
-import type { MessageKind } from '../paxos/messages.ts'
-import type { Checksum } from '../paxos/state.ts'
-import { parseJson, readBody, RequestProblem } from './http-answers.ts'
 import { messageFromJson, messageToJson, numberFromJson } from './codec/message-json.ts'
 import { isObject } from './codec/request-codec.ts'
+import { parseJson, readBody, RequestProblem } from './http-answers.ts'
 import type { TransportHandlers } from './transport.ts'
 
 /** The message kinds that each endpoint accepts. The first is the default. */
@@ -21,22 +20,17 @@ export function isTypedMessagePath(path: string): boolean {
   return KINDS_OF_PATH.has(path)
 }
 
-export interface TypedMessageOptions {
-  readonly secret: Buffer | undefined
-  readonly checksum: Checksum
-  readonly onTypedMessage: TransportHandlers['onTypedMessage']
-}
-
 /**
  * Handles an operator's `{group, from, message}` and returns the core's replies. The request must come from loopback,
  * with the secret in hex as its bearer token. Throws RequestProblem 400, 401 or 403.
  */
-export async function answerTypedMessage(
+export async function handleTypedMessage(
   request: IncomingMessage,
   path: string,
-  options: TypedMessageOptions,
+  secret: Buffer | undefined,
+  handlers: TransportHandlers,
 ): Promise<{ readonly messages: readonly unknown[] }> {
-  authorize(request, options.secret)
+  authorize(request, secret)
   const kinds = KINDS_OF_PATH.get(path) ?? []
   const json = parseJson(await readBody(request))
   if (!isObject(json) || !isObject(json['message'])) {
@@ -50,14 +44,15 @@ export async function answerTypedMessage(
   }
   const group = numberFromJson('group', json['group'], 0xffffffff) as GroupId
   const from = numberFromJson('from', json['from'], 0xffff) as BrokerId
-  if (from === 0) throw new RequestProblem(400, 'Malformed message', "'from' must be a broker id, starting at 1.")
+  if (from === 0)
+    throw new RequestProblem(400, 'Malformed message', "'from' must be a broker id, starting at 1.")
   const { message } = json
   const kind = kinds.find((known) => known === (message['kind'] ?? kinds[0]))
   if (kind === undefined) {
     const detail = `This endpoint takes ${kinds.join(', ')}, not ${JSON.stringify(message['kind'])}.`
     throw new RequestProblem(400, 'Malformed message', detail)
   }
-  const replies = await options.onTypedMessage(from, group, messageFromJson(kind, message, options.checksum))
+  const replies = await handlers.onTypedMessage(from, group, messageFromJson(kind, message))
   return { messages: replies.map(messageToJson) }
 }
 

@@ -1,10 +1,8 @@
 import assert from 'node:assert/strict'
-import { crc32 } from 'node:zlib'
-import fc from 'fast-check'
+import { ByteReader, MalformedBytesError } from '../../src/codec/bytes.ts'
 import { SynodError } from '../../src/errors.ts'
 import type { Message, MessageKind } from '../../src/paxos/messages.ts'
-import { ByteReader, DamagedBodyError, MalformedFrameError } from '../../src/transport/codec/byte-reader.ts'
-import { flushCode, FlushReader, ForgedFlushError } from '../../src/transport/lanes/flush-reader.ts'
+import { decodeDigest } from '../../src/transport/codec/digest-codec.ts'
 import {
   encodeDigestFrame,
   encodeFrame,
@@ -15,13 +13,11 @@ import {
   type EncodedFrame,
   type ReceivedFrame,
 } from '../../src/transport/codec/frames.ts'
-import { decodeDigest } from '../../src/transport/codec/digest-codec.ts'
 import { decodeHeartbeat } from '../../src/transport/codec/heartbeat-codec.ts'
-import { RequestProblem } from '../../src/transport/http-answers.ts'
-import { decodeMessage } from '../../src/transport/codec/message-codec.ts'
-import { messageKindOf } from '../../src/transport/codec/message-fields.ts'
+import { DamagedBodyError, decodeMessage, messageKindOf } from '../../src/transport/codec/message-codec.ts'
 import { messageFromJson, messageToJson } from '../../src/transport/codec/message-json.ts'
-import * as requests from '../../src/transport/codec/request-codec.ts'
+import { RequestProblem } from '../../src/transport/http-answers.ts'
+import { flushTag, FlushReader, ForgedFlushError } from '../../src/transport/lanes/flush-reader.ts'
 import { groupId } from '../../src/types/ids.ts'
 import {
   arbitraryDigest,
@@ -32,6 +28,8 @@ import {
 import { ByteSource } from './byte-source.ts'
 import { spoilJson } from './json-source.ts'
 import type { FuzzTarget } from './target.ts'
+import fc from 'fast-check'
+import * as requests from '../../src/transport/codec/request-codec.ts'
 
 const KEY = Buffer.alloc(32, 7)
 const FLUSH_BYTES_MAX = 1_000_000
@@ -47,11 +45,11 @@ const frame: fc.Arbitrary<EncodedFrame> = fc.oneof(
   {
     weight: 2,
     arbitrary: fc
-      .tuple(fc.constantFrom('REQUEST', 'ANSWER', 'ERROR', 'CANCEL'), fc.maxSafeNat(), body)
+      .tuple(fc.constantFrom('REQUEST', 'RESPONSE', 'ERROR', 'CANCEL'), fc.maxSafeNat(), body)
       .map(([type, id, bytes]) =>
         encodeFrame(1, FRAME_TYPE[type], (writer) => {
           if (type === 'REQUEST') requests.encodeRequest(writer, { id, deadlineMs: 9, kind: 'append' }, bytes)
-          else if (type === 'ANSWER') requests.encodeAnswer(writer, id, bytes)
+          else if (type === 'RESPONSE') requests.encodeResponse(writer, id, bytes)
           else if (type === 'CANCEL') requests.encodeCancel(writer, id)
           else requests.encodeError(writer, id, new SynodError('no-leader', 'None.', { facts: { a: 1 } }))
         }),
@@ -65,7 +63,7 @@ const frames = fc
 function sealed(sequence: number, bytes: Buffer): Buffer {
   const header = Buffer.alloc(4)
   header.writeUInt32BE(bytes.length)
-  return Buffer.concat([header, bytes, flushCode(KEY, sequence, [bytes])])
+  return Buffer.concat([header, bytes, flushTag(KEY, sequence, [bytes])])
 }
 
 /** What both sides of a lane do with a frame, whichever lane it is. */
@@ -78,16 +76,16 @@ function decode({ type, payload }: ReceivedFrame): void {
       return void decodeDigest(reader)
     case FRAME_TYPE.REQUEST:
       return void requests.decodeRequest(reader)
-    case FRAME_TYPE.ANSWER:
-      return void requests.decodeAnswer(reader)
+    case FRAME_TYPE.RESPONSE:
+      return void requests.decodeResponse(reader)
     case FRAME_TYPE.ERROR:
       return void requests.decodeError(reader)
     case FRAME_TYPE.CANCEL:
       return void requests.decodeCancel(reader)
   }
   const kind = messageKindOf(type)
-  if (kind === undefined) throw new MalformedFrameError(`There is no frame of type ${type}.`)
-  const decoded = decodeMessage(kind, reader, crc32)
+  if (kind === undefined) throw new MalformedBytesError(`There is no frame of type ${type}.`)
+  const decoded = decodeMessage(kind, reader)
   // Bytes that are read as a message are the bytes of that message: there is one way to write each.
   const [again] = [...framesOf(Buffer.concat(encodeMessageFrame(groupId(3), decoded).chunks))]
   assert.ok(again !== undefined && again.payload.equals(payload), `${kind} has two encodings.`)
@@ -95,7 +93,7 @@ function decode({ type, payload }: ReceivedFrame): void {
 
 function isTyped(error: unknown): boolean {
   return (
-    error instanceof MalformedFrameError ||
+    error instanceof MalformedBytesError ||
     error instanceof DamagedBodyError ||
     error instanceof ForgedFlushError
   )
@@ -169,7 +167,7 @@ export const typedMessageTarget: FuzzTarget = {
         const kind: MessageKind = random.chance(0.9) ? sent.kind : random.pick(MESSAGE_KINDS)
         let read: Message
         try {
-          read = messageFromJson(kind, json as Record<string, unknown>, crc32)
+          read = messageFromJson(kind, json as Record<string, unknown>)
         } catch (error) {
           assert.ok(error instanceof RequestProblem, error instanceof Error ? error.stack : String(error))
           return

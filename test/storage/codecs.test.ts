@@ -1,7 +1,10 @@
 import assert from 'node:assert/strict'
-import { crc32 } from 'node:zlib'
 import { describe, test } from 'node:test'
-import fc from 'fast-check'
+import { crc32 } from 'node:zlib'
+import { readState, encodeState } from '../../src/codec/paxos-codec.ts'
+import { chainEntry } from '../../src/paxos/entry.ts'
+import type { Checkpoint, Entry, EntryKind, StateRecord } from '../../src/paxos/state.ts'
+import { identityPut, parseIdentity, formatIdentity } from '../../src/storage/identity.ts'
 import {
   decodeRecord,
   encodeDeletion,
@@ -9,15 +12,11 @@ import {
   entryOf,
   partsOf,
 } from '../../src/storage/journal/journal-record.ts'
+import { storeId, type BrokerId, type GroupId, type Slot } from '../../src/types/ids.ts'
+import { BROKER, GROUP, SampleLog, STORE } from './samples.ts'
+import fc from 'fast-check'
 import * as keys from '../../src/storage/keys.ts'
 import * as rows from '../../src/storage/index/rows.ts'
-import { identityPut, parseIdentity, formatIdentity } from '../../src/storage/identity.ts'
-import { readState, stateBytes, writeState } from '../../src/storage/journal/state-codec.ts'
-import { chainEntry } from '../../src/paxos/entry.ts'
-import type { Checkpoint, Entry, EntryKind, StateRecord } from '../../src/paxos/state.ts'
-import type { BrokerId, GroupId, Slot } from '../../src/types/ids.ts'
-import { storeId } from '../../src/types/ids.ts'
-import { BROKER, GROUP, SampleLog, STORE } from './samples.ts'
 
 /** As version 2 wrote them under the numbers 1, 2 and 3: a persist of 'a' and 'b', a part of a checkpoint, a deletion. */
 const RECORDS_OF_VERSION_2 = [
@@ -186,10 +185,10 @@ describe('journal records', () => {
         u48,
         safe,
         slot,
-        (stateRecord, bodies, origin, of, group, born, known) => {
+        (stateRecord, bodies, origin, of, group, firstLsn, known) => {
           const entries = entriesFrom(9, bodies, of, origin)
           const key = keys.recordKey(7)
-          const value = encodePersist(key, group as GroupId, born, {
+          const value = encodePersist(key, group as GroupId, firstLsn, {
             state: stateRecord,
             known,
             entries,
@@ -198,7 +197,7 @@ describe('journal records', () => {
           })
           const decoded = decodeRecord(key, value)
           assert.ok(decoded?.kind === 'persist' && !decoded.isRepair)
-          assert.deepEqual([decoded.group, decoded.born], [group, born])
+          assert.deepEqual([decoded.group, decoded.firstLsn], [group, firstLsn])
           assert.deepEqual([decoded.state, decoded.known], [stateRecord, known])
           const read = decoded.entries.map((stored) => entryOf(decoded, stored))
           assert.deepEqual(
@@ -215,7 +214,7 @@ describe('journal records', () => {
     assert.deepEqual(decodeRecord(key, encodeDeletion(key, GROUP, 2, 5)), {
       kind: 'deletion',
       group: GROUP,
-      born: 2,
+      firstLsn: 2,
       minConfiguration: 5,
     })
   })
@@ -231,7 +230,7 @@ describe('journal records', () => {
       const log = new SampleLog()
       const writes = [log.promise(1), ...log.write(1, ['a', 'b'])]
       assert.ok(persisted?.kind === 'persist')
-      assert.deepEqual([persisted.group, persisted.born, persisted.known], [GROUP, 1, known])
+      assert.deepEqual([persisted.group, persisted.firstLsn, persisted.known], [GROUP, 1, known])
       assert.deepEqual(persisted.state, log.state)
       assert.deepEqual(
         persisted.entries.map((stored) => ({ kind: 'entry', entry: entryOf(persisted, stored) })),
@@ -239,7 +238,7 @@ describe('journal records', () => {
       )
       assert.ok(rowsOfCheckpoint?.kind === 'rows')
       assert.equal(Buffer.from(rowsOfCheckpoint.bytes).toString(), 'rows')
-      assert.deepEqual(deletion, { kind: 'deletion', group: GROUP, born: 1, minConfiguration: 5 })
+      assert.deepEqual(deletion, { kind: 'deletion', group: GROUP, firstLsn: 1, minConfiguration: 5 })
     })
   }
 
@@ -271,8 +270,7 @@ describe('rows', () => {
   test('a state record comes back as it was written', () => {
     fc.assert(
       fc.property(state, (written) => {
-        const buffer = Buffer.alloc(stateBytes(written) + 3)
-        assert.equal(writeState(buffer, written, 3), buffer.length)
+        const buffer = Buffer.concat([Buffer.alloc(3), encodeState(written)])
         assert.deepEqual(readState(buffer, 3), written)
       }),
     )
@@ -280,7 +278,7 @@ describe('rows', () => {
 
   test('a head comes back as it was written', () => {
     const numbers = {
-      born: safe,
+      firstLsn: safe,
       lastLsn: safe,
       stateLsn: safe,
       stateRunFirst: safe,
@@ -304,7 +302,7 @@ describe('rows', () => {
         assert.deepEqual(rows.readPart(key, rows.encodePart(key, part)), part)
         const batch = { number: Math.max(1, a), fromLsn: b, toLsn: c }
         assert.deepEqual(rows.readBatch(key, rows.encodeBatch(key, batch)), batch)
-        const deleted = { lsn: a, born: b, isFreed: c % 2 === 1, minConfiguration: d }
+        const deleted = { lsn: a, firstLsn: b, isFreed: c % 2 === 1, minConfiguration: d }
         assert.deepEqual(rows.readDeleted(key, rows.encodeDeleted(key, deleted)), deleted)
         const floor = { lsn: a, groupCount: b, atLsn: c }
         assert.deepEqual(rows.readFloor(key, rows.encodeFloor(key, floor)), floor)

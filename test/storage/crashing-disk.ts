@@ -1,4 +1,3 @@
-import type { MemoryDisk } from '../../src/storage/memory-log-store.ts'
 import {
   operationBytes,
   type KeyRange,
@@ -8,7 +7,8 @@ import {
   type Scan,
 } from '../../src/storage/key-value.ts'
 import type { MemoryKeyValue } from '../../src/storage/memory-key-value.ts'
-import type { StoreFiles } from '../../src/storage/journaled-store.ts'
+import type { MemoryDisk } from '../../src/storage/memory-log-store.ts'
+import type { StoreFiles } from '../../src/storage/options.ts'
 
 interface Written {
   readonly operations: readonly Operation[]

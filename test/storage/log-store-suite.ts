@@ -276,7 +276,7 @@ export function logStoreSuite(name: string, newDisk: (t: TestContext) => OpenSto
       const anew = new SampleLog()
       assert.throws(
         () => next.append({ group: GROUP, writes: [anew.promise(1)], onDurable: () => {} }),
-        /votes above/,
+        /vote only above/,
       )
       anew.state = { ...anew.state, minConfiguration: 4 }
       await persist(next, GROUP, [anew.promise(1), ...anew.write(1, ['c'])])
@@ -302,7 +302,7 @@ export function logStoreSuite(name: string, newDisk: (t: TestContext) => OpenSto
       assert.equal(store.identity.clusterId, '')
       await store.adoptCluster('c1')
       await store.adoptCluster('c1')
-      await assert.rejects(store.adoptCluster('c2'), /for good/)
+      await assert.rejects(store.adoptCluster('c2'), /must not change its cluster/)
       const { next } = await restart(t, open, store)
       assert.deepEqual(next.identity, { ...store.identity, clusterId: 'c1' })
     })

@@ -1,6 +1,8 @@
-import { crc32 } from 'node:zlib'
+import { ByteReader } from '../../src/codec/bytes.ts'
+import type { Heartbeat } from '../../src/detector/heartbeat.ts'
 import { SynodError } from '../../src/errors.ts'
-import { ByteReader } from '../../src/transport/codec/byte-reader.ts'
+import type { Message } from '../../src/paxos/messages.ts'
+import { decodeDigest } from '../../src/transport/codec/digest-codec.ts'
 import {
   FRAME_TYPE,
   framesOf,
@@ -9,10 +11,8 @@ import {
   encodeMessageFrame,
   type EncodedFrame,
 } from '../../src/transport/codec/frames.ts'
-import { decodeDigest } from '../../src/transport/codec/digest-codec.ts'
 import { decodeHeartbeat } from '../../src/transport/codec/heartbeat-codec.ts'
-import { decodeMessage } from '../../src/transport/codec/message-codec.ts'
-import { messageKindOf } from '../../src/transport/codec/message-fields.ts'
+import { decodeMessage, messageKindOf } from '../../src/transport/codec/message-codec.ts'
 import {
   PeerLost,
   PeerUnreachable,
@@ -24,8 +24,6 @@ import {
   type TransportHandlers,
 } from '../../src/transport/transport.ts'
 import type { Digest } from '../../src/types/digest.ts'
-import type { Heartbeat } from '../../src/detector/heartbeat.ts'
-import type { Message } from '../../src/paxos/messages.ts'
 import type { BrokerId, GroupId } from '../../src/types/ids.ts'
 
 type RequestOptions = { readonly timeoutMs: number; readonly signal?: AbortSignal | undefined }
@@ -227,7 +225,7 @@ export class MemoryTransport implements Transport {
       const reader = new ByteReader(payload)
       if (type === FRAME_TYPE.DIGEST) this.handlers.onDigest(from, decodeDigest(reader))
       else if (kind === undefined) this.handlers.onHeartbeat(from, decodeHeartbeat(reader))
-      else this.handlers.onMessage(from, group, decodeMessage(kind, reader, crc32))
+      else this.handlers.onMessage(from, group, decodeMessage(kind, reader))
     }
   }
 

@@ -1,10 +1,18 @@
 import assert from 'node:assert/strict'
 import { randomBytes } from 'node:crypto'
-import { request as httpRequest } from 'node:http'
+import { once } from 'node:events'
+import { createServer, request as httpRequest } from 'node:http'
+import type { AddressInfo } from 'node:net'
 import { test } from 'node:test'
 import { SynodError } from '../../src/errors.ts'
 import { askHello, FORM_PATH, HELLO_PATH, tellFormation } from '../../src/transport/bootstrap-endpoints.ts'
-import { freshNonce, HEADER, prove } from '../../src/transport/lanes/lane-handshake.ts'
+import {
+  freshNonce,
+  HEADER,
+  prove,
+  LANE_PATH,
+  PROTOCOL_VERSION,
+} from '../../src/transport/lanes/lane-handshake.ts'
 import { PeerUnreachable, type ClusterBootstrap, type Hello } from '../../src/transport/transport.ts'
 import { brokerId } from '../../src/types/ids.ts'
 import { startBroker, TEST_SECRET } from '../support/http-cluster.ts'
@@ -64,10 +72,10 @@ test('another secret gets no hello, and says so', async (t) => {
   const one = await startBroker(t, 1)
   one.handlers.hello = HELLO
   const address = { host: '127.0.0.1', port: one.transport.port }
-  await assert.rejects(askHello(address, { ...ASKER, secret: randomBytes(32) }), /another cluster secret/)
+  await assert.rejects(askHello(address, { ...ASKER, secret: randomBytes(32) }), /different cluster secret/)
   await assert.rejects(
     tellFormation(address, FORMATION, { ...ASKER, secret: undefined }),
-    /another cluster secret/,
+    /different cluster secret/,
   )
   assert.deepEqual(one.handlers.formations, [])
   assert.equal(one.transport.counters().authenticationFailures, 2)
@@ -86,6 +94,7 @@ test('a formation cannot be told a second time with the same proof, nor without 
   const { port } = one.transport
   const nonce = freshNonce()
   const hello = await post(port, HELLO_PATH, {
+    [HEADER.VERSION]: String(PROTOCOL_VERSION),
     [HEADER.FROM]: '2',
     [HEADER.NONCE]: nonce,
     [HEADER.PROOF]: prove(TEST_SECRET, 'hello', [2, nonce]),
@@ -95,6 +104,7 @@ test('a formation cannot be told a second time with the same proof, nor without 
       port,
       FORM_PATH,
       {
+        [HEADER.VERSION]: String(PROTOCOL_VERSION),
         [HEADER.FROM]: '2',
         [HEADER.NONCE]: nonce,
         [HEADER.CHALLENGE]: challenge,
@@ -116,4 +126,25 @@ test('a formation that is none is refused with a sentence', async (t) => {
   const wrong = { ...FORMATION, voters: [] }
   await assert.rejects(tellFormation(address, wrong, ASKER), /list of 1 to 7 replicas/)
   assert.deepEqual(one.handlers.formations, [])
+})
+
+test('a request from an older broker is rejected for its version, not for its secret', async (t) => {
+  const { transport } = await startBroker(t, 1)
+  for (const [path, headers] of [
+    [HELLO_PATH, {}],
+    [FORM_PATH, {}],
+    [`${LANE_PATH}?lane=ctl`, { [HEADER.VERSION]: '3' }],
+  ] as const) {
+    const { status, body } = await post(transport.port, path, headers)
+    assert.equal(status, 400)
+    assert.match(body, /incompatible with version 3.*: run the same Synod release on all brokers/)
+  }
+})
+
+test('a 401 from an older broker is reported as a version mismatch', async (t) => {
+  const older = createServer((_request, response) => response.writeHead(401).end()).listen(0, '127.0.0.1')
+  t.after(() => older.close())
+  await once(older, 'listening')
+  const { port } = older.address() as AddressInfo
+  await assert.rejects(askHello({ host: '127.0.0.1', port }, ASKER), /incompatible with version 3 or older/)
 })

@@ -3,7 +3,7 @@ import { createHash, randomBytes } from 'node:crypto'
 import { test } from 'node:test'
 import fc from 'fast-check'
 import type { Message } from '../../src/paxos/messages.ts'
-import { flushCode } from '../../src/transport/lanes/flush-reader.ts'
+import { flushTag } from '../../src/transport/lanes/flush-reader.ts'
 import { HttpTransport } from '../../src/transport/http-transport.ts'
 import { LaneSession } from '../../src/transport/lanes/lane-session.ts'
 import { QUEUE_BYTES_MAX } from '../../src/transport/limits.ts'
@@ -181,7 +181,7 @@ test('a broker with another secret is refused, and nothing of it is delivered', 
   for (const broker of [one, stranger]) {
     assert.deepEqual(broker.handlers.messages, [])
     assert.deepEqual(broker.handlers.heard, [])
-    assert.equal(broker.warnings.filter((line) => line.includes('without proof')).length, 1)
+    assert.equal(broker.warnings.filter((line) => line.includes('without valid proof')).length, 1)
   }
 })
 
@@ -204,10 +204,10 @@ test('a broker that is part of no cluster yet is waited for, not told as one tha
   let clusterId = ''
   const [one, two] = [await startBroker(t, 1), await startBroker(t, 2, { clusterId: () => clusterId })]
   introduce(one, two)
-  await eventually(() => assert.match(one.warnings.join(), /cannot be reached.*part of no cluster yet/))
+  await eventually(() => assert.match(one.warnings.join(), /cannot be reached.*not joined a cluster yet/))
   clusterId = 'cluster-a'
   await linked(one, two)
-  assert.doesNotMatch(one.warnings.join(), /does not accept/)
+  assert.doesNotMatch(one.warnings.join(), /rejected the connection/)
 })
 
 test('an address where another broker answers is refused', async (t) => {
@@ -321,7 +321,7 @@ test('an authenticated peer that sends what is no frame loses its lane, and nobo
             for (const [sequence, flush] of [Buffer.alloc(0), frames].entries()) {
               const header = Buffer.alloc(4)
               header.writeUInt32BE(flush.length)
-              sink.write(Buffer.concat([header, flush, flushCode(forward, sequence, [flush])]))
+              sink.write(Buffer.concat([header, flush, flushTag(forward, sequence, [flush])]))
             }
           },
           onFlush: () => undefined,
@@ -355,7 +355,7 @@ test('lanes to a peer that fell silent without a word are opened anew', async (t
   await eventually(
     () => {
       one.transport.sendHeartbeat(TWO, sampleHeartbeat(++sequence))
-      assert.match(one.warnings.join(), /Nothing was heard/)
+      assert.match(one.warnings.join(), /No data arrived for/)
     },
     { timeoutMs: 8_000 },
   )

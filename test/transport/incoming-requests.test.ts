@@ -3,7 +3,7 @@ import { test } from 'node:test'
 import { SynodError } from '../../src/errors.ts'
 import { LaneSession } from '../../src/transport/lanes/lane-session.ts'
 import { IncomingRequests } from '../../src/transport/incoming-requests.ts'
-import { flushCode } from '../../src/transport/lanes/flush-reader.ts'
+import { flushTag } from '../../src/transport/lanes/flush-reader.ts'
 import {
   encodeFrame,
   FRAME_TYPE,
@@ -86,7 +86,7 @@ test('a request id that runs already is refused', () => {
     onRequest: () => new Promise(() => undefined),
   })
   requests.receive(received(requestFrame(1)))
-  assert.throws(() => requests.receive(received(requestFrame(1))), /runs already/)
+  assert.throws(() => requests.receive(received(requestFrame(1))), /is already running/)
   requests.close()
 })
 
@@ -114,7 +114,7 @@ test('answers that must not be given up fill their queue when a peer does not re
       for (const [sequence, flush] of [Buffer.alloc(0), Buffer.concat(requests)].entries()) {
         const header = Buffer.alloc(4)
         header.writeUInt32BE(flush.length)
-        sink.write(Buffer.concat([header, flush, flushCode(forward, sequence, [flush])]))
+        sink.write(Buffer.concat([header, flush, flushTag(forward, sequence, [flush])]))
       }
     },
     onFlush: () => undefined,

@@ -29,7 +29,7 @@ test('the listener takes no more connections than its bound, and says so once', 
   let closed = 0
   for (const socket of connectMany(t, one.transport.port, 25)) socket.on('close', () => closed++)
   await eventually(() => assert.equal(closed, 5))
-  assert.equal(one.warnings.filter((line) => line.includes('As many brokers are connected')).length, 1)
+  assert.equal(one.warnings.filter((line) => line.includes('connection limit')).length, 1)
 })
 
 test('the lanes of 80 other brokers find room', async (t) => {

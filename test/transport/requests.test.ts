@@ -130,9 +130,9 @@ test('a request to a peer that does not answer the dial waits 100 ms for the lan
   const one = await startBroker(t, 1)
   const silent = await tcpProxy(t, one.transport.port, () => undefined)
   one.transport.setPeers(peersAt([[2, silent.port]]))
-  const askedAtMs = performance.now()
+  const probedAtMs = performance.now()
   await assert.rejects(one.transport.request(TWO, ECHO, { timeoutMs: 5_000 }), PeerUnreachable)
-  const tookMs = performance.now() - askedAtMs
+  const tookMs = performance.now() - probedAtMs
   assert.ok(tookMs >= 95 && tookMs < 600, `It took ${tookMs} ms.`)
 })
 
@@ -215,7 +215,7 @@ test('at most 10,000 requests to a peer wait for their answer; one more is overl
   await assert.rejects(pending.send(ECHO, { timeoutMs: 60_000 }), (error) => {
     return error instanceof SynodError && error.code === 'overloaded'
   })
-  pending.answered(1, Buffer.from('x'))
+  pending.succeeded(1, Buffer.from('x'))
   await waiting[0]
   waiting.push(pending.send(ECHO, { timeoutMs: 60_000 }))
   pending.laneLost('The lane broke.')

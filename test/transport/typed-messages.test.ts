@@ -32,7 +32,7 @@ test('a message of every kind comes back from JSON as it was', () => {
       fc.property(arbitraryMessage(kind), (message) => {
         const json = JSON.parse(JSON.stringify(messageToJson(message))) as Record<string, unknown>
         const expected = JSON.stringify(comparable(message), roundZero)
-        assert.equal(JSON.stringify(comparable(messageFromJson(kind, json, crc32)), roundZero), expected)
+        assert.equal(JSON.stringify(comparable(messageFromJson(kind, json)), roundZero), expected)
       }),
       { numRuns: 40 },
     )
@@ -113,11 +113,11 @@ test('what cannot be understood is refused with a sentence that names the field'
   const cases: readonly [body: unknown, pattern: RegExp][] = [
     ['{', /not JSON/],
     [[], /'group', 'from' and 'message'/],
-    [{ group: -1, from: 2, message: good }, /'group' is a whole number/],
-    [{ group: 1, from: 0, message: good }, /'from' is a broker id/],
-    [{ group: 1, from: 2, message: { ...good, ballot: '4.2' } }, /'ballot' is a ballot like/],
+    [{ group: -1, from: 2, message: good }, /'group' must be an integer/],
+    [{ group: 1, from: 0, message: good }, /'from' must be a broker id/],
+    [{ group: 1, from: 2, message: { ...good, ballot: '4.2' } }, /'ballot' must be a ballot like/],
     [{ group: 1, from: 2, message: { ...good, extra: 1 } }, /no field 'extra'/],
-    [{ group: 1, from: 2, message: { ...good, commit: undefined } }, /'commit' is a whole number.*missing/],
+    [{ group: 1, from: 2, message: { ...good, commit: undefined } }, /'commit' must be an integer.*missing/],
     [{ group: 1, from: 2, message: { kind: 'learn' } }, /takes prepare, not "learn"/],
   ]
   for (const [body, pattern] of cases) {

@@ -1,3 +1,4 @@
+import { asBuffer } from '../../codec/bytes.ts'
 import { escapeLineSeparators } from '../../types/json-line.ts'
 import type { CommittedBatch, StoredRecord } from '../../types/record.ts'
 import { TIMESTAMP_MS_MAX } from './timestamp.ts'
@@ -31,11 +32,6 @@ export function batchLines(topicName: string, partition: number, batch: Committe
 export function batchHeads(topicName: string, partition: number, batch: CommittedBatch): readonly string[] {
   const prefix = linePrefix(topicName, partition)
   return batch.records.map((record) => lineOf(prefix, record, sizeMembers(record)))
-}
-
-/** A view on the same bytes with Buffer's methods. */
-export function asBuffer(bytes: Uint8Array): Buffer {
-  return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength)
 }
 
 function linePrefix(topicName: string, partition: number): string {

@@ -1,8 +1,9 @@
+import { asBuffer } from '../../codec/bytes.ts'
 import type { CommittedBatch, RecordForm, StoredRecord } from '../../types/record.ts'
-import { recordsOf, type Chunk } from '../follow/follow.ts'
-import { encodedFrom, encodedOnce, type EncodedBatch } from '../follow/encoded-batch.ts'
 import { cachedEncoding } from '../follow/cached-encoding.ts'
-import { asBuffer, batchLines, recordJson, recordReferenceJson } from '../records/record-json.ts'
+import { encodedFrom, encodedOnce, type EncodedBatch } from '../follow/encoded-batch.ts'
+import { recordsOf, type Chunk } from '../follow/follow.ts'
+import { batchLines, recordJson, recordReferenceJson } from '../records/record-json.ts'
 import { SERVER_FRAME_BYTES_MAX } from './frame-size.ts'
 import { headerLength, textFrame, writeHeader, type Opcode } from './frame.ts'
 

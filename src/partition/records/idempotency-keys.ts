@@ -1,10 +1,11 @@
 import { Buffer } from 'node:buffer'
-import { invariant } from '../../types/invariant.ts'
+import { asBuffer } from '../../codec/bytes.ts'
 import type { Row } from '../../storage/log-store.ts'
+import { invariant } from '../../types/invariant.ts'
 import { APPEND, type Decision } from './producers.ts'
 import { tableRows } from './table-rows.ts'
 import { TimeSteps } from './time-steps.ts'
-import { asBuffer, readUint53, writeInt53 } from './wire.ts'
+import { readUint53, writeInt53 } from './wire.ts'
 
 /** Limits the remembered keys by age and by number. Eviction depends only on the log. */
 export interface DedupWindow {

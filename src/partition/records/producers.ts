@@ -1,8 +1,9 @@
 import { Buffer } from 'node:buffer'
-import { invariant } from '../../types/invariant.ts'
+import { asBuffer } from '../../codec/bytes.ts'
 import type { Row } from '../../storage/log-store.ts'
+import { invariant } from '../../types/invariant.ts'
 import { tableRows } from './table-rows.ts'
-import { asBuffer, readUint53, writeInt53 } from './wire.ts'
+import { readUint53, writeInt53 } from './wire.ts'
 
 /** Producers remembered per group (docs/protocol.md#deduplication). */
 export const PRODUCERS_MAX = 10_000

@@ -1,10 +1,11 @@
 import { Buffer, isUtf8 } from 'node:buffer'
 import { crc32 } from 'node:zlib'
+import { asBuffer } from '../../codec/bytes.ts'
+import { SynodError } from '../../errors.ts'
 import { invariant } from '../../types/invariant.ts'
 import type { CommittedBatch, Idempotency, RecordDraft, StoredRecord } from '../../types/record.ts'
-import { SynodError } from '../../errors.ts'
 import { checkRecord, readRecord, recordLength, writeRecord } from './record-codec.ts'
-import { asBuffer, readUint53, requireForm, writeInt53 } from './wire.ts'
+import { readUint53, requireForm, writeInt53 } from './wire.ts'
 
 export { MalformedBatchError } from './wire.ts'
 

@@ -1,8 +1,10 @@
-import { NO_SLOT, type Slot } from '../../types/ids.ts'
-import { invariant } from '../../types/invariant.ts'
+import { asBuffer } from '../../codec/bytes.ts'
 import { ENTRY_KIND, type Entry } from '../../paxos/state.ts'
 import { decodeTrim } from '../../paxos/trim/trim-body.ts'
 import type { OffsetMark, Row } from '../../storage/log-store.ts'
+import { NO_SLOT, type Slot } from '../../types/ids.ts'
+import { invariant } from '../../types/invariant.ts'
+import type { AppliedPoint, StateMachine } from '../replica/state-machine.ts'
 import {
   batchOf,
   decideAppend,
@@ -13,9 +15,8 @@ import {
 } from './duplicates.ts'
 import { KEY_ROW, KeyTable, type DedupWindow, type KeyState } from './idempotency-keys.ts'
 import { PRODUCER_ROW, ProducerTable, type ProducerState } from './producers.ts'
-import type { AppliedPoint, StateMachine } from '../replica/state-machine.ts'
 import { nextAppendTime, TimeSteps } from './time-steps.ts'
-import { asBuffer, readUint53, writeInt53 } from './wire.ts'
+import { readUint53, writeInt53 } from './wire.ts'
 
 /** The result of applying an entry. Only 'appended' adds records. 'control' is any entry without a valid batch. */
 export type AppliedBatch =

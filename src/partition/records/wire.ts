@@ -9,11 +9,6 @@ export function requireForm(condition: boolean, message: string): asserts condit
   if (!condition) throw new MalformedBatchError(message)
 }
 
-/** The same bytes as a Buffer, without a copy. */
-export function asBuffer(bytes: Uint8Array): Buffer {
-  return Buffer.isBuffer(bytes) ? bytes : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength)
-}
-
 /** Writes a safe integer as 8 bytes, big-endian, two's complement. Returns the position after it. */
 export function writeInt53(into: Buffer, value: number, at: number): number {
   into.writeInt32BE(Math.floor(value / 2 ** 32), at)

@@ -1,10 +1,11 @@
 import type { GroupId } from '../../types/ids.ts'
-import type { JournalItem } from '../journal/journal-writer.ts'
-import type { KeyValue, Operation } from '../key-value.ts'
-import { FLOOR_KEY, garbageKey, groupRange, INDEX_TAG, numberOf, recordKey } from '../keys.ts'
 import type { LogIndex } from '../index/log-index.ts'
-import type { StoreTuning } from '../options.ts'
 import { encodeFloor, readGarbage, type Floor } from '../index/rows.ts'
+import { JournalWriter } from '../journal/journal-writer.ts'
+import type { KeyValue } from '../key-value.ts'
+import { FLOOR_KEY, garbageKey, groupRange, INDEX_TAG, numberOf, recordKey } from '../keys.ts'
+import type { StoreTuning } from '../options.ts'
+import { Throttle, type ThrottleOptions } from './throttle.ts'
 
 /** Minimum size of a journal record: its key plus the header of a value with one entry. */
 const RECORD_BYTES_MIN = 80
@@ -19,21 +20,14 @@ const WINDOW_GROWTH_MAX = 8
 const GROWTH_SHARE = 1 / 4
 /** Maximum number of deleted groups whose index ranges are compacted explicitly. LevelDB compacts the others later. */
 const FREED_GROUPS_MAX = 64
-/** The disk is busy when a write has waited so long; a window waits until it is not, but at most so many times. */
-const BUSY_MS = 50
-const BUSY_RESTS_MAX = 20
 
-export interface CollectorOptions {
+export interface CollectorOptions extends ThrottleOptions {
   readonly tuning: StoreTuning
   /** The number of existing groups, and the LSN at which that number is valid. */
-  readonly census: () => { readonly groupCount: number; readonly lastLsn: number }
+  readonly countGroups: () => { readonly groupCount: number; readonly lastLsn: number }
   readonly durableLsn: () => number
-  /** Age of the oldest write that waits for its sync. */
-  readonly oldestPendingMs: () => number
   readonly nowMs: () => number
-  readonly schedule: (run: () => void, delayMs: number) => void
-  /** Resolves when the journal has written the item. */
-  readonly write: (item: Pick<JournalItem, 'operations' | 'bytes' | 'needsSync'>) => Promise<void>
+  readonly writer: JournalWriter
   /** Called after a change to the index's pending layer. */
   readonly onChange: () => void
   /** A pass failed. Collection stops until the next restart, because the garbage rows may be wrong. */
@@ -71,22 +65,22 @@ export class Collector {
   #left = { count: 0, bytes: 0 }
   readonly #freedGroups: GroupId[] = []
   #running: Promise<void> | undefined
-  #isStopped = false
-  #endRest: () => void = () => {}
+  readonly #throttle: Throttle
 
   constructor(journal: KeyValue, index: LogIndex, floor: Floor, options: CollectorOptions) {
     this.#journal = journal
     this.#index = index
     this.#floor = floor
     this.#options = options
+    this.#throttle = new Throttle(options)
   }
 
   /** Starts a background pass if there is enough garbage. Call it after an index batch. */
   startWhenDue(): void {
-    if (this.#running !== undefined || this.#isStopped || !this.#isDue) return
+    if (this.#running !== undefined || this.#throttle.isStopped || !this.#isDue) return
     this.#running = this.#collect()
       .catch((error: unknown) => {
-        this.#isStopped = true
+        this.#throttle.stop()
         this.#options.onStopped(error)
       })
       .finally(() => (this.#running = undefined))
@@ -99,8 +93,7 @@ export class Collector {
 
   /** Resolves when the current window is finished. */
   async stop(): Promise<void> {
-    this.#isStopped = true
-    this.#endRest()
+    this.#throttle.stop()
     await this.#running
   }
 
@@ -128,10 +121,10 @@ export class Collector {
     await this.#compact(this.#journal, { from: FLOOR_KEY, below: FLOOR_KEY })
     const floorLsn = Math.min(this.#index.settled.lsn, this.#options.durableLsn() - 1)
     let fromLsn = 1
-    while (!this.#isStopped) {
+    while (!this.#throttle.isStopped) {
       // Include garbage created during this pass. With a short retention, that is most of it.
       const windowBytes = this.#windowBytes(newBytes + this.#index.newGarbage.bytes)
-      const window = await this.#nextWindow({ fromLsn, floorLsn, windowBytes })
+      const window = await this.#nextWindow(fromLsn, floorLsn, windowBytes)
       if (window === undefined) break
       if (window.garbageBytes >= window.bytes * this.#options.tuning.sweepShareMin)
         await this.#free(window, floorLsn)
@@ -153,15 +146,7 @@ export class Collector {
   }
 
   /** Returns the window that starts with the first garbage record at or after `fromLsn`. */
-  async #nextWindow({
-    fromLsn,
-    floorLsn,
-    windowBytes,
-  }: {
-    readonly fromLsn: number
-    readonly floorLsn: number
-    readonly windowBytes: number
-  }): Promise<Window | undefined> {
+  async #nextWindow(fromLsn: number, floorLsn: number, windowBytes: number): Promise<Window | undefined> {
     const { sweepCountMax, sweepWindowCountMax } = this.#options.tuning
     const first = (await this.#garbage(fromLsn, floorLsn, 1))[0]
     if (first === undefined) return undefined
@@ -195,12 +180,12 @@ export class Collector {
   }
 
   async #free(window: Window, floorLsn: number): Promise<void> {
-    await this.#waitForCalm()
-    if (this.#isStopped) return
+    await this.#throttle.yieldToWrites()
+    if (this.#throttle.isStopped) return
     await this.#raiseFloor(floorLsn)
     const { sweepCountMax } = this.#options.tuning
     for (let at = 0; at < window.lsns.length; at += sweepCountMax)
-      await this.#delete(window.lsns.slice(at, at + sweepCountMax))
+      await this.#options.writer.delete(window.lsns.slice(at, at + sweepCountMax).map(recordKey))
     await this.#compact(this.#journal, {
       from: recordKey(window.fromLsn),
       below: recordKey(window.toLsn + 1),
@@ -212,7 +197,7 @@ export class Collector {
   async #compactFreedGroups(): Promise<void> {
     for (const group of this.#freedGroups.splice(0)) {
       for (const tag of [INDEX_TAG.RUN, INDEX_TAG.MARK, INDEX_TAG.MACHINE]) {
-        if (this.#isStopped) return
+        if (this.#throttle.isStopped) return
         await this.#compact(this.#index.base, groupRange(tag, group))
       }
     }
@@ -223,23 +208,7 @@ export class Collector {
     const { nowMs } = this.#options
     const startedAtMs = nowMs()
     await database.compact(range)
-    const tookMs = nowMs() - startedAtMs
-    if (tookMs >= 1) await this.#rest(tookMs)
-  }
-
-  async #waitForCalm(): Promise<void> {
-    for (let rests = 0; rests < BUSY_RESTS_MAX && !this.#isStopped; rests++) {
-      if (this.#options.oldestPendingMs() < BUSY_MS) return
-      await this.#rest(BUSY_MS)
-    }
-  }
-
-  async #rest(delayMs: number): Promise<void> {
-    if (this.#isStopped) return
-    await new Promise<void>((resolve) => {
-      this.#endRest = resolve
-      this.#options.schedule(resolve, delayMs)
-    })
+    await this.#throttle.pause(nowMs() - startedAtMs)
   }
 
   #garbage(fromLsn: number, toLsn: number, countMax: number): ReturnType<KeyValue['scan']> {
@@ -252,17 +221,9 @@ export class Collector {
 
   async #raiseFloor(lsn: number): Promise<void> {
     if (lsn <= this.#floor.lsn) return
-    const { groupCount, lastLsn } = this.#options.census()
+    const { groupCount, lastLsn } = this.#options.countGroups()
     const floor = { lsn, groupCount, atLsn: lastLsn }
-    const value = encodeFloor(FLOOR_KEY, floor)
-    const operations: readonly Operation[] = [{ type: 'put', key: FLOOR_KEY, value }]
-    await this.#options.write({ operations, bytes: value.length, needsSync: true })
+    await this.#options.writer.put(FLOOR_KEY, encodeFloor(FLOOR_KEY, floor))
     this.#floor = floor
-  }
-
-  async #delete(lsns: readonly number[]): Promise<void> {
-    if (lsns.length === 0) return
-    const operations = lsns.map((lsn): Operation => ({ type: 'del', key: recordKey(lsn) }))
-    await this.#options.write({ operations, bytes: operations.length * 9, needsSync: false })
   }
 }

@@ -1,10 +1,9 @@
-import type { GroupId } from '../../types/ids.ts'
-import { GROUP_ID_MAX } from '../../types/ids.ts'
+import { GROUP_ID_MAX, type GroupId } from '../../types/ids.ts'
 import { invariant } from '../../types/invariant.ts'
 
 /** How often a replica may return to a broker: enough for once a minute over thirty years. */
-export const LIVES_MAX = 0xffffff
-const NUMBERS_PER_LIFE = GROUP_ID_MAX + 1
+export const INCARNATIONS_MAX = 0xffffff
+const INCARNATION_STEP = GROUP_ID_MAX + 1
 
 /** The `minConfiguration` of a group that was deleted on all brokers and never returns. */
 export const PERMANENT = 0
@@ -37,11 +36,11 @@ export class GroupIncarnations {
   }
 
   /** Whether the group's newest incarnation has ended. */
-  isOver(group: GroupId): boolean {
+  hasEnded(group: GroupId): boolean {
     return this.#ended.has(this.numberOf(group))
   }
 
-  isOverForGood(group: GroupId): boolean {
+  isDeleted(group: GroupId): boolean {
     return this.#ended.get(this.numberOf(group)) === PERMANENT
   }
 
@@ -53,9 +52,9 @@ export class GroupIncarnations {
   /** Returns the number of the current incarnation. Starts a new one if the newest has ended. */
   begin(group: GroupId): GroupId {
     invariant(group <= GROUP_ID_MAX, 'A group id must not exceed the maximum.', group)
-    if (!this.isOver(group)) return this.numberOf(group)
-    invariant(!this.isOverForGood(group), 'A deleted group must not be written to.', group)
-    const number = (this.numberOf(group) + NUMBERS_PER_LIFE) as GroupId
+    if (!this.hasEnded(group)) return this.numberOf(group)
+    invariant(!this.isDeleted(group), 'A deleted group must not be written to.', group)
+    const number = (this.numberOf(group) + INCARNATION_STEP) as GroupId
     invariant(
       number <= lastNumberOf(group),
       'A group must not exceed the maximum number of incarnations.',
@@ -68,9 +67,9 @@ export class GroupIncarnations {
 
 /** The group id of an incarnation number. */
 export function groupOf(number: GroupId): GroupId {
-  return (number % NUMBERS_PER_LIFE) as GroupId
+  return (number % INCARNATION_STEP) as GroupId
 }
 
 function lastNumberOf(group: GroupId): number {
-  return group + LIVES_MAX * NUMBERS_PER_LIFE
+  return group + INCARNATIONS_MAX * INCARNATION_STEP
 }

@@ -1,27 +1,22 @@
 import type { GroupId } from '../../types/ids.ts'
-import { isDamaged } from '../read/entry-reader.ts'
 import { firstSlotOf } from '../group-log.ts'
-import { groupOf, type GroupIncarnations } from './group-incarnations.ts'
 import type { LogIndex } from '../index/log-index.ts'
 import type { ScrubResult } from '../log-store.ts'
-import { TrimmedSlotError } from '../storage-errors.ts'
+import { isDamaged } from '../read/entry-reader.ts'
 import type { StoreReader } from '../read/store-reader.ts'
+import { TrimmedSlotError } from '../storage-errors.ts'
+import { groupOf, type GroupIncarnations } from './group-incarnations.ts'
+import { Throttle, type ThrottleOptions } from './throttle.ts'
 
 /** Bytes read between two pauses. */
 const PAGE_BYTES = 512 * 1024
 /** Approximate cost of reading an entry, excluding its body. */
 const ENTRY_BYTES = 64
-/** The disk is busy when a write has waited so long; a page waits until it is not, but at most so many times. */
-const BUSY_MS = 50
-const BUSY_RESTS_MAX = 20
 
-export interface ScrubOptions {
+export interface ScrubOptions extends ThrottleOptions {
   readonly index: LogIndex
   readonly reader: StoreReader
-  readonly lives: GroupIncarnations
-  /** Age of the oldest write that waits for its sync. */
-  readonly oldestPendingMs: () => number
-  readonly schedule: (run: () => void, delayMs: number) => void
+  readonly incarnations: GroupIncarnations
 }
 
 /**
@@ -32,11 +27,11 @@ export interface ScrubOptions {
 export class Scrub {
   readonly #options: ScrubOptions
   #running: Promise<ScrubResult> | undefined
-  #isStopped = false
-  #endRest: () => void = () => {}
+  readonly #throttle: Throttle
 
   constructor(options: ScrubOptions) {
     this.#options = options
+    this.#throttle = new Throttle(options)
   }
 
   /** Runs one pass. Concurrent callers share the pass in progress. */
@@ -47,8 +42,7 @@ export class Scrub {
 
   /** Resolves when the current page is finished. */
   async stop(): Promise<void> {
-    this.#isStopped = true
-    this.#endRest()
+    this.#throttle.stop()
     // The caller of `run` receives the error.
     await this.#running?.catch(() => {})
   }
@@ -64,8 +58,8 @@ export class Scrub {
         result.damagedPartCount += page.damagedPartCount
         unpaidBytes += page.bytes
         if (unpaidBytes < PAGE_BYTES) continue
-        await this.#rest((unpaidBytes / bytesPerSecondMax) * 1_000)
-        await this.#waitForCalm()
+        await this.#throttle.pause((unpaidBytes / bytesPerSecondMax) * 1_000)
+        await this.#throttle.yieldToWrites()
         unpaidBytes = 0
       }
     }
@@ -79,7 +73,7 @@ export class Scrub {
     let from = 0
     for (;;) {
       const log = index.groups.get(number)
-      if (log === undefined || this.#isGone(number) || this.#isStopped) return
+      if (log === undefined || this.#isGone(number) || this.#throttle.isStopped) return
       from = Math.max(from, firstSlotOf(log))
       if (from > log.lastSlot) break
       const slots = await this.#unlessGone(
@@ -119,23 +113,10 @@ export class Scrub {
 
   /** Whether this incarnation has ended. The index may still list it, and a newer one may exist. */
   #isGone(number: GroupId): boolean {
-    const { index, lives } = this.#options
+    const { index, incarnations } = this.#options
     const group = groupOf(number)
-    return !index.groups.has(number) || lives.isOver(group) || lives.numberOf(group) !== number
-  }
-
-  async #waitForCalm(): Promise<void> {
-    for (let rests = 0; rests < BUSY_RESTS_MAX && !this.#isStopped; rests++) {
-      if (this.#options.oldestPendingMs() < BUSY_MS) return
-      await this.#rest(BUSY_MS)
-    }
-  }
-
-  async #rest(delayMs: number): Promise<void> {
-    if (this.#isStopped || delayMs < 1) return
-    await new Promise<void>((resolve) => {
-      this.#endRest = resolve
-      this.#options.schedule(resolve, delayMs)
-    })
+    return (
+      !index.groups.has(number) || incarnations.hasEnded(group) || incarnations.numberOf(group) !== number
+    )
   }
 }

@@ -15,7 +15,7 @@ const STEP_GROWTH_MAX = 32
 /** Rows read per database call, so that the writer never stalls. */
 const PAGE_COUNT_MAX = 1_000
 /** Sweeping a group mostly waits for the database. A hundred groups took seconds when swept sequentially. */
-const LOOKS_AT_ONCE = 16
+const CONCURRENT_SWEEPS = 16
 
 interface UnfreedGroup {
   readonly row: DeletedRow
@@ -61,9 +61,9 @@ export class Sweeper {
     )
     const deletedMax = this.#index.trimmed.size === 0 ? countMax : Math.ceil(countMax / 2)
     const budget = { left: deletedMax, pageCount: PAGE_COUNT_MAX }
-    await lookAtEach([...this.#unfreed.keys()], budget, (group) => this.#freeDeleted(base, group, budget))
+    await sweepEach([...this.#unfreed.keys()], budget, (group) => this.#freeDeleted(base, group, budget))
     budget.left += countMax - deletedMax
-    await lookAtEach([...this.#index.trimmed], budget, (group) => this.#freeTrimmed(base, group, budget))
+    await sweepEach([...this.#index.trimmed], budget, (group) => this.#freeTrimmed(base, group, budget))
   }
 
   async #freeDeleted(base: KeyValue, group: GroupId, budget: Budget): Promise<void> {
@@ -128,14 +128,14 @@ export class Sweeper {
 }
 
 /** Sweeps several groups at a time until the budget is spent. The page size divides the remaining budget among them. */
-async function lookAtEach(
+async function sweepEach(
   groups: readonly GroupId[],
   budget: Budget,
-  look: (group: GroupId) => Promise<void>,
+  sweep: (group: GroupId) => Promise<void>,
 ): Promise<void> {
-  for (let at = 0; at < groups.length && budget.left > 0; at += LOOKS_AT_ONCE) {
-    const some = groups.slice(at, at + LOOKS_AT_ONCE)
+  for (let at = 0; at < groups.length && budget.left > 0; at += CONCURRENT_SWEEPS) {
+    const some = groups.slice(at, at + CONCURRENT_SWEEPS)
     budget.pageCount = Math.min(PAGE_COUNT_MAX, Math.ceil(budget.left / some.length))
-    await Promise.all(some.map(look))
+    await Promise.all(some.map(sweep))
   }
 }

@@ -1,5 +1,5 @@
+import { asBuffer } from '../../codec/bytes.ts'
 import { invariant } from '../../types/invariant.ts'
-import { asBuffer } from '../keys.ts'
 import type { Row } from '../log-store.ts'
 
 /** Maximum size of a checkpoint part, unless it holds a single larger row. Encoding a part takes about 10 ms. */

@@ -1,11 +1,11 @@
 import type { GroupId } from '../../types/ids.ts'
+import type { Sweeper } from '../gc/sweeper.ts'
+import type { StoreTuning } from '../options.ts'
 import type { LogIndex } from './log-index.ts'
 import type { DeletedRow } from './rows.ts'
-import type { Sweeper } from '../gc/sweeper.ts'
 
 export interface IndexFlusherOptions {
-  readonly delayMs: number
-  readonly batchBytes: number
+  readonly tuning: StoreTuning
   readonly schedule: (run: () => void, delayMs: number) => void
   readonly onFlushed: () => void
   readonly fail: (error: unknown) => void
@@ -43,18 +43,18 @@ export class IndexFlusher {
   /** Call it after a change to the pending layer. */
   noticeChange(): void {
     if (this.#isStopped || this.#sweeper === undefined) return
-    if (this.#index.pending.bytes >= this.#options.batchBytes) return this.#run()
+    if (this.#index.pending.bytes >= this.#options.tuning.indexBatchBytes) return this.#run()
     if (this.#isScheduled) return
     this.#isScheduled = true
     this.#options.schedule(() => {
       this.#isScheduled = false
       if (!this.#isStopped) this.#run()
-    }, this.#options.delayMs)
+    }, this.#options.tuning.indexDelayMs)
   }
 
   /** Resolves when less than one batch is pending. */
   async relieved(): Promise<void> {
-    while (!this.#isStopped && this.#index.pending.bytes >= this.#options.batchBytes) {
+    while (!this.#isStopped && this.#index.pending.bytes >= this.#options.tuning.indexBatchBytes) {
       this.#run()
       await this.#running
     }

@@ -1,6 +1,11 @@
 import type { GroupId } from '../../types/ids.ts'
-import { emptyThrough, type GroupLog } from '../group-log.ts'
-import { STATE_VALUE_BYTES, type GroupChanges, type IndexLayer } from './index-layer.ts'
+import {
+  emptyThrough,
+  STATE_VALUE_BYTES,
+  type GroupLog,
+  type GroupChanges,
+  type IndexLayer,
+} from '../group-log.ts'
 import { scanPages, type KeyValue, type Operation } from '../key-value.ts'
 import {
   appliedKey,
@@ -15,6 +20,7 @@ import {
   repairedKey,
   runKey,
 } from '../keys.ts'
+import { DamagedIndexError, DamagedStoreError } from '../storage-errors.ts'
 import { markPuts } from './mark-rows.ts'
 import {
   encodeApplied,
@@ -30,7 +36,6 @@ import {
   type PartRow,
   type Run,
 } from './rows.ts'
-import { DamagedIndexError, DamagedStoreError } from '../storage-errors.ts'
 
 const PAGE = 1_000
 

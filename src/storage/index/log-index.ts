@@ -5,15 +5,15 @@ import {
   changeGroup,
   newestCheckpoint,
   newGroupLog,
+  IndexLayer,
+  STATE_VALUE_BYTES,
   type GroupLog,
-  type IndexedPersist,
 } from '../group-log.ts'
-import { IndexLayer, STATE_VALUE_BYTES } from './index-layer.ts'
-import { resolveLayer, type FrozenLog } from './index-resolve.ts'
 import { operationBytes, type KeyValue, type Operation } from '../key-value.ts'
 import { BASE_NUMBER, batchKey, INDEX_TAG, tagRange } from '../keys.ts'
 import type { AppliedState } from '../log-store.ts'
-import { DISTRUSTED, encodeBatch, runBytes, type DeletedRow } from './rows.ts'
+import { resolveLayer, type FrozenLog } from './index-resolve.ts'
+import { DISTRUSTED, encodeBatch, runBytes, type IndexedPersist, type DeletedRow } from './rows.ts'
 
 /** The batch number and LSN up to which the index is known to be complete. */
 export interface Trust {
@@ -63,12 +63,11 @@ export class LogIndex {
     return this.pending.bytes + (this.flushing?.bytes ?? 0)
   }
 
-  recordPersist(group: GroupId, born: number, persist: IndexedPersist): void {
-    invariant(persist.lsn > this.recordedLsn, 'Records are told to the index in the order of their LSNs.')
-    this.recordedLsn = persist.lsn
+  recordPersist(group: GroupId, firstLsn: number, persist: IndexedPersist): void {
+    this.#advanceTo(persist.lsn)
     let log = this.groups.get(group)
     if (log === undefined) {
-      log = newGroupLog(group, born)
+      log = newGroupLog(group, firstLsn)
       this.groups.set(group, log)
     }
     const before = log.state
@@ -81,10 +80,9 @@ export class LogIndex {
   }
 
   recordDeletion(group: GroupId, deleted: DeletedRow): void {
-    const { lsn, born } = deleted
-    invariant(lsn > this.recordedLsn, 'Records are told to the index in the order of their LSNs.')
-    this.recordedLsn = lsn
-    const log = this.groups.get(group) ?? newGroupLog(group, born)
+    const { lsn, firstLsn } = deleted
+    this.#advanceTo(lsn)
+    const log = this.groups.get(group) ?? newGroupLog(group, firstLsn)
     this.pending.of(log).deleted = deleted
     if (log.stateLsn !== 0) this.pending.addGarbage(log.stateLsn, STATE_VALUE_BYTES)
     for (const run of log.repaired?.values() ?? []) this.pending.addGarbage(run.lsn, runBytes(run))
@@ -95,11 +93,7 @@ export class LogIndex {
   recordApplied(update: AppliedState): void {
     const log = this.groups.get(update.group)
     if (log === undefined) return
-    invariant(
-      update.slot >= log.applied.slot,
-      'The applied slot must not decrease.',
-      update.slot,
-    )
+    invariant(update.slot >= log.applied.slot, 'The applied slot must not decrease.', update.slot)
     invariant(update.slot <= log.lastSlot, 'An applied slot must be in the journal.', update.slot)
     const { slot, nextOffset, lastAppendedAtMs, logBytes } = update
     const changes = this.pending.of(log)
@@ -174,15 +168,13 @@ export class LogIndex {
 
   /** Skips a record of a deleted group and marks it as garbage. */
   recordDead(lsn: number, valueBytes: number): void {
-    invariant(lsn > this.recordedLsn, 'Records are told to the index in the order of their LSNs.')
-    this.recordedLsn = lsn
+    this.#advanceTo(lsn)
     this.pending.addGarbage(lsn, valueBytes)
   }
 
   /** A startup record changes no group. Like a deletion record, it is never collected. */
   recordStart(lsn: number): void {
-    invariant(lsn > this.recordedLsn, 'Records are told to the index in the order of their LSNs.')
-    this.recordedLsn = lsn
+    this.#advanceTo(lsn)
   }
 
   /** Completes recovery: deletes the old batch rows (`batchKeys`) and declares the whole index trusted. */
@@ -190,6 +182,11 @@ export class LogIndex {
     this.#base = { number: this.#number + 1, lsn: this.recordedLsn }
     this.pending.addOperations(batchKeys.map((key) => ({ type: 'del', key })))
     await this.flush()
+  }
+
+  #advanceTo(lsn: number): void {
+    invariant(lsn > this.recordedLsn, 'The index must receive records in LSN order.')
+    this.recordedLsn = lsn
   }
 
   #addTrust(operations: Operation[], number: number, toLsn: number): void {

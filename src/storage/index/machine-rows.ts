@@ -25,9 +25,7 @@ export async function checkMachineRows(
       // Before the first applied entry, rows can come only from the checkpoint at the log start.
       const isBare = state !== undefined && state.logStart.partCount === 0
       if (isBare && applied !== undefined && applied.slot < state.logStart.slot)
-        throw new DamagedIndexError(
-          `Group ${groupOf(key)} has state machine rows but has applied nothing.`,
-        )
+        throw new DamagedIndexError(`Group ${groupOf(key)} has state machine rows but has applied nothing.`)
     }
   }
 }

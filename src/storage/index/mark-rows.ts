@@ -1,8 +1,8 @@
+import { asBuffer, readU64, writeU64 } from '../../codec/bytes.ts'
 import type { Slot } from '../../types/ids.ts'
-import { asBuffer, groupNumberOf, markKey, readU64, writeU64 } from '../keys.ts'
 import type { Operation } from '../key-value.ts'
+import { groupNumberOf, markKey, isSealed, seal, SEAL_BYTES } from '../keys.ts'
 import type { OffsetMark } from '../log-store.ts'
-import { isSealed, seal, SEAL_BYTES } from '../journal/seal.ts'
 
 /** A trade-off: each put has a high fixed cost, but a read decodes the whole row. */
 export const MARKS_PER_ROW = 32

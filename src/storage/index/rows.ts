@@ -1,15 +1,10 @@
+import { asBuffer, readU64, writeU64, ByteReader, ByteWriter } from '../../codec/bytes.ts'
+import { BALLOT_BYTES, readBallot, readState, writeBallot, encodeState } from '../../codec/paxos-codec.ts'
 import type { Ballot } from '../../paxos/ballot.ts'
 import type { StateRecord } from '../../paxos/state.ts'
-import { asBuffer, readU64, writeU64 } from '../keys.ts'
-import { isSealed, seal, SEAL_BYTES } from '../journal/seal.ts'
-import {
-  BALLOT_BYTES,
-  readBallot,
-  readState,
-  stateBytes,
-  writeBallot,
-  writeState,
-} from '../journal/state-codec.ts'
+import type { GroupId } from '../../types/ids.ts'
+import type { PersistParts } from '../journal/journal-record.ts'
+import { isSealed, seal, SEAL_BYTES, repairedKey, runKey } from '../keys.ts'
 
 /* Encodings of index values and of the journal's floor. Every reader returns undefined on a checksum mismatch. */
 
@@ -32,7 +27,7 @@ export interface Floor {
 
 /** A group as of its record `lastLsn`. */
 export interface Head {
-  readonly born: number
+  readonly firstLsn: number
   readonly lastLsn: number
   readonly stateLsn: number
   /** First slot of the run in the same journal record as the state record, or 0 if there is none. */
@@ -43,13 +38,16 @@ export interface Head {
   readonly state: StateRecord
 }
 
-export interface AppliedRow {
-  /** The index batch that wrote the row. Recovery discards the row if it does not trust that batch. */
-  readonly number: number
+export interface AppliedProgress {
   readonly slot: number
   readonly nextOffset: number
   readonly lastAppendedAtMs: number
   readonly logBytes: number
+}
+
+export interface AppliedRow extends AppliedProgress {
+  /** The index batch that wrote the row. Recovery discards the row if it does not trust that batch. */
+  readonly number: number
 }
 
 /** The location of a checkpoint part in the journal. */
@@ -60,7 +58,7 @@ export interface PartRow {
 
 export interface DeletedRow {
   readonly lsn: number
-  readonly born: number
+  readonly firstLsn: number
   /** The group has no other rows left in the index. */
   readonly isFreed: boolean
   /** See `DeletionRecord.minConfiguration`. */
@@ -127,14 +125,14 @@ export function readPart(key: Uint8Array, bytes: Uint8Array): PartRow | undefine
 }
 
 export const encodeDeleted = (key: Uint8Array, row: DeletedRow): Buffer =>
-  encodeNumbers(key, [row.lsn, row.born, row.isFreed ? 1 : 0, row.minConfiguration])
+  encodeNumbers(key, [row.lsn, row.firstLsn, row.isFreed ? 1 : 0, row.minConfiguration])
 
 /** Older rows have no `minConfiguration`, because all deletions were permanent. */
 export function readDeleted(key: Uint8Array, bytes: Uint8Array): DeletedRow | undefined {
   const numbers = readNumbers(key, bytes, 4) ?? readNumbers(key, bytes, 3)
   if (numbers === undefined) return undefined
-  const [lsn = 0, born = 0, freed = 0, minConfiguration = 0] = numbers
-  return { lsn, born, isFreed: freed === 1, minConfiguration }
+  const [lsn = 0, firstLsn = 0, freed = 0, minConfiguration = 0] = numbers
+  return { lsn, firstLsn, isFreed: freed === 1, minConfiguration }
 }
 
 /** A garbage row marks a superseded journal record and holds its approximate size. */
@@ -147,11 +145,12 @@ export function readGarbage(key: Uint8Array, bytes: Uint8Array): number | undefi
 const HEAD_BYTES = SEAL_BYTES + 6 * 8 + 4
 
 export function encodeHead(key: Uint8Array, head: Head): Buffer {
-  const value = Buffer.allocUnsafe(HEAD_BYTES + stateBytes(head.state))
-  const numbers = [head.born, head.lastLsn, head.stateLsn, head.stateRunFirst, head.lastSlot, head.bytes]
+  const state = encodeState(head.state)
+  const value = Buffer.allocUnsafe(HEAD_BYTES + state.length)
+  const numbers = [head.firstLsn, head.lastLsn, head.stateLsn, head.stateRunFirst, head.lastSlot, head.bytes]
   numbers.forEach((number, index) => writeU64(value, number, SEAL_BYTES + 8 * index))
   value.writeUInt32BE(head.chain, HEAD_BYTES - 4)
-  writeState(value, head.state, HEAD_BYTES)
+  state.copy(value, HEAD_BYTES)
   return seal(key, value)
 }
 
@@ -159,7 +158,7 @@ export function readHead(key: Uint8Array, bytes: Uint8Array): Head | undefined {
   const value = asBuffer(bytes)
   if (value.length < HEAD_BYTES || !isSealed(key, value)) return undefined
   return {
-    born: readU64(value, 4),
+    firstLsn: readU64(value, 4),
     lastLsn: readU64(value, 12),
     stateLsn: readU64(value, 20),
     stateRunFirst: readU64(value, 28),
@@ -175,13 +174,12 @@ const RUN_ENTRY_BYTES = BALLOT_BYTES + 8
 
 export function encodeRun(key: Uint8Array, lsn: number, entries: readonly RunEntry[]): Buffer {
   const value = Buffer.allocUnsafe(RUN_HEAD_BYTES + RUN_ENTRY_BYTES * entries.length)
-  writeU64(value, lsn, SEAL_BYTES)
-  let at = RUN_HEAD_BYTES
+  const writer = new ByteWriter(value, SEAL_BYTES)
+  writer.u64(lsn)
   for (const entry of entries) {
-    writeBallot(value, entry.origin, at)
-    value.writeUInt32BE(entry.chain, at + BALLOT_BYTES)
-    value.writeUInt32BE(entry.bodyLength, at + BALLOT_BYTES + 4)
-    at += RUN_ENTRY_BYTES
+    writeBallot(writer, entry.origin)
+    writer.u32(entry.chain)
+    writer.u32(entry.bodyLength)
   }
   return seal(key, value)
 }
@@ -210,12 +208,8 @@ export function runBytes(run: Run): number {
 
 /** The run must cover the slot. */
 export function runEntry(run: Run, slot: number): RunEntry {
-  const at = RUN_HEAD_BYTES + RUN_ENTRY_BYTES * (slot - run.first)
-  return {
-    origin: readBallot(run.value, at),
-    chain: run.value.readUInt32BE(at + BALLOT_BYTES),
-    bodyLength: run.value.readUInt32BE(at + BALLOT_BYTES + 4),
-  }
+  const reader = new ByteReader(run.value, RUN_HEAD_BYTES + RUN_ENTRY_BYTES * (slot - run.first))
+  return { origin: readBallot(reader), chain: reader.u32(), bodyLength: reader.u32() }
 }
 
 /** Prefixes the value with a checksum. */
@@ -228,4 +222,67 @@ export function encodeMachineValue(key: Uint8Array, machineValue: Uint8Array): B
 export function readMachineValue(key: Uint8Array, bytes: Uint8Array): Uint8Array | undefined {
   const value = asBuffer(bytes)
   return isSealed(key, value) ? value.subarray(SEAL_BYTES) : undefined
+}
+
+/** A part of the rows of the checkpoint at `slot`. */
+export interface CheckpointPart extends PartRow {
+  readonly slot: number
+  readonly part: number
+}
+
+/** The parts of a persist that the index keeps. */
+export interface IndexedPersist {
+  readonly lsn: number
+  readonly isRepair: boolean
+  readonly state: StateRecord | undefined
+  readonly run: Run | undefined
+  /** A checkpoint part. Such a persist contains nothing else. */
+  readonly part: CheckpointPart | undefined
+  readonly lastChain: number
+  readonly bytes: number
+}
+
+interface PersistFacts {
+  readonly state: StateRecord | undefined
+  readonly entries: readonly (RunEntry & { readonly slot: number })[]
+  readonly isRepair: boolean
+}
+
+/** The entries must be contiguous. */
+export function indexedPersist(
+  lsn: number,
+  group: GroupId,
+  { state, entries, isRepair }: PersistFacts,
+): IndexedPersist {
+  const first = entries[0]?.slot
+  if (first === undefined)
+    return { lsn, isRepair, state, run: undefined, part: undefined, lastChain: 0, bytes: 0 }
+  let bytes = 0
+  for (const entry of entries) bytes += entry.bodyLength
+  const key = isRepair ? repairedKey(group, first) : runKey(group, first)
+  const value = encodeRun(key, lsn, entries)
+  const run = { first, last: first + entries.length - 1, lsn, value }
+  return { lsn, isRepair, state, run, part: undefined, lastChain: entries.at(-1)?.chain ?? 0, bytes }
+}
+
+/** Like `indexedPersist`, for a persist that was just written. */
+export function indexedParts(lsn: number, group: GroupId, parts: PersistParts): IndexedPersist {
+  const { state, isRepair, rows } = parts
+  if (rows !== undefined) return indexedRows(lsn, rows)
+  const entries = parts.entries.map(({ slot, origin, chain, body }) => ({
+    slot,
+    origin,
+    chain,
+    bodyLength: body.length,
+  }))
+  return indexedPersist(lsn, group, { state, entries, isRepair })
+}
+
+/** Like `indexedPersist`, for a checkpoint part. */
+export function indexedRows(
+  lsn: number,
+  { slot, part, bytes }: { readonly slot: number; readonly part: number; readonly bytes: Uint8Array },
+): IndexedPersist {
+  const found = { slot, part, lsn, byteLength: bytes.length }
+  return { lsn, isRepair: false, state: undefined, run: undefined, part: found, lastChain: 0, bytes: 0 }
 }

@@ -1,13 +1,19 @@
 import { crc32 } from 'node:zlib'
-import { chainOf, type ChainedFacts } from '../../paxos/entry.ts'
-import type { Entry, EntryKind, StateRecord } from '../../paxos/state.ts'
+import { asBuffer, readU64, writeU64, ByteReader, ByteWriter } from '../../codec/bytes.ts'
+import {
+  readState,
+  ENTRY_HEADER_BYTES,
+  encodeState,
+  readEntryHeader,
+  writeEntryHeader,
+  type EntryHeader,
+} from '../../codec/paxos-codec.ts'
 import type { RowsWrite, Write } from '../../paxos/effects.ts'
+import { chainOf, type ChainedFacts } from '../../paxos/entry.ts'
+import type { Entry, StateRecord } from '../../paxos/state.ts'
 import { NO_SLOT, type GroupId, type Slot } from '../../types/ids.ts'
 import { invariant } from '../../types/invariant.ts'
-import { asBuffer, readU64, writeU64 } from '../keys.ts'
-import type { EntryLocation } from '../log-store.ts'
-import { isSealed, seal } from './seal.ts'
-import { BALLOT_BYTES, readBallot, readState, stateBytes, writeBallot, writeState } from './state-codec.ts'
+import { isSealed, seal } from '../keys.ts'
 
 /*
  * Journal value, big-endian. The seal covers the header, and the header holds the checksum of each body.
@@ -28,15 +34,9 @@ const RECORD_KIND = { PERSIST: 1, DELETION: 2, ROWS: 3, START: 4, REPAIR: 5 } as
 const FIXED_BYTES = 46
 const FIXED_BYTES_OF_3 = 44
 const FIXED_BYTES_OF_2 = 36
-const ENTRY_BYTES = 17 + BALLOT_BYTES
-
 /** An entry's header, and the position of its body in the journal value. */
-export interface StoredEntry extends EntryLocation {
-  readonly kind: EntryKind
-  readonly recordCount: number
-  readonly crc: number
+export interface StoredEntry extends EntryHeader {
   readonly bodyAt: number
-  readonly bodyLength: number
 }
 
 export interface PersistRecord {
@@ -45,7 +45,7 @@ export interface PersistRecord {
   readonly isRepair: boolean
   readonly group: GroupId
   /** LSN of the group's first record. Recovery uses it to detect missing groups. */
-  readonly born: number
+  readonly firstLsn: number
   readonly state: StateRecord | undefined
   /** The commit index after this record. */
   readonly known: Slot
@@ -58,7 +58,7 @@ export interface PersistRecord {
 export interface RowsRecord {
   readonly kind: 'rows'
   readonly group: GroupId
-  readonly born: number
+  readonly firstLsn: number
   readonly slot: Slot
   readonly part: number
   readonly bytes: Uint8Array
@@ -68,7 +68,7 @@ export interface DeletionRecord {
   readonly kind: 'deletion'
   readonly group: GroupId
   /** 0 if the group never had a record. */
-  readonly born: number
+  readonly firstLsn: number
   /** 0 for a permanent deletion. Otherwise the replica may return, but may vote only above this configuration. */
   readonly minConfiguration: number
 }
@@ -120,41 +120,42 @@ export function partsOf(writes: readonly Write[], known = NO_SLOT): PersistParts
 }
 
 /** Copies each body exactly once. */
-export function encodePersist(key: Uint8Array, group: GroupId, born: number, parts: PersistParts): Buffer {
+export function encodePersist(
+  key: Uint8Array,
+  group: GroupId,
+  firstLsn: number,
+  parts: PersistParts,
+): Buffer {
   const { state, known, entries, isRepair, rows } = parts
-  if (rows !== undefined) return encodeRows(key, group, born, rows)
-  const stateLength = state === undefined ? 0 : stateBytes(state)
+  if (rows !== undefined) return encodeRows(key, group, firstLsn, rows)
+  const stateBytes = state && encodeState(state)
+  const stateLength = stateBytes?.length ?? 0
   invariant(stateLength <= 0xffff, 'A state record fits 64 KiB.')
-  const headLength = FIXED_BYTES + stateLength + ENTRY_BYTES * entries.length
-  let length = headLength
+  const headerLength = FIXED_BYTES + stateLength + ENTRY_HEADER_BYTES * entries.length
+  let length = headerLength
   for (const entry of entries) length += entry.body.length
   const value = Buffer.allocUnsafe(length)
   const kind = isRepair ? RECORD_KIND.REPAIR : RECORD_KIND.PERSIST
-  writeFixed(value, { headLength, kind, group, born })
+  writeFixed(value, { headerLength, kind, group, firstLsn })
   value.writeUInt16BE(stateLength, 22)
   value.writeUInt32BE(entries.length, 24)
   writeU64(value, entries[0]?.slot ?? 0, 28)
   writeU64(value, known, 36)
-  let at = state === undefined ? FIXED_BYTES : writeState(value, state, FIXED_BYTES)
-  let bodyAt = headLength
+  stateBytes?.copy(value, FIXED_BYTES)
+  const writer = new ByteWriter(value, FIXED_BYTES + stateLength)
+  let bodyAt = headerLength
   for (const entry of entries) {
-    value[at] = entry.kind
-    writeBallot(value, entry.origin, at + 1)
-    value.writeUInt32BE(entry.recordCount, at + 11)
-    value.writeUInt32BE(entry.crc, at + 15)
-    value.writeUInt32BE(entry.chain, at + 19)
-    value.writeUInt32BE(entry.body.length, at + 23)
+    writeEntryHeader(writer, entry)
     value.set(entry.body, bodyAt)
-    at += ENTRY_BYTES
     bodyAt += entry.body.length
   }
-  return seal(key, value, headLength)
+  return seal(key, value, headerLength)
 }
 
-function encodeRows(key: Uint8Array, group: GroupId, born: number, rows: RowsWrite): Buffer {
+function encodeRows(key: Uint8Array, group: GroupId, firstLsn: number, rows: RowsWrite): Buffer {
   const length = FIXED_BYTES + rows.bytes.length
   const value = Buffer.allocUnsafe(length)
-  writeFixed(value, { headLength: length, kind: RECORD_KIND.ROWS, group, born })
+  writeFixed(value, { headerLength: length, kind: RECORD_KIND.ROWS, group, firstLsn })
   value.writeUInt16BE(0, 22)
   value.writeUInt32BE(rows.part, 24)
   writeU64(value, rows.slot, 28)
@@ -167,18 +168,18 @@ function encodeRows(key: Uint8Array, group: GroupId, born: number, rows: RowsWri
 export function encodeDeletion(
   key: Uint8Array,
   group: GroupId,
-  born: number,
+  firstLsn: number,
   minConfiguration: number,
 ): Buffer {
   const value = Buffer.alloc(FIXED_BYTES)
-  writeFixed(value, { headLength: FIXED_BYTES, kind: RECORD_KIND.DELETION, group, born })
+  writeFixed(value, { headerLength: FIXED_BYTES, kind: RECORD_KIND.DELETION, group, firstLsn })
   writeU64(value, minConfiguration, 28)
   return seal(key, value)
 }
 
 export function encodeStart(key: Uint8Array): Buffer {
   const value = Buffer.alloc(FIXED_BYTES)
-  writeFixed(value, { headLength: FIXED_BYTES, kind: RECORD_KIND.START, group: 0, born: 0 })
+  writeFixed(value, { headerLength: FIXED_BYTES, kind: RECORD_KIND.START, group: 0, firstLsn: 0 })
   return seal(key, value)
 }
 
@@ -186,8 +187,8 @@ export function encodeStart(key: Uint8Array): Buffer {
 export function decodeRecord(key: Uint8Array, bytes: Uint8Array): JournalRecord | undefined {
   const value = asBuffer(bytes)
   if (value.length < FIXED_BYTES_OF_2) return undefined
-  const headLength = value.readUInt32BE(4)
-  if (headLength < FIXED_BYTES_OF_2 || !isSealed(key, value, headLength)) return undefined
+  const headerLength = value.readUInt32BE(4)
+  if (headerLength < FIXED_BYTES_OF_2 || !isSealed(key, value, headerLength)) return undefined
   const version = value[8] ?? 0
   invariant(
     version >= 2 && version <= VERSION,
@@ -197,41 +198,34 @@ export function decodeRecord(key: Uint8Array, bytes: Uint8Array): JournalRecord 
   const fixedBytes = version === 2 ? FIXED_BYTES_OF_2 : version === 3 ? FIXED_BYTES_OF_3 : FIXED_BYTES
   const upperHalf = version === VERSION ? value.readUInt16BE(FIXED_BYTES_OF_3) : 0
   const group = (upperHalf * 2 ** 32 + value.readUInt32BE(10)) as GroupId
-  const born = readU64(value, 14)
+  const firstLsn = readU64(value, 14)
   if (value[9] === RECORD_KIND.START) return { kind: 'start' }
   if (value[9] === RECORD_KIND.DELETION)
-    return { kind: 'deletion', group, born, minConfiguration: readU64(value, 28) }
+    return { kind: 'deletion', group, firstLsn, minConfiguration: readU64(value, 28) }
   const stateLength = value.readUInt16BE(22)
   const count = value.readUInt32BE(24)
   const firstSlot = readU64(value, 28)
   if (value[9] === RECORD_KIND.ROWS) {
-    if (headLength !== value.length) return undefined
+    if (headerLength !== value.length) return undefined
     const bytes = value.subarray(fixedBytes)
-    return { kind: 'rows', group, born, slot: firstSlot as Slot, part: count, bytes }
+    return { kind: 'rows', group, firstLsn, slot: firstSlot as Slot, part: count, bytes }
   }
   const known = version === 2 ? NO_SLOT : (readU64(value, 36) as Slot)
   const state = stateLength === 0 ? undefined : readState(value, fixedBytes)
   const entries: StoredEntry[] = []
-  let at = fixedBytes + stateLength
-  let bodyAt = headLength
+  const reader = new ByteReader(value, fixedBytes + stateLength)
+  let bodyAt = headerLength
   for (let index = 0; index < count; index++) {
-    const bodyLength = value.readUInt32BE(at + 23)
-    entries.push({
-      slot: (firstSlot + index) as Slot,
-      kind: value[at] as EntryKind,
-      origin: readBallot(value, at + 1),
-      recordCount: value.readUInt32BE(at + 11),
-      crc: value.readUInt32BE(at + 15),
-      chain: value.readUInt32BE(at + 19),
-      bodyAt,
-      bodyLength,
-    })
-    at += ENTRY_BYTES
+    const { slot, kind, origin, recordCount, crc, chain, bodyLength } = readEntryHeader(
+      reader,
+      firstSlot + index,
+    )
+    entries.push({ slot, kind, origin, recordCount, crc, chain, bodyAt, bodyLength })
     bodyAt += bodyLength
   }
   const isRepair = value[9] === RECORD_KIND.REPAIR
   return bodyAt === value.length
-    ? { kind: 'persist', isRepair, group, born, state, known, entries, value }
+    ? { kind: 'persist', isRepair, group, firstLsn, state, known, entries, value }
     : undefined
 }
 
@@ -250,12 +244,17 @@ export function linksTo(chainBefore: number, stored: ChainedFacts & { readonly c
 
 function writeFixed(
   value: Buffer,
-  head: { readonly headLength: number; readonly kind: number; readonly group: number; readonly born: number },
+  head: {
+    readonly headerLength: number
+    readonly kind: number
+    readonly group: number
+    readonly firstLsn: number
+  },
 ): void {
-  value.writeUInt32BE(head.headLength, 4)
+  value.writeUInt32BE(head.headerLength, 4)
   value[8] = VERSION
   value[9] = head.kind
   value.writeUInt32BE(head.group % 2 ** 32, 10)
-  writeU64(value, head.born, 14)
+  writeU64(value, head.firstLsn, 14)
   value.writeUInt16BE(Math.floor(head.group / 2 ** 32), FIXED_BYTES_OF_3)
 }

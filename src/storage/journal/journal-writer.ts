@@ -1,12 +1,6 @@
 import { invariant } from '../../types/invariant.ts'
-import type { KeyValue, Operation } from '../key-value.ts'
-
-/** Metrics of one synced batch. */
-export interface SyncInfo {
-  readonly durationMs: number
-  readonly writeCount: number
-  readonly bytes: number
-}
+import { operationBytes, type KeyValue, type Operation } from '../key-value.ts'
+import type { StoreOptions, StoreTuning } from '../options.ts'
 
 /** One atomic change of the journal database. */
 export interface JournalItem {
@@ -24,14 +18,10 @@ export interface JournalItem {
   readonly onFailed: (error: Error) => void
 }
 
-export interface JournalWriterOptions {
-  readonly nowMs: () => number
-  readonly batchBytesMax: number
-  readonly pendingBytesMax: number
+export interface JournalWriterOptions extends Pick<StoreOptions, 'nowMs' | 'onSync' | 'onIdle'> {
+  readonly tuning: StoreTuning
   /** Backpressure from the index: false delays the next batch until `wake` is called. */
   readonly mayWrite: () => boolean
-  readonly onSync: (info: SyncInfo) => void
-  readonly onIdle: () => void
   readonly fail: (error: Error) => void
 }
 
@@ -77,14 +67,33 @@ export class JournalWriter {
 
   push(item: JournalItem): void {
     if (this.#failure !== undefined) return item.onFailed(this.#failure)
-    if (this.pendingBytes + item.bytes > this.#options.pendingBytesMax && this.isBusy) {
-      const error = new Error(`The disk cannot keep up: ${this.pendingBytes} bytes are waiting to be written.`)
+    if (this.pendingBytes + item.bytes > this.#options.tuning.pendingBytesMax && this.isBusy) {
+      const error = new Error(
+        `The disk cannot keep up: ${this.pendingBytes} bytes are waiting to be written.`,
+      )
       this.#options.fail(error)
       return item.onFailed(error)
     }
     this.pendingBytes += item.bytes
     this.#queue.push({ item, queuedAtMs: this.#options.nowMs(), afterwards: [] })
     this.#schedule()
+  }
+
+  /** Resolves when the value is durable. For `lsn` and `record`, see `JournalItem`. */
+  put(key: Uint8Array, value: Uint8Array, lsn = 0, record = () => {}): Promise<void> {
+    const operations = [{ type: 'put', key, value }] as const
+    return new Promise((onDurable, onFailed) => {
+      this.push({ operations, bytes: value.length, needsSync: true, lsn, record, onDurable, onFailed })
+    })
+  }
+
+  /** Deletes garbage without a sync. */
+  delete(keys: readonly Uint8Array[]): Promise<void> {
+    const operations = keys.map((key): Operation => ({ type: 'del', key }))
+    const bytes = operationBytes(operations)
+    return new Promise((onDurable, onFailed) => {
+      this.push({ operations, bytes, needsSync: false, lsn: 0, record: () => {}, onDurable, onFailed })
+    })
   }
 
   /** Calls `run` as soon as all items pushed so far are durable, which may be immediately. */
@@ -163,10 +172,10 @@ export class JournalWriter {
     if (sync) {
       this.syncCount++
       this.syncedWriteCount += batch.length
-      this.#options.onSync({ durationMs, writeCount: batch.length, bytes })
+      this.#options.onSync?.({ durationMs, writeCount: batch.length, bytes })
     }
     for (const { item } of batch) item.onDurable()
-    this.#options.onIdle()
+    this.#options.onIdle?.()
     if (this.#queue.length > 0) this.#schedule()
     else this.#wakeWaiters()
   }
@@ -175,7 +184,7 @@ export class JournalWriter {
     let bytes = 0
     let count = 0
     for (const { item } of this.#queue) {
-      if (count > 0 && bytes + item.bytes > this.#options.batchBytesMax) break
+      if (count > 0 && bytes + item.bytes > this.#options.tuning.batchBytesMax) break
       bytes += item.bytes
       count++
     }

@@ -1,5 +1,5 @@
 import { Level } from 'level'
-import { contradictsItself, READING } from './journal-trial.ts'
+import { isCorruption, SCAN_RESULT } from './journal-trial.ts'
 
 const KEYS_AT_ONCE = 1_000
 
@@ -18,13 +18,13 @@ async function read(folder: string): Promise<number> {
     await database.open()
   } catch {
     // The broker will get the same error when it opens the journal, and report it.
-    return READING.UNDECIDED
+    return SCAN_RESULT.UNDECIDED
   }
   try {
-    return (await isInOrder(database)) ? READING.SOUND : READING.BROKEN
+    return (await isInOrder(database)) ? SCAN_RESULT.INTACT : SCAN_RESULT.BROKEN
   } catch (error) {
     // A transient I/O error does not mean damage.
-    return contradictsItself(error) ? READING.BROKEN : READING.UNDECIDED
+    return isCorruption(error) ? SCAN_RESULT.BROKEN : SCAN_RESULT.UNDECIDED
   }
 }
 

@@ -7,23 +7,23 @@ const READER = fileURLToPath(new URL('./journal-reading.js', import.meta.url))
 /** Consecutive early crashes that trigger a scan. A single one may just be a kill. */
 const SHORT_RUNS_MAX = 2
 /** A crash after this much uptime is not attributed to the journal's state at startup. */
-const LASTING_MS = 60_000
+const STABLE_UPTIME_MS = 60_000
 
 /** Signals raised by failed assertions and invalid memory accesses. Any other signal came from outside. */
 const ENDED_BY_LEVELDB = new Set<NodeJS.Signals | null>(['SIGABRT', 'SIGSEGV', 'SIGBUS', 'SIGILL', 'SIGTRAP'])
 
 /** LevelDB errors that indicate corrupt files ('Invalid argument': a truncated table). I/O errors may be transient. */
-const CONTRADICTION = /Corruption|No such file|Invalid argument/
+const CORRUPTION = /Corruption|No such file|Invalid argument/
 
 /** Exit codes of the scanning process. */
-export const READING = { SOUND: 0, BROKEN: 3, UNDECIDED: 4 } as const
+export const SCAN_RESULT = { INTACT: 0, BROKEN: 3, UNDECIDED: 4 } as const
 
 /**
  * Prevents a crash loop caused by a corrupt journal table. LevelDB does not verify blocks during compaction, so corrupt
  * keys fail an assertion after every startup. After two early crashes in a row, or one write that failed because of
  * corruption, a child process scans the journal before the broker opens it.
  */
-export class JournalTrial {
+export class CrashLoopGuard {
   readonly #folder: string
   readonly #notes: Notes
 
@@ -38,12 +38,12 @@ export class JournalTrial {
     const before = typeof count === 'number' ? count : 0
     // If the disk rejects this note, it will also reject the first journal write, which reports the error.
     await this.#notes.write('short-runs', { count: before + 1 }).catch(() => {})
-    return before < SHORT_RUNS_MAX ? undefined : await whatBreaks(this.#folder)
+    return before < SHORT_RUNS_MAX ? undefined : await scanInChildProcess(this.#folder)
   }
 
   /** Requests a scan at the next startup if corruption caused this write error. */
   async failed(error: Error): Promise<void> {
-    if (!contradictsItself(error)) return
+    if (!isCorruption(error)) return
     await this.#notes.write('short-runs', { count: SHORT_RUNS_MAX }).catch(() => {})
   }
 
@@ -54,17 +54,17 @@ export class JournalTrial {
   }
 
   endLater(): void {
-    setTimeout(() => void this.end(), LASTING_MS).unref()
+    setTimeout(() => void this.end(), STABLE_UPTIME_MS).unref()
   }
 }
 
-export function contradictsItself(error: unknown): boolean {
-  return CONTRADICTION.test(String(error))
+export function isCorruption(error: unknown): boolean {
+  return CORRUPTION.test(String(error))
 }
 
-async function whatBreaks(folder: string): Promise<string | undefined> {
+async function scanInChildProcess(folder: string): Promise<string | undefined> {
   const reader = fork(READER, [folder], { stdio: ['ignore', 'ignore', 'ignore', 'ipc'], execArgv: [] })
   const [code, signal] = (await once(reader, 'exit')) as [number | null, NodeJS.Signals | null]
-  if (code === READING.BROKEN) return 'its keys are out of order or missing'
+  if (code === SCAN_RESULT.BROKEN) return 'its keys are out of order or missing'
   return ENDED_BY_LEVELDB.has(signal) ? `reading it crashes the process with ${signal}` : undefined
 }

@@ -2,9 +2,9 @@ import { Level } from 'level'
 import type { KeyRange, KeyValue, Operation, Pair, Scan } from '../key-value.ts'
 
 /** In Node.js, `level` exports the LevelDB binding. Its types omit the methods that browsers lack. */
-type Database = Level<Uint8Array,Uint8Array> & {
-approximateSize(from: Uint8Array, below: Uint8Array): Promise<number>
-compactRange(from: Uint8Array, below: Uint8Array): Promise<void>
+type Database = Level<Uint8Array, Uint8Array> & {
+  approximateSize(from: Uint8Array, below: Uint8Array): Promise<number>
+  compactRange(from: Uint8Array, below: Uint8Array): Promise<void>
 }
 
 export interface LevelOptions {
@@ -142,10 +142,7 @@ export function damageOf(error: unknown): string | undefined {
   return undefined
 }
 
-async function openDatabase(
-  folder: string,
-  options: LevelOptions,
-): Promise<Database> {
+async function openDatabase(folder: string, options: LevelOptions): Promise<Database> {
   const database = new Level<Uint8Array, Uint8Array>(folder, {
     keyEncoding: 'buffer',
     valueEncoding: 'buffer',

@@ -1,20 +1,19 @@
 import { randomBytes } from 'node:crypto'
-import { open, rename } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { storeId } from '../../types/ids.ts'
 import { spaceOf } from '../disk-space.ts'
-import { exists, makeFolder, readText, syncFolder } from '../folder.ts'
+import { exists, makeFolder, readText, syncFolder, replaceFile } from '../folder.ts'
 import { formatIdentity, parseIdentity, type IdentityFile } from '../identity.ts'
-import { JournalTrial } from './journal-trial.ts'
-import { JournaledStore, type StoreFiles } from '../journaled-store.ts'
-import { openLevelIndex } from './level-index.ts'
-import { LevelKeyValue } from './level-key-value.ts'
-import { readLogs } from './level-logs.ts'
-import { findCutTables, tablesIn } from './level-tables.ts'
+import { JournaledStore } from '../journaled-store.ts'
 import type { StoreIdentity } from '../log-store.ts'
 import { NotesOnDisk } from '../notes.ts'
-import type { StoreOptions } from '../options.ts'
+import type { StoreFiles, StoreOptions } from '../options.ts'
 import { DamagedStoreError, DataFolderError, indexDamageOf } from '../storage-errors.ts'
+import { CrashLoopGuard } from './journal-trial.ts'
+import { openLevelIndex } from './level-index.ts'
+import { LevelKeyValue, type LevelOptions } from './level-key-value.ts'
+import { preloadLogs } from './level-logs.ts'
+import { findTruncatedTables, tablesIn } from './level-tables.ts'
 
 const MEBIBYTE = 1024 * 1024
 const JOURNAL = {
@@ -37,8 +36,8 @@ export const LevelLogStore = { open: openLevelStore } as const
  */
 export async function openLevelStore(folder: string, options: LevelStoreOptions): Promise<JournaledStore> {
   const notes = new NotesOnDisk(folder)
-  const trial = new JournalTrial(join(folder, 'journal'), notes)
-  const files = await openFiles(folder, options, notes, trial)
+  const guard = new CrashLoopGuard(join(folder, 'journal'), notes)
+  const files = await openFiles(folder, options, notes, guard)
   try {
     return await JournaledStore.open(files, {
       randomStoreId: () => storeId(randomBytes(16).toString('hex')),
@@ -46,7 +45,7 @@ export async function openLevelStore(folder: string, options: LevelStoreOptions)
       schedule: (run, delayMs) => void setTimeout(run, delayMs).unref(),
       space: spaceOf(folder),
       ...options,
-      onFailure: (error) => void trial.failed(error).then(() => options.onFailure(failureOf(folder, error))),
+      onFailure: (error) => void guard.failed(error).then(() => options.onFailure(failureOf(folder, error))),
     })
   } catch (error) {
     await files.journal.close()
@@ -63,7 +62,7 @@ async function openFiles(
   folder: string,
   options: Pick<StoreOptions, 'onWarning'>,
   notes: NotesOnDisk,
-  trial: JournalTrial,
+  guard: CrashLoopGuard,
 ): Promise<StoreFiles> {
   const identity = new IdentityFileOnDisk(join(folder, 'store.json'))
   const hasFile = (await readText(join(folder, 'store.json'))) !== undefined
@@ -76,20 +75,20 @@ async function openFiles(
   // The index is created after the journal, so it too shows that LevelDB must not create a new one.
   const isFormatted = hasFile || (hasJournal && (await exists(indexFolder)))
   // Read both before changing anything, because the index can prove that the journal lost its tail.
-  for (const database of [journalFolder, indexFolder]) await readLogs(database)
+  for (const database of [journalFolder, indexFolder]) await preloadLogs(database)
   await makeFolder(folder)
-  const broken = isFormatted ? await trial.begin() : undefined
+  const broken = isFormatted ? await guard.begin() : undefined
   if (broken !== undefined) throw new DamagedStoreError(`The journal in ${folder} is broken: ${broken}.`)
   // LevelDB deletes obsolete tables when it opens, so those that remain afterwards belong to the journal.
   const tables = isFormatted ? await tablesIn(journalFolder) : []
   const journal = await openDatabase(folder, journalFolder, {
     ...JOURNAL,
     mayCreate: !isFormatted,
-    onClosed: () => trial.end(),
+    onClosed: () => guard.end(),
   })
-  trial.endLater()
+  guard.endLater()
   try {
-    const [cut] = await findCutTables(journalFolder, tables)
+    const [cut] = await findTruncatedTables(journalFolder, tables)
     if (cut !== undefined)
       throw new DamagedStoreError(`The journal in ${folder} is damaged: ${cut} is truncated.`)
     const index = await openLevelIndex(indexFolder, {
@@ -122,12 +121,10 @@ function failureOf(folder: string, error: Error): Error {
 }
 
 /** Errors on opening that indicate corrupt files. I/O and permission errors may be transient. */
-const CONTRADICTION = /Corruption|No such file|does not exist/
-
-type LevelSettings = Parameters<typeof LevelKeyValue.open>[1]
+const CORRUPTION = /Corruption|No such file|does not exist/
 
 /** Never repairs: LevelDB's repair brings deleted keys back and drops others. */
-async function openDatabase(folder: string, path: string, settings: LevelSettings): Promise<LevelKeyValue> {
+async function openDatabase(folder: string, path: string, settings: LevelOptions): Promise<LevelKeyValue> {
   try {
     return await LevelKeyValue.open(path, settings)
   } catch (error) {
@@ -138,7 +135,7 @@ async function openDatabase(folder: string, path: string, settings: LevelSetting
       error instanceof Error && error.cause instanceof Error ? error.cause.message : String(error)
     const sentence = `The journal in ${folder} cannot be opened (${reason}).`
     // A retry would fail too, so the promises in this journal are lost (docs/protocol.md#lost-writes).
-    if (CONTRADICTION.test(reason)) throw new DamagedStoreError(sentence, { cause: error })
+    if (CORRUPTION.test(reason)) throw new DamagedStoreError(sentence, { cause: error })
     throw new DataFolderError(sentence, { cause: error })
   }
 }
@@ -166,16 +163,7 @@ class IdentityFileOnDisk implements IdentityFile {
   }
 
   async write(identity: StoreIdentity): Promise<void> {
-    const draft = `${this.#path}.new`
-    const file = await open(draft, 'w')
-    try {
-      await file.writeFile(`${formatIdentity(identity)}\n`)
-      await file.sync()
-    } finally {
-      await file.close()
-    }
-    await rename(draft, this.#path)
-    await syncFolder(dirname(this.#path))
+    await replaceFile(this.#path, `${formatIdentity(identity)}\n`)
     await syncFolder(dirname(dirname(this.#path)))
   }
 }

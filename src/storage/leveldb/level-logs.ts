@@ -10,7 +10,7 @@ const PART_BYTES = 256 * 1024
  * Loads the database's logs into the page cache. Call it before opening the database: LevelDB treats an I/O error as
  * the end of a log, and silently deletes the unread rest. Throws DataFolderError if a file cannot be read completely.
  */
-export async function readLogs(folder: string): Promise<void> {
+export async function preloadLogs(folder: string): Promise<void> {
   const part = Buffer.allocUnsafe(PART_BYTES)
   for (const name of await namesIn(folder))
     if (READ_AT_OPEN.test(name)) await readToEnd(join(folder, name), part)

@@ -1,7 +1,8 @@
-import { crc32c } from './crc32c.ts'
-import { type FileHandle, open, readdir, readFile } from 'node:fs/promises'
+import { open, readdir, readFile, type FileHandle } from 'node:fs/promises'
 import { join } from 'node:path'
+import { ByteReader, MalformedBytesError } from '../../codec/bytes.ts'
 import { isGone } from '../folder.ts'
+import { crc32c } from './crc32c.ts'
 
 const TABLE = /\.ldb$/
 const FOOTER_BYTES = 48
@@ -26,7 +27,7 @@ interface BlockHandle {
 export async function findDamagedTables(folder: string): Promise<readonly string[]> {
   const damaged: string[] = []
   for (const name of await tablesIn(folder))
-    if (!isWholeTable(await readFile(join(folder, name)))) damaged.push(name)
+    if (!isIntactTable(await readFile(join(folder, name)))) damaged.push(name)
   return damaged
 }
 
@@ -38,24 +39,27 @@ export async function tablesIn(folder: string): Promise<readonly string[]> {
  * Returns the tables whose footer or index block is missing or corrupt. LevelDB would notice that only during a lookup.
  * Reads only the end of each table, and ignores tables that LevelDB has deleted meanwhile.
  */
-export async function findCutTables(folder: string, names: readonly string[]): Promise<readonly string[]> {
+export async function findTruncatedTables(
+  folder: string,
+  names: readonly string[],
+): Promise<readonly string[]> {
   const cut: string[] = []
   for (let from = 0; from < names.length; from += TABLES_AT_ONCE) {
     const part = names.slice(from, from + TABLES_AT_ONCE)
-    const areWhole = await Promise.all(part.map((name) => hasItsEnd(join(folder, name))))
+    const areWhole = await Promise.all(part.map((name) => hasIntactFooter(join(folder, name))))
     cut.push(...part.filter((_, index) => areWhole[index] === false))
   }
   return cut
 }
 
-async function hasItsEnd(path: string): Promise<boolean> {
+async function hasIntactFooter(path: string): Promise<boolean> {
   try {
     const file = await open(path, 'r')
     try {
       const { size } = await file.stat()
       const footer = await partOf(file, size - FOOTER_BYTES, FOOTER_BYTES)
       if (footer.readBigUInt64LE(FOOTER_BYTES - 8) !== MAGIC) return false
-      const handles = new Reader(footer, 0, FOOTER_BYTES - 8)
+      const handles = new ByteReader(footer.subarray(0, -8))
       handleFrom(handles)
       const { offset, bytes } = handleFrom(handles)
       const index = await partOf(file, offset, bytes + TRAILER_BYTES)
@@ -64,7 +68,7 @@ async function hasItsEnd(path: string): Promise<boolean> {
       await file.close()
     }
   } catch (error) {
-    if (error instanceof RangeError) return false
+    if (error instanceof RangeError || error instanceof MalformedBytesError) return false
     if (isGone(error)) return true
     throw error
   }
@@ -80,16 +84,16 @@ async function partOf(file: FileHandle, position: number, byteCount: number): Pr
 }
 
 /** Whether footer, index, filter and every data block are as LevelDB wrote them. */
-export function isWholeTable(table: Buffer): boolean {
+export function isIntactTable(table: Buffer): boolean {
   const footerAt = table.length - FOOTER_BYTES
   if (footerAt < 0 || table.readBigUInt64LE(table.length - 8) !== MAGIC) return false
   try {
-    const footer = new Reader(table, footerAt, table.length - 8)
+    const footer = new ByteReader(table.subarray(footerAt, -8))
     const about = blockAt(table, handleFrom(footer))
     const index = blockAt(table, handleFrom(footer))
     return [...handlesIn(about), ...handlesIn(index)].every((handle) => blockAt(table, handle).length >= 0)
   } catch (error) {
-    if (error instanceof RangeError) return false
+    if (error instanceof RangeError || error instanceof MalformedBytesError) return false
     throw error
   }
 }
@@ -107,55 +111,30 @@ function blockAt(table: Buffer, { offset, bytes }: BlockHandle): Buffer {
 /** The block handles that an index block contains. */
 function handlesIn(block: Buffer): BlockHandle[] {
   const restartCount = block.readUInt32LE(block.length - 4)
-  const reader = new Reader(block, 0, block.length - 4 - 4 * restartCount)
+  const end = block.length - 4 - 4 * restartCount
+  if (end < 0) throw new RangeError('A block has too many restart points.')
+  const reader = new ByteReader(block.subarray(0, end))
   const handles: BlockHandle[] = []
-  while (!reader.isAtEnd) {
-    reader.readVarint()
-    const keyBytes = reader.readVarint()
-    const valueBytes = reader.readVarint()
-    reader.skip(keyBytes)
-    const value = reader.skip(valueBytes)
-    handles.push(handleFrom(new Reader(block, value, value + valueBytes)))
+  while (reader.remaining > 0) {
+    readVarint(reader)
+    const keyBytes = readVarint(reader)
+    const valueBytes = readVarint(reader)
+    reader.bytes(keyBytes)
+    handles.push(handleFrom(new ByteReader(reader.bytes(valueBytes))))
   }
   return handles
 }
 
-function handleFrom(reader: Reader): BlockHandle {
-  return { offset: reader.readVarint(), bytes: reader.readVarint() }
+function handleFrom(reader: ByteReader): BlockHandle {
+  return { offset: readVarint(reader), bytes: readVarint(reader) }
 }
 
-/** Throws RangeError when it would leave its part of the bytes. */
-class Reader {
-  readonly #bytes: Buffer
-  readonly #end: number
-  #at: number
-
-  constructor(bytes: Buffer, from: number, end: number) {
-    if (from < 0 || end > bytes.length || from > end) throw new RangeError('There are not so many bytes.')
-    this.#bytes = bytes
-    this.#at = from
-    this.#end = end
+function readVarint(reader: ByteReader): number {
+  let value = 0
+  for (let scale = 1; scale <= 2 ** 49; scale *= 128) {
+    const byte = reader.u8()
+    value += (byte & 0x7f) * scale
+    if (byte < 0x80) return value
   }
-
-  get isAtEnd(): boolean {
-    return this.#at >= this.#end
-  }
-
-  readVarint(): number {
-    let value = 0
-    for (let scale = 1; scale <= 2 ** 49; scale *= 128) {
-      const byte = this.#bytes[this.skip(1)] ?? 0
-      value += (byte & 0x7f) * scale
-      if (byte < 0x80) return value
-    }
-    throw new RangeError('A number has too many bytes.')
-  }
-
-  /** Returns where the bytes that are passed over begin. */
-  skip(count: number): number {
-    const from = this.#at
-    if (from + count > this.#end) throw new RangeError('There are not so many bytes.')
-    this.#at += count
-    return from
-  }
+  throw new RangeError('A varint is too long.')
 }

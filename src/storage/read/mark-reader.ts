@@ -37,25 +37,6 @@ function marksOf(index: LogIndex, log: GroupLog): Marks {
   }
 }
 
-/** The mark whose batch holds the offset, or the first one after it. */
-export async function findOffset(
-  index: LogIndex,
-  log: GroupLog,
-  offset: number,
-): Promise<OffsetMark | undefined> {
-  return (await marksFrom(marksOf(index, log), offset, 1))[0]
-}
-
-/** Marks from the one that holds the offset on. */
-export async function readMarks(
-  index: LogIndex,
-  log: GroupLog,
-  offset: number,
-  countMax: number,
-): Promise<readonly OffsetMark[]> {
-  return await marksFrom(marksOf(index, log), offset, countMax)
-}
-
 /** Binary search over offsets. `timeOf` must be monotonic, so no index by time is needed. */
 export async function findTime(
   index: LogIndex,
@@ -79,7 +60,14 @@ export async function findTime(
   return found ?? marks.inMemory.find((mark) => timeOf(mark) >= timeMs)
 }
 
-async function marksFrom(marks: Marks, from: number, countMax: number): Promise<readonly OffsetMark[]> {
+/** See `LogStore.readMarks`. */
+export async function readMarks(
+  index: LogIndex,
+  log: GroupLog,
+  from: number,
+  countMax: number,
+): Promise<readonly OffsetMark[]> {
+  const marks = marksOf(index, log)
   const offset = Math.max(from, marks.firstOffset)
   const found = await baseMarks(marks, offset, countMax)
   for (const mark of marks.inMemory) {

@@ -11,7 +11,7 @@ import type { Row } from '../log-store.ts'
 import { readPart as readPartRow, type PartRow } from '../index/rows.ts'
 import { DamagedEntryError, DamagedStoreError } from '../storage-errors.ts'
 
-export interface PartPlace {
+export interface PartId {
   readonly slot: number
   readonly part: number
 }
@@ -21,22 +21,19 @@ export async function readPart(
   journal: KeyValue,
   index: LogIndex,
   log: GroupLog,
-  place: PartPlace,
+  id: PartId,
 ): Promise<Uint8Array | undefined> {
-  const row = await findPart(index, log.group, place)
+  const row = await findPart(index, log.group, id)
   if (row === undefined) return undefined
   const key = recordKey(row.lsn)
   const value = await readValue(journal, key)
   const damaged = (reason: string, isIndexSuspect: boolean): DamagedEntryError =>
-    new DamagedEntryError(log.group, place.slot as Slot, `a part of its checkpoint ${reason}`, isIndexSuspect)
+    new DamagedEntryError(log.group, id.slot as Slot, `a part of its checkpoint ${reason}`, isIndexSuspect)
   if (value === undefined) throw damaged(`is missing (journal record ${row.lsn})`, false)
   const record = decodeRecord(key, value)
   if (record === undefined) throw damaged(`fails its checksum (journal record ${row.lsn})`, false)
   const isOurs =
-    record.kind === 'rows' &&
-    record.group === log.group &&
-    record.slot === place.slot &&
-    record.part === place.part
+    record.kind === 'rows' && record.group === log.group && record.slot === id.slot && record.part === id.part
   if (!isOurs) throw damaged(`is not in journal record ${row.lsn}`, true)
   return record.bytes
 }
@@ -79,14 +76,14 @@ function partMissing(group: GroupId, slot: number, part: number): DamagedStoreEr
   return new DamagedStoreError(`Group ${group} has lost part ${part} of its checkpoint at slot ${slot}.`)
 }
 
-async function findPart(index: LogIndex, group: GroupId, place: PartPlace): Promise<PartRow | undefined> {
+async function findPart(index: LogIndex, group: GroupId, id: PartId): Promise<PartRow | undefined> {
   for (const layer of [index.pending, index.flushing]) {
     const found = layer?.groups
       .get(group)
-      ?.parts.findLast(({ slot, part }) => slot === place.slot && part === place.part)
+      ?.parts.findLast(({ slot, part }) => slot === id.slot && part === id.part)
     if (found !== undefined) return found
   }
-  const key = checkpointKey(group, place.slot, place.part)
+  const key = checkpointKey(group, id.slot, id.part)
   const value = await index.base.get(key)
   return value === undefined ? undefined : readPartRow(key, value)
 }

@@ -73,8 +73,7 @@ export async function chainAt(index: LogIndex, log: GroupLog, slot: number): Pro
   const { state } = log
   if (state !== undefined && slot === emptyThrough(state)) return state.logStart.chain
   const [slice] = await locate(index, log, { from: slot, to: slot, bytesMax: 1 })
-  if (slice === undefined)
-    throw new DamagedEntryError(log.group, slot as Slot, 'it is outside the log', true)
+  if (slice === undefined) throw new DamagedEntryError(log.group, slot as Slot, 'it is outside the log', true)
   return runEntry(slice.run, slot).chain
 }
 
@@ -127,7 +126,12 @@ async function nextRuns(index: LogIndex, log: GroupLog, from: number, below: num
   return pairs.map(({ key, value }) => {
     const run = readRun(key, groupNumberOf(key), value)
     if (run === undefined)
-      throw new DamagedEntryError(log.group, groupNumberOf(key) as Slot, 'its index row fails its checksum', true)
+      throw new DamagedEntryError(
+        log.group,
+        groupNumberOf(key) as Slot,
+        'its index row fails its checksum',
+        true,
+      )
     return run
   })
 }

@@ -49,7 +49,7 @@ export async function recoverGroup(
   }
   try {
     if (found.isRebuilt) {
-      await checkTiling(source)
+      await checkCoverage(source)
       await checkParts(index, log)
     }
     const isWhole = applied.slot === lastSlot && log.chain !== undefined
@@ -94,7 +94,7 @@ async function readKnown({ journal, index, log }: LogSource): Promise<Slot> {
 }
 
 /** Checks that a rebuilt index covers every live slot. */
-async function checkTiling({ index, log }: LogSource): Promise<void> {
+async function checkCoverage({ index, log }: LogSource): Promise<void> {
   for (let slot = firstSlotOf(log); slot <= log.lastSlot;) {
     const to = Math.min(slot + PAGE_SLOTS - 1, log.lastSlot)
     await locate(index, log, { from: slot, to, bytesMax: Infinity })

@@ -1,34 +1,24 @@
-import type { GroupId, Slot } from '../../types/ids.ts'
-import { followsLog, groupLogOf, indexedPersist, indexedRows } from '../group-log.ts'
-import {
-  decodeRecord,
-  entryOf,
-  linksTo,
-  type JournalRecord,
-  type PersistRecord,
-} from '../journal/journal-record.ts'
-import { scanPages, type KeyValue } from '../key-value.ts'
-import { FLOOR_KEY, INDEX_TAG, JOURNAL_TAG, numberOf, recordKey, tagRange } from '../keys.ts'
-import type { RecoveredGroup } from '../log-store.ts'
+import type { GroupId } from '../../types/ids.ts'
+import { groupLogOf } from '../group-log.ts'
 import type { LogIndex } from '../index/log-index.ts'
 import { checkMachineRows } from '../index/machine-rows.ts'
-import { clearIndex, readIndex, type FoundIndex } from './stored-index.ts'
-import { REPLAY_FLUSH_BYTES, restoreApplied } from './restore-applied.ts'
 import { readFloor, type DeletedRow, type Floor } from '../index/rows.ts'
-import { recoverGroup } from './recovered-group.ts'
+import { decodeRecord } from '../journal/journal-record.ts'
+import type { KeyValue } from '../key-value.ts'
+import { FLOOR_KEY, INDEX_TAG, JOURNAL_TAG, numberOf, tagRange } from '../keys.ts'
+import type { RecoveredGroup } from '../log-store.ts'
 import { DamagedIndexError, DamagedStoreError, indexDamageOf } from '../storage-errors.ts'
-
-const PAGE_COUNT = 1_024
-const PAGE_BYTES = 8 * 1024 * 1024
-/** Damaged entries that replay tracks per group. Later reads or the scrub find the rest. */
-const SUSPECTS_MAX = 1_000
+import { recoverGroup } from './recovered-group.ts'
+import { Replay } from './replay.ts'
+import { restoreApplied } from './restore-applied.ts'
+import { clearIndex, readIndex } from './stored-index.ts'
 
 export interface Recovered {
   readonly groups: readonly RecoveredGroup[]
   /** The highest LSN in the journal. */
   readonly lastLsn: number
   /** The highest LSN, excluding startup records. */
-  readonly factLsn: number
+  readonly lastGroupLsn: number
   readonly floor: Floor
   /** Groups that have a deletion record. */
   readonly deleted: ReadonlyMap<GroupId, DeletedRow>
@@ -108,7 +98,7 @@ async function recoverOnce(
   const isUpToDate = found.batchKeys.length === 0 && !found.isRebuilt && index.pending.isEmpty
   if (!isUpToDate) await index.flushRecovered(found.batchKeys)
   checkGroupCount(index, floor, { deleted: replay.deleted, isRebuilt: found.isRebuilt })
-  await checkStrays(index.base)
+  await checkUnknownTags(index.base)
   await checkMachineRows(index.base, index.groups)
   const groups: RecoveredGroup[] = []
   const room = { bytes: unappliedBytesMax }
@@ -117,8 +107,8 @@ async function recoverOnce(
     const suspects = replay.suspects.get(log.group) ?? []
     groups.push(await recoverGroup({ journal, index, log }, { isRebuilt: found.isRebuilt, suspects, room }))
   }
-  const factLsn = Math.max(await findFactLsn(journal), lastSeenOf(index, replay.deleted))
-  return { groups, lastLsn, factLsn, floor, deleted: replay.deleted }
+  const lastGroupLsn = Math.max(await findLastGroupLsn(journal), lastSeenOf(index, replay.deleted))
+  return { groups, lastLsn, lastGroupLsn, floor, deleted: replay.deleted }
 }
 
 /** A record that the index has seen does not count as a lost write if it is missing. Only its entries are damaged. */
@@ -145,7 +135,7 @@ async function findLastLsn(journal: KeyValue): Promise<number> {
 }
 
 /** Skips trailing startup records, so that repeated restarts cannot hide lost writes. */
-async function findFactLsn(journal: KeyValue): Promise<number> {
+async function findLastGroupLsn(journal: KeyValue): Promise<number> {
   const { from } = tagRange(JOURNAL_TAG.RECORD, JOURNAL_TAG.RECORD + 1)
   let { below } = tagRange(JOURNAL_TAG.RECORD, JOURNAL_TAG.RECORD + 1)
   for (;;) {
@@ -156,111 +146,6 @@ async function findFactLsn(journal: KeyValue): Promise<number> {
   }
 }
 
-/** Feeds the journal records after the trusted position into the index. */
-class Replay {
-  readonly deleted: Map<GroupId, DeletedRow>
-  /** Slots whose bodies failed their checksums. Later records may have replaced them. */
-  readonly suspects = new Map<GroupId, Slot[]>()
-  readonly #index: LogIndex
-  readonly #floor: Floor
-  readonly #found: FoundIndex
-  #lastLsn = 0
-
-  constructor(index: LogIndex, floor: Floor, found: FoundIndex) {
-    this.#index = index
-    this.#floor = floor
-    this.#found = found
-    this.deleted = new Map(found.deleted)
-  }
-
-  /** Must reach `lastLsn`, which a reverse scan found. A corrupt key may be visible in only one scan direction. */
-  async run(journal: KeyValue, lastLsn: number): Promise<void> {
-    const from = recordKey(this.#found.trusted.lsn + 1)
-    const { below } = tagRange(JOURNAL_TAG.RECORD, JOURNAL_TAG.RECORD + 1)
-    for await (const page of scanPages(journal, {
-      from,
-      below,
-      countMax: PAGE_COUNT,
-      bytesMax: PAGE_BYTES,
-    })) {
-      for (const { key, value } of page) this.#take(numberOf(key), key, value)
-      if (this.#index.pending.bytes > REPLAY_FLUSH_BYTES) await this.#index.flushUntrusted()
-    }
-    const reached = Math.max(this.#lastLsn, this.#found.trusted.lsn)
-    if (reached < lastLsn) {
-      throw new DamagedStoreError(
-        `The journal's newest record is ${lastLsn}, but none is found above ${reached}.`,
-      )
-    }
-  }
-
-  #take(lsn: number, key: Uint8Array, value: Uint8Array): void {
-    const missing = Math.max(this.#lastLsn, this.#found.trusted.lsn, this.#floor.lsn) + 1
-    if (lsn > missing) {
-      throw new DamagedStoreError(`The journal has lost record ${missing}, although it continues at ${lsn}.`)
-    }
-    this.#lastLsn = lsn
-    const record = decodeRecord(key, value)
-    // The record's contents are unknown, and it may have held a promise.
-    if (record === undefined) throw new DamagedStoreError(`Journal record ${lsn} fails its checksum.`)
-    this.#apply(lsn, record, value.length)
-  }
-
-  #noteSuspects(record: PersistRecord): void {
-    for (const stored of record.entries) {
-      if (entryOf(record, stored) !== undefined) continue
-      let suspects = this.suspects.get(record.group)
-      if (suspects === undefined) this.suspects.set(record.group, (suspects = []))
-      if (suspects.length < SUSPECTS_MAX) suspects.push(stored.slot)
-    }
-  }
-
-  #apply(lsn: number, record: JournalRecord, valueBytes: number): void {
-    if (record.kind === 'start') return this.#index.recordStart(lsn)
-    if (record.kind === 'deletion') {
-      const { group, born, minConfiguration } = record
-      const deleted = { lsn, born, isFreed: false, minConfiguration }
-      this.deleted.set(group, deleted)
-      this.#index.recordDeletion(group, deleted)
-      return
-    }
-    if (this.deleted.has(record.group)) {
-      this.#index.recordDead(lsn, valueBytes)
-      return
-    }
-    const isKnown = this.#index.groups.has(record.group)
-    if (!this.#found.isRebuilt && !isKnown && record.born <= this.#found.trusted.lsn) {
-      throw new DamagedIndexError(`The index has no head row for the existing group ${record.group}.`)
-    }
-    if (record.kind === 'rows') {
-      this.#index.recordPersist(record.group, record.born, indexedRows(lsn, record))
-      return
-    }
-    this.#checkFollows(lsn, record)
-    this.#noteSuspects(record)
-    const persist = indexedPersist(lsn, record.group, record)
-    this.#index.recordPersist(record.group, record.born, persist)
-  }
-
-  /** Checks continuity only where no record may be missing: above the floor, in a log whose end is known. */
-  #checkFollows(lsn: number, record: PersistRecord): void {
-    const log = this.#index.groups.get(record.group)
-    if (this.#found.isRebuilt || log === undefined || log.isAhead) return
-    if (!followsLog(log, record)) {
-      throw new DamagedStoreError(
-        `Journal record ${lsn} leaves a hole after slot ${log.lastSlot} of group ${log.group}.`,
-      )
-    }
-    const first = record.entries[0]
-    const isNext = first !== undefined && first.slot === log.lastSlot + 1 && record.state === undefined
-    if (isNext && log.chain !== undefined && !linksTo(log.chain, first)) {
-      throw new DamagedStoreError(
-        `Slot ${first.slot} of group ${log.group} does not follow the slot before it.`,
-      )
-    }
-  }
-}
-
 /** Checks that all groups counted by the floor still exist. A lost head row would be a forgotten promise. */
 function checkGroupCount(
   index: LogIndex,
@@ -268,9 +153,9 @@ function checkGroupCount(
   { deleted, isRebuilt }: { readonly deleted: ReadonlyMap<GroupId, DeletedRow>; readonly isRebuilt: boolean },
 ): void {
   let count = 0
-  for (const { lsn, born } of deleted.values())
-    if (lsn > floor.atLsn && born !== 0 && born <= floor.atLsn) count++
-  for (const log of index.groups.values()) if (log.born <= floor.atLsn) count++
+  for (const { lsn, firstLsn } of deleted.values())
+    if (lsn > floor.atLsn && firstLsn !== 0 && firstLsn <= floor.atLsn) count++
+  for (const log of index.groups.values()) if (log.firstLsn <= floor.atLsn) count++
   if (count === floor.groupCount) return
   const sentence = `has ${count} groups of the ${floor.groupCount} that it must have.`
   if (isRebuilt) throw new DamagedStoreError(`The journal ${sentence}`)
@@ -278,7 +163,7 @@ function checkGroupCount(
 }
 
 /** A key with an unknown tag is a corrupted valid key, so a row is missing. */
-async function checkStrays(index: KeyValue): Promise<void> {
+async function checkUnknownTags(index: KeyValue): Promise<void> {
   for (const [first, below] of [
     [0, INDEX_TAG.BATCH],
     [INDEX_TAG.RUN + 1, INDEX_TAG.MACHINE],

@@ -1,9 +1,10 @@
 import { appendFile, mkdir, rename } from 'node:fs/promises'
 import { join } from 'node:path'
 import { exists, syncFolder } from '../folder.ts'
+import { FENCED_FILE } from '../notes.ts'
 
 /** The store's other files. One of them may be the only evidence that the journal must not be used. */
-const BESIDE = ['index', 'index-damaged', 'clean.json', 'short-runs.json', 'outsider.json']
+const OTHER_FILES = ['index', 'index-damaged', 'clean.json', 'short-runs.json', FENCED_FILE]
 
 /**
  * Moves an unusable store into a subfolder of the data folder and returns the subfolder's name. Deletes nothing, and
@@ -17,7 +18,7 @@ export async function setStoreAside(folder: string, storeId: string): Promise<st
   // store.json, which demands a journal even if it is empty, goes last.
   if (!(await exists(join(folder, 'store.json')))) await appendFile(join(folder, 'store.json'), '')
   await syncFolder(folder)
-  for (const part of ['journal', ...BESIDE, 'store.json']) {
+  for (const part of ['journal', ...OTHER_FILES, 'store.json']) {
     if (await exists(join(folder, part))) await rename(join(folder, part), await freePath(join(place, part)))
     await syncFolder(place)
     await syncFolder(folder)

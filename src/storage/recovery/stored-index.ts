@@ -90,19 +90,13 @@ export async function clearIndex(base: KeyValue, found: FoundIndex): Promise<voi
       : [...deletes, { type: 'put', key, value: encodeBatch(key, { number, fromLsn: 0, toLsn: 0 }) }]
   await base.batch(operations, { sync: true })
   const { HEAD, DELETED, GARBAGE, RUN, CHECKPOINT, REPAIRED } = INDEX_TAG
-  for (const tag of [HEAD, DELETED, GARBAGE, RUN, CHECKPOINT, REPAIRED]) {
-    for await (const page of scanPages(base, { ...tagRange(tag, tag + 1), countMax: PAGE_COUNT })) {
-      await base.batch(
-        page.map(({ key: row }) => ({ type: 'del', key: row })),
-        { sync: true },
-      )
-    }
-  }
+  for (const tag of [HEAD, DELETED, GARBAGE, RUN, CHECKPOINT, REPAIRED])
+    await emptyIndex(base, tagRange(tag, tag + 1))
 }
 
-/** Deletes all rows, including applied state. */
-export async function emptyIndex(base: KeyValue): Promise<void> {
-  for await (const page of scanPages(base, { ...tagRange(0, 0xff), countMax: PAGE_COUNT })) {
+/** Deletes the rows in the range. The default is all rows, including applied state. */
+export async function emptyIndex(base: KeyValue, range = tagRange(0, 0xff)): Promise<void> {
+  for await (const page of scanPages(base, { ...range, countMax: PAGE_COUNT })) {
     await base.batch(
       page.map(({ key }) => ({ type: 'del', key })),
       { sync: true },

@@ -1,3 +1,4 @@
+import { MalformedBytesError, type ByteReader, type ByteWriter } from '../../codec/bytes.ts'
 import {
   DIGEST_POSITIONS_MAX,
   type Digest,
@@ -6,8 +7,6 @@ import {
 } from '../../types/digest.ts'
 import { groupId, type Slot } from '../../types/ids.ts'
 import { invariant } from '../../types/invariant.ts'
-import { MalformedFrameError, type ByteReader } from './byte-reader.ts'
-import type { ByteWriter } from './byte-writer.ts'
 
 /** The index is the kind's number on the wire, so do not reorder. */
 const KINDS: readonly DigestKind[] = ['probe', 'reply', 'ack']
@@ -24,26 +23,26 @@ export function encodeDigest(writer: ByteWriter, digest: Digest): void {
   writer.u8(positions.length)
   for (const { group, slot, chain, nextOffset } of positions) {
     writer.u32(group)
-    writer.count(slot)
+    writer.u64(slot)
     writer.u32(chain)
-    writer.count(nextOffset)
+    writer.u64(nextOffset)
   }
 }
 
-/** Throws `MalformedFrameError`. */
+/** Throws `MalformedBytesError`. */
 export function decodeDigest(reader: ByteReader): Digest {
   const number = reader.u8()
   const kind = KINDS[number]
-  if (kind === undefined) throw new MalformedFrameError(`Unknown digest kind ${number}.`)
+  if (kind === undefined) throw new MalformedBytesError(`Unknown digest kind ${number}.`)
   const count = reader.u8()
-  if (count > DIGEST_POSITIONS_MAX) throw new MalformedFrameError(`A digest has ${count} positions.`)
+  if (count > DIGEST_POSITIONS_MAX) throw new MalformedBytesError(`A digest has ${count} positions.`)
   const positions: AppliedPosition[] = []
   while (positions.length < count) {
     positions.push({
       group: groupId(reader.u32()),
-      slot: reader.count() as Slot,
+      slot: reader.u64() as Slot,
       chain: reader.u32(),
-      nextOffset: reader.count(),
+      nextOffset: reader.u64(),
     })
   }
   reader.expectEnd()

@@ -1,22 +1,20 @@
+import { MalformedBytesError, ByteWriter } from '../../codec/bytes.ts'
+import type { Heartbeat } from '../../detector/heartbeat.ts'
+import type { Message, MessageKind } from '../../paxos/messages.ts'
 import type { Digest } from '../../types/digest.ts'
 import { groupId, type GroupId } from '../../types/ids.ts'
 import { invariant } from '../../types/invariant.ts'
-import type { Message } from '../../paxos/messages.ts'
-import type { Heartbeat } from '../../detector/heartbeat.ts'
-import { MalformedFrameError } from './byte-reader.ts'
-import { ByteWriter } from './byte-writer.ts'
+import { CONTROL_MESSAGE_BYTES_MAX, FRAME_BYTES_MAX, type LaneName } from '../limits.ts'
 import { encodeDigest } from './digest-codec.ts'
 import { encodeHeartbeat } from './heartbeat-codec.ts'
-import { FRAME_BYTES_MAX } from '../limits.ts'
-import { encodeMessage } from './message-codec.ts'
-import { MESSAGE_TYPES } from './message-fields.ts'
+import { encodeMessage, MESSAGE_TYPES } from './message-codec.ts'
 
 /** Type bytes of all frames except Paxos messages, which are in `message-codec.ts`. Do not renumber them. */
 export const FRAME_TYPE = {
   HEARTBEAT: 64,
   DIGEST: 65,
   REQUEST: 80,
-  ANSWER: 81,
+  RESPONSE: 81,
   ERROR: 82,
   CANCEL: 83,
 } as const
@@ -73,16 +71,16 @@ export function encodeDigestFrame(digest: Digest): EncodedFrame {
   return encodeFrame(0, FRAME_TYPE.DIGEST, (writer) => encodeDigest(writer, digest))
 }
 
-/** Splits a verified flush into frames. Throws `MalformedFrameError` at a truncated frame. */
+/** Splits a verified flush into frames. Throws `MalformedBytesError` at a truncated frame. */
 export function* framesOf(flush: Buffer): Generator<ReceivedFrame> {
   let position = 0
   while (position < flush.length) {
     if (flush.length - position < FRAME_HEADER_BYTES)
-      throw new MalformedFrameError('A flush ends within a header.')
+      throw new MalformedBytesError('A flush ends within a header.')
     const length = flush.readUInt32BE(position)
     const end = position + LENGTH_BYTES + length
     if (length < FRAME_HEADER_BYTES - LENGTH_BYTES || length > FRAME_BYTES_MAX || end > flush.length) {
-      throw new MalformedFrameError(`A frame announces ${length} bytes in a flush of ${flush.length}.`)
+      throw new MalformedBytesError(`A frame announces ${length} bytes in a flush of ${flush.length}.`)
     }
     yield {
       group: groupId(flush.readUInt32BE(position + LENGTH_BYTES)),
@@ -91,4 +89,36 @@ export function* framesOf(flush: Buffer): Generator<ReceivedFrame> {
     }
     position = end
   }
+}
+
+/** Elections and commits use `ctl`, replication uses `data`, and catch-up and repair use `bulk`. */
+const LANE_OF_KIND: Readonly<Record<MessageKind, LaneName>> = {
+  preVote: 'ctl',
+  preVoteGranted: 'ctl',
+  preVoteRejected: 'ctl',
+  prepare: 'ctl',
+  promise: 'ctl',
+  prepareRequest: 'ctl',
+  nack: 'ctl',
+  learn: 'ctl',
+  resign: 'ctl',
+  readProbe: 'ctl',
+  readAck: 'ctl',
+  transferNow: 'ctl',
+  acceptSync: 'data',
+  accept: 'data',
+  accepted: 'data',
+  syncRequired: 'bulk',
+  syncRequest: 'bulk',
+  syncChunk: 'bulk',
+  syncReset: 'bulk',
+  repairRequest: 'bulk',
+  repairResponse: 'bulk',
+  repairTrimmed: 'bulk',
+}
+
+/** A promise with a large suffix uses `data`, so that it does not delay heartbeats. */
+export function laneOf(message: Message, byteLength: number): LaneName {
+  const lane = LANE_OF_KIND[message.kind]
+  return lane === 'ctl' && byteLength > CONTROL_MESSAGE_BYTES_MAX ? 'data' : lane
 }

@@ -1,8 +1,7 @@
-import { invariant } from '../../types/invariant.ts'
+import { MalformedBytesError, type ByteReader, type ByteWriter } from '../../codec/bytes.ts'
+import type { Heartbeat, SeenStore, StoreReport } from '../../detector/heartbeat.ts'
 import type { BrokerId, StoreId } from '../../types/ids.ts'
-import type { Heartbeat, SeenStore, StoreReport, StoreStart } from '../../detector/heartbeat.ts'
-import { MalformedFrameError, type ByteReader } from './byte-reader.ts'
-import type { ByteWriter } from './byte-writer.ts'
+import { invariant } from '../../types/invariant.ts'
 
 const STALLED = 1
 const DRAINING = 2
@@ -14,20 +13,12 @@ const STARTS_MAX = 0xff
 export function encodeHeartbeat(writer: ByteWriter, heartbeat: Heartbeat): void {
   const { heard, store } = heartbeat
   invariant(heard.length <= 0xffff, `A heartbeat names at most 65535 brokers.`)
-  invariant(
-    store.seen.length <= SEEN_MAX,
-    'A heartbeat lists at most 255 stores.',
-    store.seen.length,
-  )
-  invariant(
-    store.starts.length <= STARTS_MAX,
-    'A heartbeat lists at most 255 startups.',
-    store.starts.length,
-  )
+  invariant(store.seen.length <= SEEN_MAX, 'A heartbeat lists at most 255 stores.', store.seen.length)
+  invariant(store.starts.length <= STARTS_MAX, 'A heartbeat lists at most 255 startups.', store.starts.length)
   writer.shortText(heartbeat.bootId)
-  writer.count(heartbeat.sequence)
-  writer.count(heartbeat.acknowledged)
-  writer.count(heartbeat.wallMs)
+  writer.u64(heartbeat.sequence)
+  writer.u64(heartbeat.acknowledged)
+  writer.u64(heartbeat.wallMs)
   writer.u16(heard.length)
   for (const broker of heard) writer.u16(broker)
   writer.u8(flagsOf(heartbeat))
@@ -35,16 +26,16 @@ export function encodeHeartbeat(writer: ByteWriter, heartbeat: Heartbeat): void 
   writer.u8(store.starts.length)
   for (const { bootId, recovered } of store.starts) {
     writer.shortText(bootId)
-    writer.count(recovered)
+    writer.u64(recovered)
   }
-  writer.count(store.durableLsn)
+  writer.u64(store.durableLsn)
   writer.shortText(store.view.bootId)
-  writer.count(store.view.lost)
+  writer.u64(store.view.lost)
   writer.u8(store.seen.length)
   for (const { storeId: id, bootId, walSeq } of store.seen) {
     writer.shortText(id)
     writer.shortText(bootId)
-    writer.count(walSeq)
+    writer.u64(walSeq)
   }
 }
 
@@ -53,17 +44,16 @@ function flagsOf({ stalled, draining, full, store }: Heartbeat): number {
   return pulse | (store.isFenced ? FENCED : 0)
 }
 
-/** Throws `MalformedFrameError`. */
+/** Throws `MalformedBytesError`. */
 export function decodeHeartbeat(reader: ByteReader): Heartbeat {
   const bootId = reader.shortText()
-  const sequence = reader.count()
-  const acknowledged = reader.count()
-  const wallMs = reader.count()
-  const heard: BrokerId[] = []
-  for (let left = reader.u16(); left > 0; left--) heard.push(readBroker(reader))
+  const sequence = reader.u64()
+  const acknowledged = reader.u64()
+  const wallMs = reader.u64()
+  const heard = reader.list(reader.u16(), readBroker)
   const flags = reader.u8()
   if (flags > (STALLED | DRAINING | FENCED | FULL))
-    throw new MalformedFrameError(`A heartbeat has unknown flags ${flags}.`)
+    throw new MalformedBytesError(`A heartbeat has unknown flags ${flags}.`)
   const store = readStore(reader, (flags & FENCED) !== 0)
   reader.expectEnd()
   return {
@@ -81,26 +71,24 @@ export function decodeHeartbeat(reader: ByteReader): Heartbeat {
 
 function readStore(reader: ByteReader, isFenced: boolean): StoreReport {
   const store = readStoreId(reader)
-  const starts: StoreStart[] = []
-  for (let left = reader.u8(); left > 0; left--)
-    starts.push({ bootId: reader.shortText(), recovered: reader.count() })
-  if (starts.length === 0) throw new MalformedFrameError('A heartbeat lists no startup.')
-  const durableLsn = reader.count()
-  const view = { bootId: reader.shortText(), lost: reader.count() }
+  const starts = reader.list(reader.u8(), () => ({ bootId: reader.shortText(), recovered: reader.u64() }))
+  if (starts.length === 0) throw new MalformedBytesError('A heartbeat lists no startup.')
+  const durableLsn = reader.u64()
+  const view = { bootId: reader.shortText(), lost: reader.u64() }
   const seen: SeenStore[] = []
   for (let left = reader.u8(); left > 0; left--)
-    seen.push({ storeId: readStoreId(reader), bootId: reader.shortText(), walSeq: reader.count() })
+    seen.push({ storeId: readStoreId(reader), bootId: reader.shortText(), walSeq: reader.u64() })
   return { storeId: store, starts, durableLsn, isFenced, view, seen }
 }
 
 function readStoreId(reader: ByteReader): StoreId {
   const text = reader.shortText()
-  if (!/^[0-9a-f]{32}$/.test(text)) throw new MalformedFrameError('A heartbeat has an invalid store id.')
+  if (!/^[0-9a-f]{32}$/.test(text)) throw new MalformedBytesError('A heartbeat has an invalid store id.')
   return text as StoreId
 }
 
 function readBroker(reader: ByteReader): BrokerId {
   const broker = reader.u16()
-  if (broker === 0) throw new MalformedFrameError('A heartbeat names broker 0.')
+  if (broker === 0) throw new MalformedBytesError('A heartbeat names broker 0.')
   return broker as BrokerId
 }

@@ -1,16 +1,137 @@
-import type { BrokerId, Slot } from '../../types/ids.ts'
-import { invariant, unreachable } from '../../types/invariant.ts'
+import { crc32 } from 'node:zlib'
+import { MalformedBytesError, type ByteReader, type ByteWriter } from '../../codec/bytes.ts'
+import {
+  readCheckpoint,
+  writeCheckpoint,
+  readBallot,
+  readEntry,
+  writeBallot,
+  writeEntry,
+  ENTRY_HEADER_BYTES,
+} from '../../codec/paxos-codec.ts'
 import type { Ballot } from '../../paxos/ballot.ts'
 import type { Message, MessageKind } from '../../paxos/messages.ts'
-import { ENTRY_KIND, type Checkpoint, type Checksum, type Entry, type EntryKind } from '../../paxos/state.ts'
-import { DamagedBodyError, MalformedFrameError, type ByteReader } from './byte-reader.ts'
-import type { ByteWriter } from './byte-writer.ts'
-import { readCheckpoint, writeCheckpoint } from './checkpoint-codec.ts'
-import { fieldsOf, type FieldForm } from './message-fields.ts'
+import type { Checkpoint, Entry } from '../../paxos/state.ts'
+import type { Slot } from '../../types/ids.ts'
+import { invariant, unreachable } from '../../types/invariant.ts'
 
-/** slot 8, kind 1, origin 10, recordCount 4, crc 4, chain 4, body length 4. */
-const ENTRY_HEADER_BYTES = 35
-const ENTRY_KINDS: ReadonlySet<EntryKind> = new Set(Object.values(ENTRY_KIND))
+/** The wire type of a field. `count` is a non-negative safe integer. */
+export type FieldForm =
+  'slot' | 'ballot' | 'u32' | 'count' | 'boolean' | 'entry' | 'entries' | 'checkpoint' | 'bytes'
+
+type FormOf<T> = T extends Slot
+  ? 'slot'
+  : T extends Ballot
+    ? 'ballot'
+    : T extends Entry
+      ? 'entry'
+      : T extends Checkpoint
+        ? 'checkpoint'
+        : T extends Uint8Array
+          ? 'bytes'
+          : T extends readonly Entry[]
+            ? 'entries'
+            : T extends boolean
+              ? 'boolean'
+              : T extends number
+                ? 'u32' | 'count'
+                : never
+
+type FieldsOf<M extends Message> = {
+  readonly [F in Exclude<keyof M, 'kind'>]: FormOf<M[F]>
+}
+
+/**
+ * The fields of every message in wire order, for both the binary and the JSON codec. The table compiles only if it
+ * lists each field of `paxos/messages.ts` with a matching type.
+ */
+const FIELDS = {
+  preVote: { configNumber: 'u32', commit: 'slot', accepted: 'ballot', lastSlot: 'slot', attempt: 'u32' },
+  preVoteGranted: { configNumber: 'u32', attempt: 'u32', commit: 'slot' },
+  preVoteRejected: { configNumber: 'u32', attempt: 'u32', commit: 'slot', promised: 'ballot' },
+  prepare: { ballot: 'ballot', accepted: 'ballot', lastSlot: 'slot', commit: 'slot' },
+  promise: {
+    ballot: 'ballot',
+    accepted: 'ballot',
+    lastSlot: 'slot',
+    commit: 'slot',
+    base: 'slot',
+    suffix: 'entries',
+    nonVoting: 'boolean',
+    tooFar: 'boolean',
+  },
+  prepareRequest: { ballot: 'ballot' },
+  acceptSync: { ballot: 'ballot', base: 'slot', chainAtBase: 'u32', entries: 'entries', commit: 'slot' },
+  accept: { ballot: 'ballot', previous: 'slot', entries: 'entries', commit: 'slot' },
+  accepted: { ballot: 'ballot', lastSlot: 'slot', commit: 'slot' },
+  nack: { promised: 'ballot' },
+  learn: { ballot: 'ballot', commit: 'slot' },
+  syncRequired: { ballot: 'ballot', commit: 'slot' },
+  syncRequest: { fromSlot: 'slot', resetSlot: 'slot', part: 'u32' },
+  syncChunk: { fromSlot: 'slot', entries: 'entries', commit: 'slot' },
+  syncReset: { checkpoint: 'checkpoint', part: 'u32', rows: 'bytes', crc: 'u32' },
+  resign: { ballot: 'ballot' },
+  readProbe: { ballot: 'ballot', readId: 'count' },
+  readAck: { ballot: 'ballot', readId: 'count' },
+  transferNow: { ballot: 'ballot', lastSlot: 'slot', transferId: 'count' },
+  repairRequest: { slot: 'slot', origin: 'ballot', chain: 'u32' },
+  repairResponse: { entry: 'entry' },
+  repairTrimmed: { logStart: 'slot' },
+} as const satisfies { readonly [K in MessageKind]: FieldsOf<Extract<Message, { readonly kind: K }>> }
+
+/** The frame type of each message. These numbers are part of the wire format: never change or reuse one. */
+export const MESSAGE_TYPES = {
+  preVote: 1,
+  preVoteGranted: 2,
+  preVoteRejected: 3,
+  prepare: 4,
+  promise: 5,
+  prepareRequest: 6,
+  acceptSync: 7,
+  accept: 8,
+  accepted: 9,
+  nack: 10,
+  learn: 11,
+  syncRequired: 12,
+  syncRequest: 13,
+  syncChunk: 14,
+  syncReset: 15,
+  resign: 16,
+  readProbe: 17,
+  readAck: 18,
+  transferNow: 19,
+  repairRequest: 20,
+  repairResponse: 21,
+  repairTrimmed: 22,
+} as const satisfies Readonly<Record<MessageKind, number>>
+
+export type Field = readonly [name: string, form: FieldForm]
+
+const FIELDS_BY_KIND: ReadonlyMap<MessageKind, readonly Field[]> = new Map(
+  Object.entries(FIELDS).map(([kind, fields]) => [
+    kind as MessageKind,
+    Object.entries(fields) as readonly Field[],
+  ]),
+)
+
+const KIND_BY_TYPE: ReadonlyMap<number, MessageKind> = new Map(
+  Object.entries(MESSAGE_TYPES).map(([kind, type]) => [type, kind as MessageKind]),
+)
+
+/** Fields of a kind, in wire order; undefined when there is no such kind. */
+export function fieldsOf(kind: string): readonly Field[] | undefined {
+  return FIELDS_BY_KIND.get(kind as MessageKind)
+}
+
+/** Returns undefined if the frame type is not a Paxos message. */
+export function messageKindOf(type: number): MessageKind | undefined {
+  return KIND_BY_TYPE.get(type)
+}
+
+/** A body in a well-formed frame fails its checksum. The frame is dropped, but the lane stays open. */
+export class DamagedBodyError extends Error {
+  override readonly name = 'DamagedBodyError'
+}
 
 /** Writes the message's fields. Its kind is encoded as the frame type. Large bodies are not copied. */
 export function encodeMessage(writer: ByteWriter, message: Message): void {
@@ -21,10 +142,10 @@ export function encodeMessage(writer: ByteWriter, message: Message): void {
 }
 
 /**
- * Bodies are views of the frame. Throws `MalformedFrameError` for invalid bytes, and `DamagedBodyError` if a body fails
+ * Bodies are views of the frame. Throws `MalformedBytesError` for invalid bytes, and `DamagedBodyError` if a body fails
  * its checksum.
  */
-export function decodeMessage(kind: MessageKind, reader: ByteReader, checksum: Checksum): Message {
+export function decodeMessage(kind: MessageKind, reader: ByteReader): Message {
   const fields = fieldsOf(kind)
   invariant(fields !== undefined, 'A message is of a known kind.', kind)
   const message: Record<string, unknown> = { kind }
@@ -32,8 +153,8 @@ export function decodeMessage(kind: MessageKind, reader: ByteReader, checksum: C
   reader.expectEnd()
   // Verify bodies last, so that a malformed frame is never reported as damaged.
   for (const [name, form] of fields) {
-    if (form === 'entry') verifyBody(message[name] as Entry, checksum)
-    if (form === 'entries') for (const entry of message[name] as readonly Entry[]) verifyBody(entry, checksum)
+    if (form === 'entry') verifyBody(message[name] as Entry)
+    if (form === 'entries') for (const entry of message[name] as readonly Entry[]) verifyBody(entry)
   }
   return message as unknown as Message
 }
@@ -42,7 +163,7 @@ function writeField(writer: ByteWriter, form: FieldForm, value: unknown): void {
   switch (form) {
     case 'slot':
     case 'count':
-      return writer.count(value as number)
+      return writer.u64(value as number)
     case 'u32':
       return writer.u32(value as number)
     case 'boolean':
@@ -73,7 +194,7 @@ function readField(reader: ByteReader, form: FieldForm): unknown {
   switch (form) {
     case 'slot':
     case 'count':
-      return reader.count()
+      return reader.u64()
     case 'u32':
       return reader.u32()
     case 'boolean':
@@ -93,57 +214,15 @@ function readField(reader: ByteReader, form: FieldForm): unknown {
   }
 }
 
-function writeBallot(writer: ByteWriter, ballot: Ballot): void {
-  writer.u32(ballot.config)
-  writer.u32(ballot.round)
-  writer.u16(ballot.broker)
-}
-
-function readBallot(reader: ByteReader): Ballot {
-  return { config: reader.u32(), round: reader.u32(), broker: reader.u16() as BrokerId }
-}
-
-function writeEntry(writer: ByteWriter, entry: Entry): void {
-  writer.count(entry.slot)
-  writer.u8(entry.kind)
-  writeBallot(writer, entry.origin)
-  writer.u32(entry.recordCount)
-  writer.u32(entry.crc)
-  writer.u32(entry.chain)
-  writer.u32(entry.body.length)
-  writer.bytes(entry.body)
-}
-
-function readEntry(reader: ByteReader): Entry {
-  return {
-    slot: reader.count() as Slot,
-    kind: readEntryKind(reader),
-    origin: readBallot(reader),
-    recordCount: reader.u32(),
-    crc: reader.u32(),
-    chain: reader.u32(),
-    body: reader.bytes(reader.u32()),
-  }
-}
-
 function readEntries(reader: ByteReader): Entry[] {
   const count = reader.u32()
-  if (count * ENTRY_HEADER_BYTES > reader.remaining) {
-    throw new MalformedFrameError(`${count} entries do not fit into ${reader.remaining} bytes.`)
-  }
-  const entries: Entry[] = []
-  for (let index = 0; index < count; index++) entries.push(readEntry(reader))
-  return entries
+  if (count * ENTRY_HEADER_BYTES > reader.remaining)
+    throw new MalformedBytesError(`${count} entries do not fit into ${reader.remaining} bytes.`)
+  return reader.list(count, readEntry)
 }
 
-function readEntryKind(reader: ByteReader): EntryKind {
-  const kind = reader.u8() as EntryKind
-  if (!ENTRY_KINDS.has(kind)) throw new MalformedFrameError(`There is no kind of entry ${kind}.`)
-  return kind
-}
-
-function verifyBody(entry: Entry, checksum: Checksum): void {
-  if (checksum(entry.body, 0) !== entry.crc) {
+function verifyBody(entry: Entry): void {
+  if (crc32(entry.body) !== entry.crc) {
     throw new DamagedBodyError(`The body of slot ${entry.slot} fails its checksum.`)
   }
 }

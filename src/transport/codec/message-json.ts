@@ -1,18 +1,19 @@
-import type { BrokerId, Replica, Slot, StoreId } from '../../types/ids.ts'
-import { unreachable } from '../../types/invariant.ts'
+import { crc32 } from 'node:zlib'
+import { asBuffer } from '../../codec/bytes.ts'
 import { formatBallot, NO_BALLOT, type Ballot } from '../../paxos/ballot.ts'
 import { chainOf } from '../../paxos/entry.ts'
 import type { Message, MessageKind } from '../../paxos/messages.ts'
 import {
   ENTRY_KIND,
   type Checkpoint,
-  type Checksum,
   type Configuration,
   type Entry,
   type EntryKind,
 } from '../../paxos/state.ts'
+import type { BrokerId, Replica, Slot, StoreId } from '../../types/ids.ts'
+import { unreachable } from '../../types/invariant.ts'
 import { RequestProblem } from '../http-answers.ts'
-import { fieldsOf, type FieldForm } from './message-fields.ts'
+import { fieldsOf, type FieldForm } from './message-codec.ts'
 import { isObject } from './request-codec.ts'
 
 const U32_MAX = 0xffffffff
@@ -35,11 +36,7 @@ export function messageToJson(message: Message): Record<string, unknown> {
  * Parses a handwritten message. An entry's `crc` is computed if omitted. So is its `chain`, if the message has
  * `chainBefore` or `chainAtBase`. Throws a RequestProblem 400 that names the invalid field.
  */
-export function messageFromJson(
-  kind: MessageKind,
-  json: Record<string, unknown>,
-  checksum: Checksum,
-): Message {
+export function messageFromJson(kind: MessageKind, json: Record<string, unknown>): Message {
   const fields = fieldsOf(kind) ?? []
   const known = new Set(['kind', 'chainBefore', ...fields.map(([name]) => name)])
   for (const name of Object.keys(json)) {
@@ -50,13 +47,13 @@ export function messageFromJson(
     )
   }
   const message: Record<string, unknown> = { kind }
-  const chain = { before: json['chainBefore'] ?? json['chainAtBase'], checksum }
+  const chain = { before: json['chainBefore'] ?? json['chainAtBase'] }
   for (const [name, form] of fields)
     message[name] = fieldFromJson(form, name, json[name] ?? DEFAULTS.get(name), chain)
   return message as unknown as Message
 }
 
-/** Error: RequestProblem 400. */
+/** Throws RequestProblem 400. */
 export function numberFromJson(name: string, value: unknown, max: number): number {
   if (typeof value !== 'number' || !Number.isInteger(value) || value < 0 || value > max) {
     throw bad(`'${name}' must be an integer from 0 to ${max}, but is ${JSON.stringify(value) ?? 'missing'}.`)
@@ -67,7 +64,6 @@ export function numberFromJson(name: string, value: unknown, max: number): numbe
 /** State for computing omitted chain values. */
 interface Chain {
   before: unknown
-  readonly checksum: Checksum
 }
 
 function fieldToJson(form: FieldForm, value: unknown): unknown {
@@ -79,7 +75,7 @@ function fieldToJson(form: FieldForm, value: unknown): unknown {
 }
 
 function base64(bytes: Uint8Array): string {
-  return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString('base64')
+  return asBuffer(bytes).toString('base64')
 }
 
 function entryToJson(entry: Entry): Record<string, unknown> {
@@ -180,7 +176,7 @@ function entryFromJson(name: string, value: unknown, chain: Chain): Entry {
   if (unknown !== undefined)
     throw bad(`'${name}' has no field '${unknown}'.`, `Its fields: ${ENTRY_FIELDS.join(', ')}.`)
   const body = bytesFromJson(`${name}.body`, value['body'] ?? '')
-  const crc = chain.checksum(body, 0)
+  const crc = crc32(body)
   if (value['crc'] !== undefined && value['crc'] !== crc) {
     throw bad(
       `'${name}.crc' is ${crc} for this body, not ${JSON.stringify(value['crc'])}.`,
@@ -212,7 +208,7 @@ function chainFromJson(
       "Set it, or set 'chainBefore' to the chain value of the slot before the first entry.",
     )
   }
-  return chainOf(numberFromJson('chainBefore', chain.before, U32_MAX), facts, chain.checksum)
+  return chainOf(numberFromJson('chainBefore', chain.before, U32_MAX), facts, crc32)
 }
 
 function kindFromJson(name: string, value: unknown): EntryKind {

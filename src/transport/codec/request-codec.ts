@@ -1,7 +1,5 @@
+import { MalformedBytesError, type ByteReader, type ByteWriter } from '../../codec/bytes.ts'
 import { ERROR_CODES, SynodError, type ErrorCode, type ErrorFacts } from '../../errors.ts'
-import { invariant } from '../../types/invariant.ts'
-import { MalformedFrameError, type ByteReader } from './byte-reader.ts'
-import type { ByteWriter } from './byte-writer.ts'
 
 /** The header of a request on the `fwd` lane. */
 export interface RequestHeader {
@@ -16,7 +14,7 @@ export interface RequestHeader {
 const ERROR_BYTES_MAX = 64 * 1024
 
 export function encodeRequest(writer: ByteWriter, header: RequestHeader, body: Uint8Array): void {
-  writer.count(header.id)
+  writer.u64(header.id)
   writer.u32(header.deadlineMs)
   writer.shortText(header.kind)
   writer.bytes(body)
@@ -25,52 +23,53 @@ export function encodeRequest(writer: ByteWriter, header: RequestHeader, body: U
 /** Position of `deadlineMs` in an encoded request, so that it can be updated just before sending. */
 export const REQUEST_DEADLINE_OFFSET = 8
 
-/** The body is a view. Throws `MalformedFrameError`. */
+/** The body is a view. Throws `MalformedBytesError`. */
 export function decodeRequest(reader: ByteReader): RequestHeader & { readonly body: Buffer } {
-  return { id: reader.count(), deadlineMs: reader.u32(), kind: reader.shortText(), body: reader.rest() }
+  return { id: reader.u64(), deadlineMs: reader.u32(), kind: reader.shortText(), body: reader.rest() }
 }
 
-export function encodeAnswer(writer: ByteWriter, id: number, body: Uint8Array): void {
-  writer.count(id)
+export function encodeResponse(writer: ByteWriter, id: number, body: Uint8Array): void {
+  writer.u64(id)
   writer.bytes(body)
 }
 
-/** The body is a view. Throws `MalformedFrameError`. */
-export function decodeAnswer(reader: ByteReader): { readonly id: number; readonly body: Buffer } {
-  return { id: reader.count(), body: reader.rest() }
+/** The body is a view. Throws `MalformedBytesError`. */
+export function decodeResponse(reader: ByteReader): { readonly id: number; readonly body: Buffer } {
+  return { id: reader.u64(), body: reader.rest() }
 }
 
 export function encodeCancel(writer: ByteWriter, id: number): void {
-  writer.count(id)
+  writer.u64(id)
 }
 
-/** Throws `MalformedFrameError`. */
+/** Throws `MalformedBytesError`. */
 export function decodeCancel(reader: ByteReader): number {
-  const id = reader.count()
+  const id = reader.u64()
   reader.expectEnd()
   return id
 }
 
 /** Omits the error's cause, which is internal to the sender. */
 export function encodeError(writer: ByteWriter, id: number, error: SynodError): void {
-  writer.count(id)
-  const whole = Buffer.from(JSON.stringify(errorToJson(error)))
-  writer.bytes(
-    whole.length <= ERROR_BYTES_MAX ? whole : Buffer.from(JSON.stringify(errorWithoutFacts(error))),
-  )
+  writer.u64(id)
+  const json = errorToJson(error)
+  const whole = Buffer.from(JSON.stringify(json))
+  if (whole.length <= ERROR_BYTES_MAX) return writer.bytes(whole)
+  const short = { ...json, detail: json.detail.slice(0, 1_024), hint: json.hint?.slice(0, 1_024), facts: {} }
+  writer.bytes(Buffer.from(JSON.stringify(short)))
 }
 
-/** Throws `MalformedFrameError`. */
+/** Throws `MalformedBytesError`. */
 export function decodeError(reader: ByteReader): { readonly id: number; readonly error: SynodError } {
-  const id = reader.count()
+  const id = reader.u64()
   let json: unknown
   try {
     json = JSON.parse(reader.rest().toString('utf8'), withoutPrototype)
   } catch {
-    throw new MalformedFrameError('An error frame contains invalid JSON.')
+    throw new MalformedBytesError('An error frame contains invalid JSON.')
   }
   const error = errorFromJson(json)
-  if (error === undefined) throw new MalformedFrameError('An error frame lacks a code or detail.')
+  if (error === undefined) throw new MalformedBytesError('An error frame lacks a code or detail.')
   return { id, error }
 }
 
@@ -111,18 +110,6 @@ export function isObject(value: unknown): value is Record<string, unknown> {
 /** A reviver for JSON.parse that drops keys that could pollute a prototype. */
 export function withoutPrototype(key: string, value: unknown): unknown {
   return key === '__proto__' || key === 'constructor' || key === 'prototype' ? undefined : value
-}
-
-function errorWithoutFacts(error: SynodError): ErrorJson {
-  const detail = error.message.slice(0, 1_024)
-  invariant(detail.length <= 1_024, 'A detail was shortened.')
-  return {
-    code: error.code,
-    detail,
-    hint: error.hint?.slice(0, 1_024),
-    facts: {},
-    retryAfterMs: error.retryAfterMs,
-  }
 }
 
 function isErrorCode(code: string): code is ErrorCode {

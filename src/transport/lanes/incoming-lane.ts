@@ -1,44 +1,34 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
+import { ByteReader, MalformedBytesError } from '../../codec/bytes.ts'
 import type { BrokerId } from '../../types/ids.ts'
-import type { Checksum } from '../../paxos/state.ts'
-import { ByteReader, DamagedBodyError, MalformedFrameError } from '../codec/byte-reader.ts'
-import type { TransportCounters } from '../counters.ts'
 import { decodeDigest } from '../codec/digest-codec.ts'
-import { FlushReader, ForgedFlushError } from './flush-reader.ts'
-import { FlushWriter } from './flush-writer.ts'
 import { FRAME_TYPE, framesOf, type EncodedFrame, type ReceivedFrame } from '../codec/frames.ts'
-import type { SessionKeys } from './lane-handshake.ts'
 import { decodeHeartbeat } from '../codec/heartbeat-codec.ts'
+import { DamagedBodyError, decodeMessage, messageKindOf } from '../codec/message-codec.ts'
 import { IncomingRequests } from '../incoming-requests.ts'
-import { LaneQueue } from './lane-queue.ts'
 import {
   FLUSH_BYTES_MAX,
   PROOF_TIMEOUT_MS,
   QUEUE_BYTES_MAX,
-  SIGN_OF_LIFE_MS,
-  SMALL_ANSWERS_ROOM_BYTES,
+  KEEPALIVE_MS,
+  SMALL_RESPONSES_RESERVED_BYTES,
   type LaneName,
 } from '../limits.ts'
 import type { QuietLog } from '../quiet-log.ts'
-import { decodeMessage } from '../codec/message-codec.ts'
-import { messageKindOf } from '../codec/message-fields.ts'
 import type { TransportHandlers } from '../transport.ts'
+import { FlushReader, ForgedFlushError, FlushWriter } from './flush-reader.ts'
+import type { SessionKeys, Opening } from './lane-handshake.ts'
+import { LaneQueue } from './lane-queue.ts'
+import type { LaneContext } from './outgoing-lane.ts'
 
 export interface IncomingLaneOptions {
-  readonly lane: LaneName
-  readonly from: BrokerId
-  readonly clusterId: string
-  /** Of the process that opened it. */
-  readonly bootId: string
+  readonly opening: Opening
+  readonly context: LaneContext
   readonly keys: SessionKeys
   readonly request: IncomingMessage
   readonly response: ServerResponse
   readonly handlers: TransportHandlers
-  readonly counters: TransportCounters
-  readonly checksum: Checksum
   readonly log: QuietLog
-  /** The cluster id of now: a lane that was opened under another one is closed. */
-  currentClusterId(): string
   /** Called when the peer's first flush has proven that it holds the session key. */
   onProven(lane: IncomingLane): void
   /** Called for each verified flush. */
@@ -60,14 +50,16 @@ export class IncomingLane {
   readonly #proofTimer: NodeJS.Timeout
   #isProven = false
   #hasEnded = false
-  #signOfLifeAtMs = 0
+  #keepaliveAtMs = 0
 
   constructor(options: IncomingLaneOptions) {
-    this.lane = options.lane
-    this.from = options.from
-    this.bootId = options.bootId
+    this.lane = options.opening.lane
+    this.from = options.opening.from
+    this.bootId = options.opening.bootId
     this.#options = options
-    const { request, response, counters, lane } = options
+    const { request, response } = options
+    const { lane } = options.opening
+    const { counters } = options.context
     // Accept only an empty flush until the peer has proven the key.
     this.#reader = new FlushReader({
       key: options.keys.forward,
@@ -105,18 +97,18 @@ export class IncomingLane {
 
   #requestsOf(options: IncomingLaneOptions): IncomingRequests {
     return new IncomingRequests({
-      from: options.from,
+      from: options.opening.from,
       onRequest: (from, request, more) => options.handlers.onRequest(from, request, more),
       log: options.log,
-      hasRoomFor: (byteLength) => this.#queue.hasRoomFor(byteLength + SMALL_ANSWERS_ROOM_BYTES),
+      hasRoomFor: (byteLength) => this.#queue.hasRoomFor(byteLength + SMALL_RESPONSES_RESERVED_BYTES),
       reply: (frame) => this.#reply(frame),
     })
   }
 
   #onData(chunk: Buffer): void {
-    this.#options.counters.lanes[this.lane].bytesIn += chunk.length
+    this.#options.context.counters.lanes[this.lane].bytesIn += chunk.length
     // Also respond to a partial flush, because a large one may take longer than the peer's keepalive timeout.
-    if (this.#isProven) this.#showLife()
+    if (this.#isProven) this.#sendKeepalive()
     try {
       this.#reader.push(chunk)
     } catch (error) {
@@ -125,7 +117,7 @@ export class IncomingLane {
   }
 
   #onFlush(flush: Buffer): void {
-    if (this.#options.clusterId !== this.#options.currentClusterId()) return this.close()
+    if (this.#options.opening.clusterId !== this.#options.context.clusterId()) return this.close()
     if (!this.#isProven) {
       this.#isProven = true
       clearTimeout(this.#proofTimer)
@@ -136,14 +128,14 @@ export class IncomingLane {
     this.#options.onHeard()
     for (const frame of framesOf(flush)) {
       if (this.#hasEnded) return
-      this.#options.counters.lanes[this.lane].framesIn++
+      this.#options.context.counters.lanes[this.lane].framesIn++
       this.#onFrame(frame)
     }
   }
 
   #onFrame(frame: ReceivedFrame): void {
     if (this.#requests !== undefined) return this.#requests.receive(frame)
-    const { handlers, checksum, counters } = this.#options
+    const { handlers, context } = this.#options
     if (frame.type === FRAME_TYPE.HEARTBEAT) {
       return handlers.onHeartbeat(this.from, decodeHeartbeat(new ByteReader(frame.payload)))
     }
@@ -151,21 +143,25 @@ export class IncomingLane {
       return handlers.onDigest(this.from, decodeDigest(new ByteReader(frame.payload)))
     }
     const kind = messageKindOf(frame.type)
-    if (kind === undefined) throw new MalformedFrameError(`Unknown frame type ${frame.type}.`)
+    if (kind === undefined) throw new MalformedBytesError(`Unknown frame type ${frame.type}.`)
     let message
     try {
-      message = decodeMessage(kind, new ByteReader(frame.payload), checksum)
+      message = decodeMessage(kind, new ByteReader(frame.payload))
     } catch (error) {
       if (!(error instanceof DamagedBodyError)) throw error
-      counters.damagedFrames++
+      context.counters.damagedFrames++
       const facts = { from: this.from, group: frame.group, kind, reason: error.message }
-      return this.#options.log.warnOnce(`damaged from ${this.from}`, 'Dropped a damaged entry from a peer.', facts)
+      return this.#options.log.warnOnce(
+        `damaged from ${this.from}`,
+        'Dropped a damaged entry from a peer.',
+        facts,
+      )
     }
     handlers.onMessage(this.from, frame.group, message)
   }
 
   /**
-   * Closes the lane if a response does not fit. A lost response must never look like a request that was not executed.
+   * Closes the lane if a response does not fit. A lost response must never check like a request that was not executed.
    */
   #reply(frame: EncodedFrame): void {
     if (this.#hasEnded) return
@@ -175,22 +171,30 @@ export class IncomingLane {
   }
 
   /** The keepalive is the peer's only evidence that its data still arrives on this lane. */
-  #showLife(): void {
+  #sendKeepalive(): void {
     const now = performance.now()
-    if (now - this.#signOfLifeAtMs < SIGN_OF_LIFE_MS) return
-    this.#signOfLifeAtMs = now
+    if (now - this.#keepaliveAtMs < KEEPALIVE_MS) return
+    this.#keepaliveAtMs = now
     this.#writer.writeEmpty()
   }
 
   #onBadBytes(error: unknown): void {
-    const { counters, log } = this.#options
+    const { context, log } = this.#options
     const facts = { from: this.from, lane: this.lane, reason: (error as Error).message }
     if (error instanceof ForgedFlushError) {
-      counters.authenticationFailures++
-      log.warnOnce(`forged from ${this.from}`, 'Closing the connection: data from the peer failed authentication.', facts)
-    } else if (error instanceof MalformedFrameError) {
-      counters.malformedFrames++
-      log.warnOnce(`malformed from ${this.from}`, 'Closing the connection: malformed frame from the peer.', facts)
+      context.counters.authenticationFailures++
+      log.warnOnce(
+        `forged from ${this.from}`,
+        'Closing the connection: data from the peer failed authentication.',
+        facts,
+      )
+    } else if (error instanceof MalformedBytesError) {
+      context.counters.malformedFrames++
+      log.warnOnce(
+        `malformed from ${this.from}`,
+        'Closing the connection: malformed frame from the peer.',
+        facts,
+      )
     } else {
       throw error
     }

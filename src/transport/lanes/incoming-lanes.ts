@@ -1,32 +1,29 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { BrokerId } from '../../types/ids.ts'
-import type { Checksum } from '../../paxos/state.ts'
-import { announcedAddress } from '../announced-address.ts'
+import { RequestProblem, headerOf, brokerHeader } from '../http-answers.ts'
+import { LANES, type LaneName } from '../limits.ts'
+import type { QuietLog } from '../quiet-log.ts'
+import type { TransportHandlers } from '../transport.ts'
+import { IncomingLane } from './incoming-lane.ts'
 import {
+  announcedAddress,
   HEADER,
-  PROTOCOL_VERSION,
   acceptanceProof,
   freshNonce,
   isNonce,
   openingProof,
   sameProof,
   sessionKeys,
+  SAME_BROKER_ID,
+  notAuthenticated,
   type Acceptance,
   type Opening,
-  SAME_BROKER_ID,
 } from './lane-handshake.ts'
-import { RequestProblem } from '../http-answers.ts'
-import { IncomingLane } from './incoming-lane.ts'
-import { headerOf } from './lane-session.ts'
-import { LANES, type LaneName } from '../limits.ts'
-import type { QuietLog } from '../quiet-log.ts'
 import type { LaneContext } from './outgoing-lane.ts'
-import type { TransportHandlers } from '../transport.ts'
 
 export interface IncomingLanesOptions {
   readonly context: LaneContext
   readonly handlers: TransportHandlers
-  readonly checksum: Checksum
   readonly log: QuietLog
   onHeard(peer: BrokerId): void
   /** The peer has opened its `ctl` lane, so it is up and can be dialled immediately. */
@@ -59,7 +56,7 @@ export class IncomingLanes {
 
   /** Turns the HTTP exchange into a lane, or throws a RequestProblem. */
   accept(request: IncomingMessage, response: ServerResponse, laneName: string | null): void {
-    const { context, handlers, checksum, log } = this.#options
+    const { context, handlers, log } = this.#options
     const opening = this.#openingOf(request, laneName)
     const acceptance: Acceptance = { bootId: context.bootId, nonce: freshNonce() }
     response.writeHead(200, {
@@ -70,18 +67,13 @@ export class IncomingLanes {
     })
     response.flushHeaders()
     const lane = new IncomingLane({
-      lane: opening.lane,
-      from: opening.from,
-      clusterId: opening.clusterId,
-      bootId: opening.bootId,
+      opening,
+      context,
       keys: sessionKeys(context.key, opening, acceptance),
       request,
       response,
       handlers,
-      counters: context.counters,
-      checksum,
       log,
-      currentClusterId: () => context.clusterId(),
       onProven: (proven) => {
         const address = announcedAddress(context.key, opening, request.headers)
         if (address !== undefined) handlers.onAddress?.(opening.from, address)
@@ -128,7 +120,7 @@ export class IncomingLanes {
     const { context } = this.#options
     const opening = claimedOpening(request, laneName)
     if (!sameProof(headerOf(request, HEADER.PROOF), openingProof(context.key, opening))) {
-      throw new RequestProblem(401, 'Not authenticated', 'The proof of the cluster secret does not fit.')
+      throw notAuthenticated()
     }
     if (opening.to !== context.self) {
       const detail = `This is broker ${context.self}, not ${opening.to}.`
@@ -159,16 +151,6 @@ export class IncomingLanes {
 }
 
 function claimedOpening(request: IncomingMessage, laneName: string | null): Opening {
-  const version = headerOf(request, HEADER.VERSION)
-  if (version !== String(PROTOCOL_VERSION)) {
-    const detail = `This broker speaks version ${PROTOCOL_VERSION} of the lanes, not '${version ?? ''}'.`
-    throw new RequestProblem(
-      400,
-      'Unknown version',
-      detail,
-      'Lanes are for brokers; people use the JSON endpoints.',
-    )
-  }
   const lane = LANES.find((known): known is LaneName => known === laneName)
   if (lane === undefined)
     throw new RequestProblem(400, 'Unknown lane', `There is no lane '${laneName ?? ''}'.`)
@@ -189,20 +171,6 @@ function claimedOpening(request: IncomingMessage, laneName: string | null): Open
     from: brokerHeader(request, HEADER.FROM),
     to: brokerHeader(request, HEADER.TO),
   }
-}
-
-/** Error: RequestProblem 400. */
-export function brokerHeader(request: IncomingMessage, name: string): BrokerId {
-  const text = headerOf(request, name) ?? ''
-  const value = /^[0-9]{1,5}$/.test(text) ? Number(text) : 0
-  if (value < 1 || value > 0xffff) {
-    throw new RequestProblem(
-      400,
-      'Unknown broker',
-      `The header ${name} must be a broker id from 1 to 65535, not '${text}'.`,
-    )
-  }
-  return value as BrokerId
 }
 
 function clusterIdOf(request: IncomingMessage): string {

@@ -1,10 +1,13 @@
 import { createHmac, randomBytes, timingSafeEqual } from 'node:crypto'
+import type { IncomingHttpHeaders, IncomingMessage } from 'node:http'
 import type { BrokerId } from '../../types/ids.ts'
 import { invariant } from '../../types/invariant.ts'
+import { RequestProblem, headerOf } from '../http-answers.ts'
 import type { LaneName } from '../limits.ts'
+import type { PeerAddress } from '../transport.ts'
 
 /** Increment it when frames, requests or proofs change incompatibly. Both brokers must use the same version. */
-export const PROTOCOL_VERSION = 3
+export const PROTOCOL_VERSION = 4
 
 export const LANE_PATH = '/internal/v1/paxos/stream'
 
@@ -67,6 +70,22 @@ export function sessionKeys(key: Buffer, opening: Opening, acceptance: Acceptanc
   }
 }
 
+/** Call it before checking a proof. Proofs depend on the version, so a mismatch would check like a wrong secret. */
+export function requireVersion(request: IncomingMessage): void {
+  const version = headerOf(request, HEADER.VERSION)
+  if (version === String(PROTOCOL_VERSION)) return
+  throw new RequestProblem(400, 'Unsupported protocol version', versionMismatch(version))
+}
+
+/** Both brokers may log this sentence, so it does not say "this broker". Before version 4, only lanes sent a version. */
+export function versionMismatch(other = '3 or older'): string {
+  return `Broker protocol version ${PROTOCOL_VERSION} is incompatible with version ${other}: run the same Synod release on all brokers.`
+}
+
+export function notAuthenticated(): RequestProblem {
+  return new RequestProblem(401, 'Not authenticated', 'The proof of the cluster secret is invalid.')
+}
+
 /** HMAC-SHA256 in hex. The input is JSON, so that different lists never produce the same bytes. */
 export function prove(key: Buffer, purpose: string, facts: readonly (string | number)[]): string {
   return createHmac('sha256', key)
@@ -99,4 +118,30 @@ export function clusterKey(secret: Buffer | undefined): Buffer {
 
 function openingFacts(opening: Opening): (string | number)[] {
   return [opening.lane, opening.clusterId, opening.from, opening.to, opening.bootId, opening.nonce]
+}
+
+/** The header in which the dialer announces its own host and port, with a proof that binds them to this handshake. */
+export function addressHeader(
+  key: Buffer,
+  opening: Opening,
+  address: PeerAddress | undefined,
+): Record<string, string> {
+  if (address === undefined) return {}
+  const parts = [encodeURIComponent(address.host), String(address.port)]
+  return { [HEADER.ADDRESS]: [...parts, addressProof(key, opening, parts)].join(' ') }
+}
+
+/** Undefined when the header is missing or its proof is wrong. */
+export function announcedAddress(
+  key: Buffer,
+  opening: Opening,
+  headers: IncomingHttpHeaders,
+): PeerAddress | undefined {
+  const [host = '', port = '', proof] = String(headers[HEADER.ADDRESS]).split(' ')
+  if (!sameProof(proof, addressProof(key, opening, [host, port]))) return undefined
+  return { host: decodeURIComponent(host), port: Number(port) }
+}
+
+function addressProof(key: Buffer, { from, nonce }: Opening, parts: readonly string[]): string {
+  return prove(key, 'address', [from, nonce, ...parts])
 }

@@ -8,17 +8,17 @@ export type FrameRank = 'accept' | 'ordinary' | 'heartbeat'
 export interface OutgoingFrame extends EncodedFrame {
   readonly rank: FrameRank
   /** Called once, just before the frame is written to the socket. The peer may receive it from then on. */
-  readonly onLeave?: (() => void) | undefined
+  readonly onSend?: (() => void) | undefined
   /** Called once if the frame is dropped. It was certainly not sent. */
   readonly onDropped?: (() => void) | undefined
 }
 
 /** A handle to a queued frame. `frame` is cleared when it is sent or dropped, to release its memory. */
-export interface QueuePlace {
+export interface QueueHandle {
   readonly frame: OutgoingFrame | undefined
 }
 
-interface Place {
+interface Handle {
   frame: OutgoingFrame | undefined
 }
 
@@ -32,13 +32,13 @@ const SWEEP_MIN = 64
 export class LaneQueue {
   readonly #bytesMax: number
   readonly #onDropped: () => void
-  #places: Place[] = []
+  #handles: Handle[] = []
   /** All handles before this index are empty. */
   #head = 0
   /** The handles of Accepts, in order. */
-  #accepts: Place[] = []
+  #accepts: Handle[] = []
   #acceptsHead = 0
-  #heartbeat: Place | undefined
+  #heartbeat: Handle | undefined
   #bytes = 0
   #count = 0
 
@@ -62,50 +62,50 @@ export class LaneQueue {
     return this.#bytes + byteLength + FRAME_OVERHEAD_BYTES <= this.#bytesMax
   }
 
-  offer(frame: OutgoingFrame): QueuePlace {
+  offer(frame: OutgoingFrame): QueueHandle {
     if (frame.rank === 'heartbeat' && this.#heartbeat !== undefined) this.#empty(this.#heartbeat)
-    const place: Place = { frame }
-    this.#places.push(place)
+    const handle: Handle = { frame }
+    this.#handles.push(handle)
     this.#bytes += frame.byteLength + FRAME_OVERHEAD_BYTES
     this.#count++
-    if (frame.rank === 'accept') this.#accepts.push(place)
-    if (frame.rank === 'heartbeat') this.#heartbeat = place
+    if (frame.rank === 'accept') this.#accepts.push(handle)
+    if (frame.rank === 'heartbeat') this.#heartbeat = handle
     // A single frame may exceed the queue's limit. Frames have their own size limit.
-    while (this.#bytes > this.#bytesMax && this.#dropOldestBut(place)) this.#sweep()
-    return place
+    while (this.#bytes > this.#bytesMax && this.#dropOldestBut(handle)) this.#sweep()
+    return handle
   }
 
-  /** Removes the next frame and calls its `onLeave`. */
+  /** Removes the next frame and calls its `onSend`. */
   take(): OutgoingFrame | undefined {
-    this.#skipEmptyPlaces()
-    const place = this.#places[this.#head]
-    if (place === undefined) return undefined
-    const frame = this.#empty(place)
+    this.#skipEmptyHandles()
+    const handle = this.#handles[this.#head]
+    if (handle === undefined) return undefined
+    const frame = this.#empty(handle)
     this.#sweep()
-    frame.onLeave?.()
+    frame.onSend?.()
     return frame
   }
 
   /** Drops the frame if it is still queued. */
-  withdraw(place: QueuePlace): void {
-    if (place.frame === undefined) return
-    this.#drop(place)
+  withdraw(handle: QueueHandle): void {
+    if (handle.frame === undefined) return
+    this.#drop(handle)
     this.#sweep()
   }
 
   /** Drops all queued frames. */
   clear(): void {
-    const places = this.#places
-    this.#places = []
+    const handles = this.#handles
+    this.#handles = []
     this.#head = 0
     this.#accepts = []
     this.#acceptsHead = 0
-    for (const place of places) if (place.frame !== undefined) this.#drop(place)
+    for (const handle of handles) if (handle.frame !== undefined) this.#drop(handle)
     invariant(this.#bytes === 0 && this.#count === 0, 'A cleared queue is empty.')
   }
 
   /** Returns false if only `newest` and a heartbeat remain. */
-  #dropOldestBut(newest: Place): boolean {
+  #dropOldestBut(newest: Handle): boolean {
     for (; this.#acceptsHead < this.#accepts.length; this.#acceptsHead++) {
       const accept = this.#accepts[this.#acceptsHead]
       if (accept === newest) break
@@ -113,42 +113,42 @@ export class LaneQueue {
       this.#drop(accept)
       return true
     }
-    this.#skipEmptyPlaces()
-    for (let index = this.#head; index < this.#places.length; index++) {
-      const place = this.#places[index]
-      if (place === newest || place?.frame === undefined || place.frame.rank === 'heartbeat') continue
-      this.#drop(place)
+    this.#skipEmptyHandles()
+    for (let index = this.#head; index < this.#handles.length; index++) {
+      const handle = this.#handles[index]
+      if (handle === newest || handle?.frame === undefined || handle.frame.rank === 'heartbeat') continue
+      this.#drop(handle)
       return true
     }
     return false
   }
 
-  #drop(place: Place): void {
-    const frame = this.#empty(place)
+  #drop(handle: Handle): void {
+    const frame = this.#empty(handle)
     this.#onDropped()
     frame.onDropped?.()
   }
 
-  #empty(place: Place): OutgoingFrame {
-    const { frame } = place
+  #empty(handle: Handle): OutgoingFrame {
+    const { frame } = handle
     invariant(frame !== undefined, 'A frame is removed only once.')
-    place.frame = undefined
+    handle.frame = undefined
     this.#bytes -= frame.byteLength + FRAME_OVERHEAD_BYTES
     this.#count--
-    if (this.#heartbeat === place) this.#heartbeat = undefined
+    if (this.#heartbeat === handle) this.#heartbeat = undefined
     return frame
   }
 
-  #skipEmptyPlaces(): void {
-    while (this.#head < this.#places.length && this.#places[this.#head]?.frame === undefined) this.#head++
+  #skipEmptyHandles(): void {
+    while (this.#head < this.#handles.length && this.#handles[this.#head]?.frame === undefined) this.#head++
   }
 
   /** Removes the empty handles once they make up half of the array. */
   #sweep(): void {
-    if (this.#places.length < SWEEP_MIN || this.#places.length < this.#count * 2) return
-    this.#places = this.#places.filter((place) => place.frame !== undefined)
+    if (this.#handles.length < SWEEP_MIN || this.#handles.length < this.#count * 2) return
+    this.#handles = this.#handles.filter((handle) => handle.frame !== undefined)
     this.#head = 0
-    this.#accepts = this.#accepts.filter((place) => place.frame !== undefined)
+    this.#accepts = this.#accepts.filter((handle) => handle.frame !== undefined)
     this.#acceptsHead = 0
   }
 }

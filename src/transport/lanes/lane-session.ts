@@ -1,9 +1,13 @@
 import { request as httpRequest, type ClientRequest, type IncomingMessage } from 'node:http'
+import { MalformedBytesError } from '../../codec/bytes.ts'
 import type { BrokerId } from '../../types/ids.ts'
-import { addressHeader } from '../announced-address.ts'
-import { MalformedFrameError } from '../codec/byte-reader.ts'
+import { headerOf } from '../http-answers.ts'
+import { DIAL_TIMEOUT_MS, FLUSH_BYTES_MAX, type LaneName } from '../limits.ts'
+import { lookupBroker } from '../shared-lookup.ts'
+import type { PeerAddress } from '../transport.ts'
 import { FlushReader, ForgedFlushError } from './flush-reader.ts'
 import {
+  addressHeader,
   HEADER,
   LANE_PATH,
   PROTOCOL_VERSION,
@@ -13,14 +17,11 @@ import {
   openingProof,
   sameProof,
   sessionKeys,
+  SAME_BROKER_ID,
   type Acceptance,
   type Opening,
   type SessionKeys,
-  SAME_BROKER_ID,
 } from './lane-handshake.ts'
-import { DIAL_TIMEOUT_MS, FLUSH_BYTES_MAX, type LaneName } from '../limits.ts'
-import { lookupBroker } from '../shared-lookup.ts'
-import type { PeerAddress } from '../transport.ts'
 
 /**
  * Why a session ended:
@@ -33,7 +34,7 @@ import type { PeerAddress } from '../transport.ts'
  * - `closed`: this broker closed it.
  */
 export type SessionEndKind =
-  'refused' | 'unreachable' | 'rejected' | 'twin' | 'forged' | 'malformed' | 'lost' | 'closed'
+  'refused' | 'unreachable' | 'rejected' | 'duplicate' | 'forged' | 'malformed' | 'lost' | 'closed'
 
 export interface SessionEnd {
   readonly kind: SessionEndKind
@@ -74,7 +75,7 @@ export class LaneSession {
   readonly #dialTimer: NodeJS.Timeout
   #reader: FlushReader | undefined
   #hasEnded = false
-  #isAnswered = false
+  #hasResponse = false
 
   constructor(options: SessionOptions) {
     this.#options = options
@@ -113,7 +114,7 @@ export class LaneSession {
     this.#dialTimer = setTimeout(() => {
       // After a pause of this process, the response may have arrived but not been read yet.
       setImmediate(() => {
-        if (!this.#isAnswered)
+        if (!this.#hasResponse)
           this.#end({ kind: 'unreachable', detail: `No response within ${DIAL_TIMEOUT_MS} ms.` })
       })
     }, DIAL_TIMEOUT_MS)
@@ -125,7 +126,7 @@ export class LaneSession {
 
   #onResponse(response: IncomingMessage): void {
     if (this.#hasEnded) return
-    this.#isAnswered = true
+    this.#hasResponse = true
     clearTimeout(this.#dialTimer)
     if (response.statusCode !== 200) return this.#onRejection(response)
     const acceptance = acceptanceOf(response)
@@ -154,7 +155,7 @@ export class LaneSession {
       reader.push(chunk)
     } catch (error) {
       if (error instanceof ForgedFlushError) return this.#end({ kind: 'forged', detail: error.message })
-      if (error instanceof MalformedFrameError) return this.#end({ kind: 'malformed', detail: error.message })
+      if (error instanceof MalformedBytesError) return this.#end({ kind: 'malformed', detail: error.message })
       throw error
     }
   }
@@ -164,9 +165,12 @@ export class LaneSession {
     let byteLength = 0
     const finish = (): void => {
       const reason = Buffer.concat(chunks).subarray(0, REASON_BYTES_MAX).toString('utf8')
-      const no = reason.includes(SAME_BROKER_ID) ? 'twin' : 'rejected'
+      const no = reason.includes(SAME_BROKER_ID) ? 'duplicate' : 'rejected'
       const kind = response.statusCode === 503 ? 'unreachable' : no
-      this.#end({ kind, detail: reasonOf(reason) ?? `The peer responded with status ${response.statusCode}.` })
+      this.#end({
+        kind,
+        detail: reasonOf(reason) ?? `The peer responded with status ${response.statusCode}.`,
+      })
     }
     response.on('data', (chunk: Buffer) => {
       chunks.push(chunk)
@@ -191,11 +195,6 @@ export class LaneSession {
     this.sink.destroy()
     this.#options.onEnd(end)
   }
-}
-
-export function headerOf(message: IncomingMessage, name: string): string | undefined {
-  const value = message.headers[name]
-  return typeof value === 'string' ? value : undefined
 }
 
 function acceptanceOf(response: IncomingMessage): Acceptance | undefined {

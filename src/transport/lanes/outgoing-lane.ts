@@ -1,19 +1,20 @@
 import type { BrokerId } from '../../types/ids.ts'
 import type { LaneCounters, TransportCounters } from '../counters.ts'
-import { FlushWriter } from './flush-writer.ts'
-import { LaneQueue, type OutgoingFrame, type QueuePlace } from './lane-queue.ts'
-import { LaneSession, type SessionEnd } from './lane-session.ts'
 import {
+  QUIET_MS_MAX,
+  KEEPALIVE_MS,
+  SILENCE_MS_MAX,
   CONTROL_REOPEN_DELAY_MAX_MS,
   QUEUE_BYTES_MAX,
   REOPEN_DELAY_MAX_MS,
   REOPEN_DELAY_MIN_MS,
-  SILENCE_MS_MAX,
   STABLE_SESSION_MS,
   type LaneName,
 } from '../limits.ts'
-import { SilenceWatch } from './silence-watch.ts'
 import type { PeerAddress } from '../transport.ts'
+import { FlushWriter } from './flush-reader.ts'
+import { LaneQueue, type OutgoingFrame, type QueueHandle } from './lane-queue.ts'
+import { LaneSession, type SessionEnd } from './lane-session.ts'
 
 /** State shared by all lanes of a broker. */
 export interface LaneContext {
@@ -75,7 +76,7 @@ export class OutgoingLane {
   }
 
   /** Queues a frame. If the lane is down, calls the frame's `onDropped` and returns undefined. */
-  offer(frame: OutgoingFrame): QueuePlace | undefined {
+  offer(frame: OutgoingFrame): QueueHandle | undefined {
     if (this.#state === 'failed' || this.#state === 'closed') {
       this.#counters.dropped++
       frame.onDropped?.()
@@ -86,13 +87,13 @@ export class OutgoingLane {
       return this.offer(frame)
     }
     this.#silence.used()
-    const place = this.#queue.offer(frame)
+    const handle = this.#queue.offer(frame)
     this.#writer?.wake()
-    return place
+    return handle
   }
 
-  withdraw(place: QueuePlace): void {
-    this.#queue.withdraw(place)
+  withdraw(handle: QueueHandle): void {
+    this.#queue.withdraw(handle)
   }
 
   /** Opens the lane now if it is down and may be opened. */
@@ -126,8 +127,8 @@ export class OutgoingLane {
   /** Call it periodically. Probes a quiet lane, and reconnects if the probe times out. */
   checkSilence(): void {
     if (this.#session === undefined || this.#writer === undefined) return
-    const finding = this.#silence.look(performance.now(), this.#session.heardAtMs)
-    if (finding === 'ask') this.#writer.writeEmpty()
+    const finding = this.#silence.check(performance.now(), this.#session.heardAtMs)
+    if (finding === 'probe') this.#writer.writeEmpty()
     if (finding === 'lost') this.reset(`No data arrived on this lane for ${SILENCE_MS_MAX} ms.`)
   }
 
@@ -137,7 +138,7 @@ export class OutgoingLane {
   }
 
   /** Drops the queued frames of a lane that has not been dialled and will not be soon. */
-  giveUpWaiting(): void {
+  dropQueued(): void {
     if (this.#state !== 'idle') return
     this.#state = 'failed'
     this.#queue.clear()
@@ -190,7 +191,33 @@ export class OutgoingLane {
     const failures = this.#failures++
     if (end.kind === 'closed') return 0
     const delayMax = this.#options.lane === 'ctl' ? CONTROL_REOPEN_DELAY_MAX_MS : REOPEN_DELAY_MAX_MS
-    if (end.kind === 'rejected' || end.kind === 'twin' || end.kind === 'forged') return delayMax
+    if (end.kind === 'rejected' || end.kind === 'duplicate' || end.kind === 'forged') return delayMax
     return failures === 0 ? 0 : Math.min(delayMax, REOPEN_DELAY_MIN_MS * 2 ** Math.min(failures - 1, 10))
+  }
+}
+
+/**
+ * Detects a half-open connection. A firewall may drop a connection silently while the kernel keeps accepting writes.
+ * The peer sends keepalives while it receives data, but not for every flush. This side therefore probes when it has
+ * heard nothing after sending, and periodically on an idle lane.
+ */
+export class SilenceWatch {
+  #isUsed = false
+  #probedAtMs = -Infinity
+
+  /** Records that a frame was sent. */
+  used(): void {
+    this.#isUsed = true
+  }
+
+  /** Call it periodically. On 'probe', send an empty flush. On 'lost', reconnect. */
+  check(nowMs: number, heardAtMs: number): 'probe' | 'lost' | undefined {
+    if (this.#probedAtMs > heardAtMs) return nowMs - this.#probedAtMs >= SILENCE_MS_MAX ? 'lost' : undefined
+    // Wait longer than the peer's keepalive interval, so that its rate limit does not suppress the response.
+    const quietMsMax = this.#isUsed ? 2 * KEEPALIVE_MS : QUIET_MS_MAX
+    if (nowMs - heardAtMs < quietMsMax) return undefined
+    this.#isUsed = false
+    this.#probedAtMs = nowMs
+    return 'probe'
   }
 }

@@ -1,7 +1,6 @@
-import { crc32 } from 'node:zlib'
+import { ByteReader } from '../../../src/codec/bytes.ts'
 import type { Heartbeat } from '../../../src/detector/heartbeat.ts'
 import type { Message } from '../../../src/paxos/messages.ts'
-import { ByteReader } from '../../../src/transport/codec/byte-reader.ts'
 import { decodeDigest } from '../../../src/transport/codec/digest-codec.ts'
 import {
   encodeDigestFrame,
@@ -12,8 +11,7 @@ import {
   type EncodedFrame,
 } from '../../../src/transport/codec/frames.ts'
 import { decodeHeartbeat } from '../../../src/transport/codec/heartbeat-codec.ts'
-import { decodeMessage } from '../../../src/transport/codec/message-codec.ts'
-import { messageKindOf } from '../../../src/transport/codec/message-fields.ts'
+import { decodeMessage, messageKindOf } from '../../../src/transport/codec/message-codec.ts'
 import {
   PeerUnreachable,
   type ClusterBootstrap,
@@ -167,7 +165,7 @@ export class SimulatedTransport implements Transport {
         const reader = new ByteReader(payload)
         if (type === FRAME_TYPE.DIGEST) handlers.onDigest(from, decodeDigest(reader))
         else if (kind === undefined) handlers.onHeartbeat(from, decodeHeartbeat(reader))
-        else handlers.onMessage(from, group, decodeMessage(kind, reader, crc32))
+        else handlers.onMessage(from, group, decodeMessage(kind, reader))
       }
     })
   }

@@ -2,10 +2,10 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { recordKey } from '../../../src/storage/keys.ts'
 import { memoryDisk, openMemoryStore } from '../../../src/storage/memory-log-store.ts'
-import type { StoreFiles } from '../../../src/storage/journaled-store.ts'
-import { PausableKeyValue } from '../../support/pausable-key-value.ts'
-import { eventually } from '../../support/eventually.ts'
+import type { StoreFiles } from '../../../src/storage/options.ts'
 import { slot } from '../../../src/types/ids.ts'
+import { eventually } from '../../support/eventually.ts'
+import { PausableKeyValue } from '../../support/pausable-key-value.ts'
 import { ballot, flippedAt, GROUP, OTHER, persist, SampleLog, TestHost } from '../samples.ts'
 
 /** Two groups of twelve entries of 100,000 bytes, a persist each: record 1 and 2 are their states. */

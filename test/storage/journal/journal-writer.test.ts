@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { memoryDisk, openMemoryStore } from '../../../src/storage/memory-log-store.ts'
 import { JournalWriter, type JournalItem } from '../../../src/storage/journal/journal-writer.ts'
-import { MemoryKeyValue } from '../../../src/storage/memory-key-value.ts'
 import type { Operation } from '../../../src/storage/key-value.ts'
 import { recordKey } from '../../../src/storage/keys.ts'
-import type { StoreTuning } from '../../../src/storage/options.ts'
+import { MemoryKeyValue } from '../../../src/storage/memory-key-value.ts'
+import { memoryDisk, openMemoryStore } from '../../../src/storage/memory-log-store.ts'
+import { DEFAULT_STORE_TUNING, type StoreTuning } from '../../../src/storage/options.ts'
 import { crashingFiles } from '../crashing-disk.ts'
 import { applied, GROUP, OTHER, persist, SampleLog, TestHost } from '../samples.ts'
 
@@ -83,7 +83,7 @@ test('fails when more waits for the disk than its bound', async () => {
   store.append({ group: GROUP, writes: log.write(1, ['x'.repeat(1_500)]), onDurable: () => {} })
   await turn()
   store.append({ group: GROUP, writes: log.write(2, ['x'.repeat(1_500)]), onDurable: () => {} })
-  assert.match(host.failures[0]?.message ?? '', /^The disk does not keep up/)
+  assert.match(host.failures[0]?.message ?? '', /^The disk cannot keep up/)
 })
 
 test('holds the journal back while too much of the index waits in memory', async () => {
@@ -126,8 +126,7 @@ test('reports how long each sync took', async () => {
   }
   const writer = new JournalWriter(journal, {
     nowMs: () => nowMs,
-    batchBytesMax: 100,
-    pendingBytesMax: 100,
+    tuning: { ...DEFAULT_STORE_TUNING, batchBytesMax: 100, pendingBytesMax: 100 },
     mayWrite: () => true,
     onSync: (info) => infos.push(info),
     onIdle: () => {},

@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs'
 import { cp, readdir, readFile, stat, truncate, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { test, type TestContext } from 'node:test'
-import { JournalTrial } from '../../../src/storage/leveldb/journal-trial.ts'
+import { CrashLoopGuard } from '../../../src/storage/leveldb/journal-trial.ts'
 import { openLevelStore } from '../../../src/storage/leveldb/level-log-store.ts'
 import { NotesOnDisk } from '../../../src/storage/notes.ts'
 import { DamagedStoreError } from '../../../src/storage/storage-errors.ts'
@@ -76,7 +76,10 @@ test('takes a journal whose keys LevelDB cannot stand for a damaged store, and l
   }
   await assert.rejects(openLevelStore(folder, new TestHost().options()), (error) => {
     assert.ok(error instanceof DamagedStoreError)
-    assert.match(error.message, /^The journal in .* is broken: reading it ends the process with SIGABRT\.$/)
+    assert.match(
+      error.message,
+      /^The journal in .* is broken: reading it crashes the process with SIGABRT\.$/,
+    )
     return true
   })
 })
@@ -91,7 +94,7 @@ test('takes a journal with a table that ends too soon for a damaged store, at th
   await truncate(join(journal, last), (await stat(join(journal, last))).size - 100)
   await assert.rejects(openLevelStore(folder, new TestHost().options()), (error) => {
     assert.ok(error instanceof DamagedStoreError)
-    assert.match(error.message, /is damaged: \d+\.ldb has lost its end\.$/)
+    assert.match(error.message, /is damaged: \d+\.ldb is truncated\.$/)
     return true
   })
 })
@@ -99,10 +102,10 @@ test('takes a journal with a table that ends too soon for a damaged store, at th
 test('a write that fails because of what a table holds has the journal read at the next start', async (t) => {
   const folder = tempDir(t)
   const notes = new NotesOnDisk(folder)
-  const trial = new JournalTrial(join(folder, 'journal'), notes)
-  assert.equal(await trial.begin(), undefined)
-  await trial.failed(new Error('IO error: journal/000009.log: Input/output error'))
+  const guard = new CrashLoopGuard(join(folder, 'journal'), notes)
+  assert.equal(await guard.begin(), undefined)
+  await guard.failed(new Error('IO error: journal/000009.log: Input/output error'))
   assert.deepEqual(await notes.read('short-runs'), { count: 1 })
-  await trial.failed(new Error('IO error: journal/000005.ldb: Invalid argument'))
+  await guard.failed(new Error('IO error: journal/000005.ldb: Invalid argument'))
   assert.deepEqual(await notes.read('short-runs'), { count: 2 })
 })

@@ -4,9 +4,9 @@ import { join } from 'node:path'
 import { test, type TestContext } from 'node:test'
 import { LevelKeyValue } from '../../../src/storage/leveldb/level-key-value.ts'
 import {
-  findCutTables,
+  findTruncatedTables,
   findDamagedTables,
-  isWholeTable,
+  isIntactTable,
   tablesIn,
 } from '../../../src/storage/leveldb/level-tables.ts'
 import { tempDir } from '../../support/temp-dir.ts'
@@ -34,14 +34,14 @@ async function writeTable(t: TestContext): Promise<{ folder: string; name: strin
 test('finds every flipped bit of what LevelDB reads of a table', async (t) => {
   const { folder, name } = await writeTable(t)
   const table = await readFile(join(folder, name))
-  assert.equal(isWholeTable(table), true)
+  assert.equal(isIntactTable(table), true)
   let unseenCount = 0
   for (let at = 0; at < table.length; at++) {
     const flipped = Buffer.from(table)
     flipped[at] = (flipped[at] as number) ^ (1 << (at % 8))
-    if (isWholeTable(flipped)) unseenCount++
+    if (isIntactTable(flipped)) unseenCount++
     // Between the two handles and the magic number the footer is filled up with bytes that nobody reads.
-    if (at < table.length - 48 || at >= table.length - 8) assert.equal(isWholeTable(flipped), false, `${at}`)
+    if (at < table.length - 48 || at >= table.length - 8) assert.equal(isIntactTable(flipped), false, `${at}`)
   }
   assert.ok(unseenCount < 40, `${unseenCount} of ${table.length}`)
 })
@@ -55,21 +55,21 @@ test('finds a table that was cut short, or is none', async (t) => {
     await writeFile(path, table)
     await truncate(path, Math.floor(bytes))
     assert.deepEqual(await findDamagedTables(folder), [name], `${bytes} bytes`)
-    assert.deepEqual(await findCutTables(folder, [name]), [name], `${bytes} bytes`)
+    assert.deepEqual(await findTruncatedTables(folder, [name]), [name], `${bytes} bytes`)
   }
   await writeFile(path, Buffer.alloc(table.length, 0xff))
   assert.deepEqual(await findDamagedTables(folder), [name])
-  assert.deepEqual(await findCutTables(folder, [name]), [name])
+  assert.deepEqual(await findTruncatedTables(folder, [name]), [name])
 })
 
 test('a table whose end is there, or that is gone, is not called cut; a wrong bit in the index of its blocks is seen', async (t) => {
   const { folder, name } = await writeTable(t)
   assert.deepEqual(await tablesIn(folder), [name])
-  assert.deepEqual(await findCutTables(folder, [name, '999999.ldb']), [])
+  assert.deepEqual(await findTruncatedTables(folder, [name, '999999.ldb']), [])
   const path = join(folder, name)
   const table = await readFile(path)
   const at = table.length - 48 - 20
   table[at] = (table[at] as number) ^ 1
   await writeFile(path, table)
-  assert.deepEqual(await findCutTables(folder, [name]), [name])
+  assert.deepEqual(await findTruncatedTables(folder, [name]), [name])
 })

@@ -119,7 +119,7 @@ test('J2: an index that is ahead of the journal proves a lost tail', async () =>
   await flush()
   const disk = await crash()
   await change(disk.journal, { type: 'del', key: recordKey(2) })
-  await assert.rejects(recover(disk), damaged(/^The journal ends at number 1, but the index has seen 2\.$/))
+  await assert.rejects(recover(disk), damaged(/^The journal ends at record 1, but the index has seen 2\.$/))
   assert.ok(journal.written.every(({ isSynced }) => isSynced))
 })
 
@@ -219,12 +219,12 @@ test('J4: reads a missing number as deletion at or below the floor, and as damag
   await change(swept.journal, { type: 'del', key: recordKey(9) })
   await assert.rejects(
     recover({ ...swept, index: new MemoryKeyValue() }),
-    damaged(/^The journal has lost number 9/),
+    damaged(/^The journal has lost record 9/),
   )
   await change(swept.journal, { type: 'del', key: FLOOR_KEY })
   await assert.rejects(
     recover({ ...swept, index: new MemoryKeyValue() }),
-    damaged(/^The journal has lost number 1/),
+    damaged(/^The journal has lost record 1/),
   )
 })
 
@@ -262,7 +262,10 @@ test('refuses a journal with a hole', async () => {
   for (let round = 1; round <= 4; round++) await persist(store, GROUP, [log.promise(round)])
   const disk = await crash()
   await change(disk.journal, { type: 'del', key: recordKey(2) })
-  await assert.rejects(recover(disk), damaged(/^The journal has lost number 2, though it goes on to 3\.$/))
+  await assert.rejects(
+    recover(disk),
+    damaged(/^The journal has lost record 2, although it continues at 3\.$/),
+  )
 })
 
 test('refuses a journal whose newest key rotted in its table and is found from the end alone', async () => {
@@ -276,7 +279,7 @@ test('refuses a journal whose newest key rotted in its table and is found from t
   rotten[1]! ^= 0x80
   await change(disk.journal, { type: 'del', key: recordKey(4) }, { type: 'put', key: rotten, value })
   const { scan } = disk.journal
-  // LevelDB asks the index of the table first, which says that the block ends at number 4.
+  // LevelDB asks the index of the table first, which says that the block ends at record 4.
   disk.journal.scan = (range) =>
     range.reverse !== true && Buffer.compare(range.from, recordKey(4)) > 0
       ? Promise.resolve([])
@@ -284,7 +287,7 @@ test('refuses a journal whose newest key rotted in its table and is found from t
   const opened = await openMemoryStore(disk, new TestHost().options())
   await assert.rejects(
     opened.recover(),
-    damaged(/^The journal's newest number is \d+, but none is found above 4\.$/),
+    damaged(/^The journal's newest record is \d+, but none is found above 4\.$/),
   )
 })
 
@@ -398,7 +401,7 @@ test('J2: takes a damaged index for what it still says of the end of the journal
   const disk = await crash()
   await change(disk.index, { type: 'put', key: headKey(GROUP), value: Buffer.alloc(40) })
   await change(disk.journal, { type: 'del', key: recordKey(2) })
-  await assert.rejects(recover(disk), damaged(/^The journal ends at number 1, but the index has seen 2\.$/))
+  await assert.rejects(recover(disk), damaged(/^The journal ends at record 1, but the index has seen 2\.$/))
 })
 
 test('J2: knows without any index that the journal ends before its floor was written', async () => {
@@ -411,7 +414,7 @@ test('J2: knows without any index that the journal ends before its floor was wri
   assert.deepEqual(floor, { lsn: 4, groupCount: 1, atLsn: 5 })
   const value = encodeFloor(FLOOR_KEY, { lsn: 4, groupCount: 1, atLsn: 6 })
   await change(disk.journal, { type: 'put', key: FLOOR_KEY, value })
-  await assert.rejects(recover(disk), damaged(/^The journal ends at number 5, but it had 6 when its floor/))
+  await assert.rejects(recover(disk), damaged(/^The journal ends at record 5, but it had 6 when its floor/))
 })
 
 test('frees the rows and journal keys of a deleted group and never finds it again', async () => {

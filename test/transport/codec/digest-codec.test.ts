@@ -1,12 +1,11 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
-import { ByteReader, MalformedFrameError } from '../../../src/transport/codec/byte-reader.ts'
-import { ByteWriter } from '../../../src/transport/codec/byte-writer.ts'
+import { ByteReader, MalformedBytesError, ByteWriter } from '../../../src/codec/bytes.ts'
 import { decodeDigest, encodeDigest } from '../../../src/transport/codec/digest-codec.ts'
 import { DIGEST_POSITIONS_MAX, type Digest } from '../../../src/types/digest.ts'
 import { groupId, slot } from '../../../src/types/ids.ts'
 import { arbitraryDigest, comparable } from '../../support/arbitrary-messages.ts'
+import fc from 'fast-check'
 
 const PLACE = { group: groupId(7), slot: slot(3), chain: 0xfedcba98, nextOffset: 12 }
 
@@ -30,20 +29,20 @@ test(`more than ${DIGEST_POSITIONS_MAX} positions are neither written nor read`,
   const full = bytesOf({ kind: 'probe', positions: positions.slice(1) })
   const longer = Buffer.concat([full, bytesOf({ kind: 'probe', positions: [PLACE] }).subarray(2)])
   longer[1] = DIGEST_POSITIONS_MAX + 1
-  assert.throws(() => decodeDigest(new ByteReader(longer)), MalformedFrameError)
+  assert.throws(() => decodeDigest(new ByteReader(longer)), MalformedBytesError)
 })
 
 test('bytes that are no digest are refused with a typed error, or decode to something', () => {
-  assert.throws(() => decodeDigest(new ByteReader(Buffer.from([3, 0]))), MalformedFrameError)
+  assert.throws(() => decodeDigest(new ByteReader(Buffer.from([3, 0]))), MalformedBytesError)
   const whole = bytesOf({ kind: 'reply', positions: [PLACE] })
   for (let end = 0; end < whole.length; end++)
-    assert.throws(() => decodeDigest(new ByteReader(whole.subarray(0, end))), MalformedFrameError)
+    assert.throws(() => decodeDigest(new ByteReader(whole.subarray(0, end))), MalformedBytesError)
   fc.assert(
     fc.property(fc.uint8Array({ maxLength: 100 }), (bytes) => {
       try {
         decodeDigest(new ByteReader(Buffer.from(bytes)))
       } catch (error) {
-        assert.ok(error instanceof MalformedFrameError, String(error))
+        assert.ok(error instanceof MalformedBytesError, String(error))
       }
     }),
   )

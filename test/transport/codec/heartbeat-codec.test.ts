@@ -1,10 +1,9 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
-import { ByteReader, MalformedFrameError } from '../../../src/transport/codec/byte-reader.ts'
-import { ByteWriter } from '../../../src/transport/codec/byte-writer.ts'
+import { ByteReader, MalformedBytesError, ByteWriter } from '../../../src/codec/bytes.ts'
 import { decodeHeartbeat, encodeHeartbeat } from '../../../src/transport/codec/heartbeat-codec.ts'
 import { arbitraryHeartbeat } from '../../support/arbitrary-messages.ts'
+import fc from 'fast-check'
 
 test('a heartbeat comes back as it was', () => {
   fc.assert(
@@ -22,7 +21,7 @@ test('random bytes for a heartbeat are refused with a typed error or decode to s
       try {
         decodeHeartbeat(new ByteReader(Buffer.from(bytes)))
       } catch (error) {
-        assert.ok(error instanceof MalformedFrameError, String(error))
+        assert.ok(error instanceof MalformedBytesError, String(error))
       }
     }),
   )

@@ -1,17 +1,11 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { crc32 } from 'node:zlib'
-import fc from 'fast-check'
-import {
-  ByteReader,
-  DamagedBodyError,
-  MalformedFrameError,
-} from '../../../src/transport/codec/byte-reader.ts'
-import { ByteWriter } from '../../../src/transport/codec/byte-writer.ts'
-import { decodeMessage, encodeMessage } from '../../../src/transport/codec/message-codec.ts'
+import { ByteReader, MalformedBytesError, ByteWriter } from '../../../src/codec/bytes.ts'
 import type { Message } from '../../../src/paxos/messages.ts'
+import { DamagedBodyError, decodeMessage, encodeMessage } from '../../../src/transport/codec/message-codec.ts'
 import { arbitraryMessage, comparable, MESSAGE_KINDS } from '../../support/arbitrary-messages.ts'
 import { sampleAccept } from '../../support/sample-messages.ts'
+import fc from 'fast-check'
 
 function encode(message: Message): Buffer {
   const writer = new ByteWriter()
@@ -26,7 +20,7 @@ for (const kind of MESSAGE_KINDS) {
   test(`a message '${kind}' comes back as it was`, () => {
     fc.assert(
       fc.property(arbitraryMessage(kind), (message) => {
-        const decoded = decodeMessage(kind, new ByteReader(encode(message)), crc32)
+        const decoded = decodeMessage(kind, new ByteReader(encode(message)))
         assert.deepEqual(comparable(decoded), comparable(message))
       }),
     )
@@ -36,9 +30,9 @@ for (const kind of MESSAGE_KINDS) {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => {
         try {
-          decodeMessage(kind, new ByteReader(Buffer.from(bytes)), crc32)
+          decodeMessage(kind, new ByteReader(Buffer.from(bytes)))
         } catch (error) {
-          assert.ok(error instanceof MalformedFrameError || error instanceof DamagedBodyError, String(error))
+          assert.ok(error instanceof MalformedBytesError || error instanceof DamagedBodyError, String(error))
         }
       }),
     )
@@ -49,9 +43,9 @@ for (const kind of MESSAGE_KINDS) {
       fc.property(arbitraryMessage(kind), fc.double({ min: 0, max: 1, noNaN: true }), (message, where) => {
         const bytes = encode(message)
         const cut = bytes.subarray(0, Math.floor(where * (bytes.length - 1)))
-        assert.throws(() => decodeMessage(kind, new ByteReader(cut), crc32), MalformedFrameError)
+        assert.throws(() => decodeMessage(kind, new ByteReader(cut)), MalformedBytesError)
         const long = Buffer.concat([bytes, Buffer.alloc(1)])
-        assert.throws(() => decodeMessage(kind, new ByteReader(long), crc32), MalformedFrameError)
+        assert.throws(() => decodeMessage(kind, new ByteReader(long)), MalformedBytesError)
       }),
       { numRuns: 30 },
     )
@@ -62,7 +56,7 @@ test('a body that lacks its checksum is called damaged', () => {
   const bytes = encode(sampleAccept(7, Buffer.from('a record')))
   const at = bytes.indexOf('a record')
   bytes.writeUInt8(bytes.readUInt8(at) ^ 1, at)
-  assert.throws(() => decodeMessage('accept', new ByteReader(bytes), crc32), DamagedBodyError)
+  assert.throws(() => decodeMessage('accept', new ByteReader(bytes)), DamagedBodyError)
 })
 
 test('large bodies are not copied, neither when they leave nor when they arrive', () => {
@@ -72,7 +66,7 @@ test('large bodies are not copied, neither when they leave nor when they arrive'
   const chunks = writer.finish()
   assert.ok(chunks.some((chunk) => chunk.buffer === body.buffer && chunk.length === body.length))
   const bytes = Buffer.concat(chunks)
-  const decoded = decodeMessage('accept', new ByteReader(bytes), crc32)
+  const decoded = decodeMessage('accept', new ByteReader(bytes))
   assert.ok(decoded.kind === 'accept')
   assert.equal(decoded.entries[0]?.body.buffer, bytes.buffer)
 })
@@ -80,5 +74,5 @@ test('large bodies are not copied, neither when they leave nor when they arrive'
 test('a count of entries that cannot fit is refused before anything is made for it', () => {
   const bytes = encode({ ...sampleAccept(7, Buffer.alloc(0)), entries: [] })
   bytes.writeUInt32BE(0xffffffff, bytes.length - 12)
-  assert.throws(() => decodeMessage('accept', new ByteReader(bytes), crc32), /entries do not fit/)
+  assert.throws(() => decodeMessage('accept', new ByteReader(bytes)), /entries do not fit/)
 })

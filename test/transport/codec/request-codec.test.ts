@@ -1,19 +1,18 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import { ByteReader, MalformedBytesError, ByteWriter } from '../../../src/codec/bytes.ts'
 import { ERROR_CODES, SynodError } from '../../../src/errors.ts'
-import { ByteReader, MalformedFrameError } from '../../../src/transport/codec/byte-reader.ts'
-import { ByteWriter } from '../../../src/transport/codec/byte-writer.ts'
 import {
-  decodeAnswer,
+  decodeResponse,
   decodeCancel,
   decodeError,
   decodeRequest,
-  encodeAnswer,
+  encodeResponse,
   encodeCancel,
   encodeError,
   encodeRequest,
 } from '../../../src/transport/codec/request-codec.ts'
+import fc from 'fast-check'
 
 function reader(write: (writer: ByteWriter) => void): ByteReader {
   const writer = new ByteWriter()
@@ -36,7 +35,7 @@ test('a request and its answer come back as they were', () => {
         { ...request, body: Buffer.from(request.body) },
         { ...facts, body: Buffer.from(bytes) },
       )
-      const answer = decodeAnswer(reader((writer) => encodeAnswer(writer, facts.id, bytes)))
+      const answer = decodeResponse(reader((writer) => encodeResponse(writer, facts.id, bytes)))
       assert.equal(answer.id, facts.id)
       assert.ok(answer.body.equals(bytes))
       assert.equal(decodeCancel(reader((writer) => encodeCancel(writer, facts.id))), facts.id)
@@ -80,7 +79,7 @@ test('facts that are too large stay at home, the code and the sentence cross', (
 
 test('an error code of a later version reads as internal', () => {
   const bytes = reader((writer) => {
-    writer.count(1)
+    writer.u64(1)
     writer.bytes(Buffer.from('{"code":"of-tomorrow","detail":"New.","facts":{"__proto__":{"x":1}}}'))
   })
   const { error } = decodeError(bytes)
@@ -91,11 +90,11 @@ test('an error code of a later version reads as internal', () => {
 test('random bytes are refused with a typed error or decode to something', () => {
   fc.assert(
     fc.property(fc.uint8Array({ maxLength: 60 }), (bytes) => {
-      for (const decode of [decodeRequest, decodeAnswer, decodeCancel, decodeError]) {
+      for (const decode of [decodeRequest, decodeResponse, decodeCancel, decodeError]) {
         try {
           decode(new ByteReader(Buffer.from(bytes)))
         } catch (error) {
-          assert.ok(error instanceof MalformedFrameError, String(error))
+          assert.ok(error instanceof MalformedBytesError, String(error))
         }
       }
     }),

@@ -1,18 +1,18 @@
 import assert from 'node:assert/strict'
 import { randomBytes } from 'node:crypto'
 import { test } from 'node:test'
-import fc from 'fast-check'
-import { MalformedFrameError } from '../../../src/transport/codec/byte-reader.ts'
-import { flushCode, FlushReader, ForgedFlushError } from '../../../src/transport/lanes/flush-reader.ts'
+import { MalformedBytesError } from '../../../src/codec/bytes.ts'
 import { encodeFrame, framesOf } from '../../../src/transport/codec/frames.ts'
+import { flushTag, FlushReader, ForgedFlushError } from '../../../src/transport/lanes/flush-reader.ts'
 import { FLUSH_BYTES_MAX } from '../../../src/transport/limits.ts'
+import fc from 'fast-check'
 
 const KEY = randomBytes(32)
 
 function flush(sequence: number, frames: Buffer): Buffer {
   const header = Buffer.alloc(4)
   header.writeUInt32BE(frames.length)
-  return Buffer.concat([header, frames, flushCode(KEY, sequence, [frames])])
+  return Buffer.concat([header, frames, flushTag(KEY, sequence, [frames])])
 }
 
 function readAll(chunks: readonly Buffer[], bytesMax = 1_000_000): Buffer[] {
@@ -65,7 +65,7 @@ test('a flipped bit anywhere is found, and nothing of its flush is handed on', (
         // A length that grew waits for bytes that never come.
         assert.ok(at < 4, 'Only a changed length may wait for more.')
       } catch (error) {
-        assert.ok(error instanceof ForgedFlushError || error instanceof MalformedFrameError)
+        assert.ok(error instanceof ForgedFlushError || error instanceof MalformedBytesError)
       }
       assert.deepEqual(flushes, ['first'])
     }),
@@ -83,7 +83,7 @@ test('a flush that is repeated, left out or moved is refused', () => {
 test('a length above the bound is refused before the bytes come', () => {
   const header = Buffer.alloc(4)
   header.writeUInt32BE(FLUSH_BYTES_MAX + 1)
-  assert.throws(() => readAll([header], FLUSH_BYTES_MAX), MalformedFrameError)
+  assert.throws(() => readAll([header], FLUSH_BYTES_MAX), MalformedBytesError)
 })
 
 test('a reader that was closed within a flush hands on nothing more', () => {
@@ -123,7 +123,7 @@ test('random bytes for frames are refused with a typed error or read as somethin
       try {
         assert.ok([...framesOf(Buffer.from(bytes))].length <= bytes.length)
       } catch (error) {
-        assert.ok(error instanceof MalformedFrameError, String(error))
+        assert.ok(error instanceof MalformedBytesError, String(error))
       }
     }),
   )

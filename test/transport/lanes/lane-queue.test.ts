@@ -69,7 +69,7 @@ test('each frame is told once that it leaves or that it was dropped', () => {
   const place = (label: string): ReturnType<LaneQueue['offer']> =>
     queue.offer(
       frame(label, 'ordinary', 100, {
-        onLeave: () => told.push(`${label} leaves`),
+        onSend: () => told.push(`${label} leaves`),
         onDropped: () => told.push(`${label} dropped`),
       }),
     )

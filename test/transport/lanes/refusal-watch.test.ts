@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { RefusalWatch } from '../../../src/transport/lanes/refusal-watch.ts'
+import { RefusalWatch } from '../../../src/transport/peer-link.ts'
 
 test('two refusals in a row tell that the process is gone, once', () => {
   const watch = new RefusalWatch()
