@@ -4,8 +4,8 @@ import { SynodError } from '../errors.ts'
 import { brokerId, type BrokerId } from '../types/ids.ts'
 import { InvariantError } from '../types/invariant.ts'
 import { errorFromJson, errorToJson } from './codec/request-codec.ts'
-import { parseJson, readBody, RequestProblem, brokerHeader, headerOf, sendJson } from './http-answers.ts'
-import { Challenges } from './lanes/challenges.ts'
+import { parseJson, readBody, RequestProblem, brokerHeader, headerOf, sendJson } from './http-messages.ts'
+import { Challenges } from './challenges.ts'
 import {
   clusterKey,
   freshNonce,

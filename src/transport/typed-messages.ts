@@ -5,7 +5,7 @@ import type { BrokerId, GroupId } from '../types/ids.ts'
 import { isLoopback } from '../types/loopback.ts'
 import { messageFromJson, messageToJson, numberFromJson } from './codec/message-json.ts'
 import { isObject } from './codec/request-codec.ts'
-import { parseJson, readBody, RequestProblem } from './http-answers.ts'
+import { parseJson, readBody, RequestProblem } from './http-messages.ts'
 import type { TransportHandlers } from './transport.ts'
 
 /** The message kinds that each endpoint accepts. The first is the default. */

@@ -16,8 +16,8 @@ import {
 import { decodeHeartbeat } from '../../src/transport/codec/heartbeat-codec.ts'
 import { DamagedBodyError, decodeMessage, messageKindOf } from '../../src/transport/codec/message-codec.ts'
 import { messageFromJson, messageToJson } from '../../src/transport/codec/message-json.ts'
-import { RequestProblem } from '../../src/transport/http-answers.ts'
-import { flushTag, FlushReader, ForgedFlushError } from '../../src/transport/lanes/flush-reader.ts'
+import { RequestProblem } from '../../src/transport/http-messages.ts'
+import { flushTag, FlushReader, ForgedFlushError } from '../../src/transport/lanes/flush.ts'
 import { groupId } from '../../src/types/ids.ts'
 import {
   arbitraryDigest,

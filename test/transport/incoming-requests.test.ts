@@ -3,7 +3,7 @@ import { test } from 'node:test'
 import { SynodError } from '../../src/errors.ts'
 import { LaneSession } from '../../src/transport/lanes/lane-session.ts'
 import { IncomingRequests } from '../../src/transport/incoming-requests.ts'
-import { flushTag } from '../../src/transport/lanes/flush-reader.ts'
+import { flushTag } from '../../src/transport/lanes/flush.ts'
 import {
   encodeFrame,
   FRAME_TYPE,

@@ -1,5 +1,5 @@
 import type { GroupId } from '../../types/ids.ts'
-import { firstSlotOf } from '../group-log.ts'
+import { firstSlotOf } from '../index/group-log.ts'
 import type { LogIndex } from '../index/log-index.ts'
 import type { ScrubResult } from '../log-store.ts'
 import { isDamaged } from '../read/entry-reader.ts'

@@ -5,7 +5,7 @@ import {
   type GroupLog,
   type GroupChanges,
   type IndexLayer,
-} from '../group-log.ts'
+} from './group-log.ts'
 import { scanPages, type KeyValue, type Operation } from '../key-value.ts'
 import {
   appliedKey,

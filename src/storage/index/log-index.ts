@@ -8,7 +8,7 @@ import {
   IndexLayer,
   STATE_VALUE_BYTES,
   type GroupLog,
-} from '../group-log.ts'
+} from './group-log.ts'
 import { operationBytes, type KeyValue, type Operation } from '../key-value.ts'
 import { BASE_NUMBER, batchKey, INDEX_TAG, tagRange } from '../keys.ts'
 import type { AppliedState } from '../log-store.ts'

@@ -1,5 +1,5 @@
 import type { GroupId } from '../../types/ids.ts'
-import type { GroupLog } from '../group-log.ts'
+import type { GroupLog } from './group-log.ts'
 import { scanPages, type KeyValue } from '../key-value.ts'
 import { groupOf, groupRange, INDEX_TAG, machinePartOf, tagRange } from '../keys.ts'
 import type { Row } from '../log-store.ts'

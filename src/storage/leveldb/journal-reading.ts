@@ -1,5 +1,5 @@
 import { Level } from 'level'
-import { isCorruption, SCAN_RESULT } from './journal-trial.ts'
+import { isCorruption, SCAN_RESULT } from './crash-loop-guard.ts'
 
 const KEYS_AT_ONCE = 1_000
 

@@ -1,4 +1,4 @@
-import type { GroupLog } from '../group-log.ts'
+import type { GroupLog } from '../index/group-log.ts'
 import { decodeRecord, entryOf, linksTo, type PersistRecord } from '../journal/journal-record.ts'
 import type { KeyValue } from '../key-value.ts'
 import { recordKey } from '../keys.ts'

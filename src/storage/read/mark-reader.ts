@@ -1,5 +1,5 @@
 import type { GroupId } from '../../types/ids.ts'
-import type { GroupLog } from '../group-log.ts'
+import type { GroupLog } from '../index/group-log.ts'
 import { scanPages, type Pair } from '../key-value.ts'
 import { groupRange, INDEX_TAG, markKey } from '../keys.ts'
 import type { OffsetMark } from '../log-store.ts'

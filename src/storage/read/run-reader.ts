@@ -1,4 +1,4 @@
-import { emptyThrough, firstSlotOf, type GroupLog } from '../group-log.ts'
+import { emptyThrough, firstSlotOf, type GroupLog } from '../index/group-log.ts'
 import { groupNumberOf, runKey } from '../keys.ts'
 import type { LogIndex } from '../index/log-index.ts'
 import { runAtOrBelow } from '../index/index-resolve.ts'

@@ -1,7 +1,7 @@
 import type { DamagedEntry, Entry } from '../../paxos/state.ts'
 import { type Slot } from '../../types/ids.ts'
 import { isDamaged, readSlots, readValue, type LogSource } from '../read/entry-reader.ts'
-import { emptyThrough, firstSlotOf } from '../group-log.ts'
+import { emptyThrough, firstSlotOf } from '../index/group-log.ts'
 import { decodeRecord, linksTo } from '../journal/journal-record.ts'
 import { recordKey } from '../keys.ts'
 import type { RecoveredGroup } from '../log-store.ts'

@@ -1,5 +1,5 @@
 import type { GroupId } from '../../types/ids.ts'
-import { groupLogOf } from '../group-log.ts'
+import { groupLogOf } from '../index/group-log.ts'
 import type { LogIndex } from '../index/log-index.ts'
 import { checkMachineRows } from '../index/machine-rows.ts'
 import { readFloor, type DeletedRow, type Floor } from '../index/rows.ts'

@@ -1,5 +1,5 @@
 import type { GroupId, Slot } from '../../types/ids.ts'
-import { emptyThrough, type GroupLog } from '../group-log.ts'
+import { emptyThrough, type GroupLog } from '../index/group-log.ts'
 import { LogIndex } from '../index/log-index.ts'
 import { indexedPersist, indexedRows, type DeletedRow, type Floor } from '../index/rows.ts'
 import {

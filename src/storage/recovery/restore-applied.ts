@@ -1,6 +1,6 @@
 import type { Checkpoint } from '../../paxos/state.ts'
 import type { GroupId, Slot } from '../../types/ids.ts'
-import type { GroupLog } from '../group-log.ts'
+import type { GroupLog } from '../index/group-log.ts'
 import type { FoundIndex } from './stored-index.ts'
 import { scanPages, type KeyValue } from '../key-value.ts'
 import { appliedKey, groupRange, INDEX_TAG, markKey } from '../keys.ts'

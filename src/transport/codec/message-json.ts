@@ -12,7 +12,7 @@ import {
 } from '../../paxos/state.ts'
 import type { BrokerId, Replica, Slot, StoreId } from '../../types/ids.ts'
 import { unreachable } from '../../types/invariant.ts'
-import { RequestProblem } from '../http-answers.ts'
+import { RequestProblem } from '../http-messages.ts'
 import { fieldsOf, type FieldForm } from './message-codec.ts'
 import { isObject } from './request-codec.ts'
 

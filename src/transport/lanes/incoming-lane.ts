@@ -16,7 +16,7 @@ import {
 } from '../limits.ts'
 import type { QuietLog } from '../quiet-log.ts'
 import type { TransportHandlers } from '../transport.ts'
-import { FlushReader, ForgedFlushError, FlushWriter } from './flush-reader.ts'
+import { FlushReader, ForgedFlushError, FlushWriter } from './flush.ts'
 import type { SessionKeys, Opening } from './lane-handshake.ts'
 import { LaneQueue } from './lane-queue.ts'
 import type { LaneContext } from './outgoing-lane.ts'

@@ -1,6 +1,6 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { BrokerId } from '../../types/ids.ts'
-import { RequestProblem, headerOf, brokerHeader } from '../http-answers.ts'
+import { RequestProblem, headerOf, brokerHeader } from '../http-messages.ts'
 import { LANES, type LaneName } from '../limits.ts'
 import type { QuietLog } from '../quiet-log.ts'
 import type { TransportHandlers } from '../transport.ts'

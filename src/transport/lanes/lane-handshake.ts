@@ -2,7 +2,7 @@ import { createHmac, randomBytes, timingSafeEqual } from 'node:crypto'
 import type { IncomingHttpHeaders, IncomingMessage } from 'node:http'
 import type { BrokerId } from '../../types/ids.ts'
 import { invariant } from '../../types/invariant.ts'
-import { RequestProblem, headerOf } from '../http-answers.ts'
+import { RequestProblem, headerOf } from '../http-messages.ts'
 import type { LaneName } from '../limits.ts'
 import type { PeerAddress } from '../transport.ts'
 

@@ -1,11 +1,11 @@
 import { request as httpRequest, type ClientRequest, type IncomingMessage } from 'node:http'
 import { MalformedBytesError } from '../../codec/bytes.ts'
 import type { BrokerId } from '../../types/ids.ts'
-import { headerOf } from '../http-answers.ts'
+import { headerOf } from '../http-messages.ts'
 import { DIAL_TIMEOUT_MS, FLUSH_BYTES_MAX, type LaneName } from '../limits.ts'
 import { lookupBroker } from '../shared-lookup.ts'
 import type { PeerAddress } from '../transport.ts'
-import { FlushReader, ForgedFlushError } from './flush-reader.ts'
+import { FlushReader, ForgedFlushError } from './flush.ts'
 import {
   addressHeader,
   HEADER,

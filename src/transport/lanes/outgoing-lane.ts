@@ -12,7 +12,7 @@ import {
   type LaneName,
 } from '../limits.ts'
 import type { PeerAddress } from '../transport.ts'
-import { FlushWriter } from './flush-reader.ts'
+import { FlushWriter } from './flush.ts'
 import { LaneQueue, type OutgoingFrame, type QueueHandle } from './lane-queue.ts'
 import { LaneSession, type SessionEnd } from './lane-session.ts'
 

@@ -1,7 +1,7 @@
-import { asBuffer } from '../codec/bytes.ts'
-import type { StateRecord } from '../paxos/state.ts'
-import type { GroupId } from '../types/ids.ts'
-import { invariant } from '../types/invariant.ts'
+import { asBuffer } from '../../codec/bytes.ts'
+import type { StateRecord } from '../../paxos/state.ts'
+import type { GroupId } from '../../types/ids.ts'
+import { invariant } from '../../types/invariant.ts'
 import {
   runBytes,
   type DeletedRow,
@@ -10,9 +10,9 @@ import {
   type Head,
   type AppliedProgress,
   type IndexedPersist,
-} from './index/rows.ts'
-import type { Operation } from './key-value.ts'
-import type { OffsetMark } from './log-store.ts'
+} from './rows.ts'
+import type { Operation } from '../key-value.ts'
+import type { OffsetMark } from '../log-store.ts'
 
 const NOTHING_APPLIED: AppliedProgress = { slot: 0, nextOffset: 0, lastAppendedAtMs: 0, logBytes: 0 }
 

@@ -1,5 +1,5 @@
-import { freshNonce } from './lane-handshake.ts'
-import { CHALLENGE_TTL_MS, CHALLENGES_MAX } from '../limits.ts'
+import { freshNonce } from './lanes/lane-handshake.ts'
+import { CHALLENGE_TTL_MS, CHALLENGES_MAX } from './limits.ts'
 
 /** Single-use nonces that expire after `CHALLENGE_TTL_MS`. At the limit, the oldest is evicted. */
 export class Challenges {

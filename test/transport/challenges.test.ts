@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { Challenges } from '../../../src/transport/lanes/challenges.ts'
-import { CHALLENGE_TTL_MS, CHALLENGES_MAX } from '../../../src/transport/limits.ts'
+import { Challenges } from '../../src/transport/challenges.ts'
+import { CHALLENGE_TTL_MS, CHALLENGES_MAX } from '../../src/transport/limits.ts'
 
 test('a challenge is good once, and only for its time', () => {
   const challenges = new Challenges()

@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto'
 import { test } from 'node:test'
 import { MalformedBytesError } from '../../../src/codec/bytes.ts'
 import { encodeFrame, framesOf } from '../../../src/transport/codec/frames.ts'
-import { flushTag, FlushReader, ForgedFlushError } from '../../../src/transport/lanes/flush-reader.ts'
+import { flushTag, FlushReader, ForgedFlushError } from '../../../src/transport/lanes/flush.ts'
 import { FLUSH_BYTES_MAX } from '../../../src/transport/limits.ts'
 import fc from 'fast-check'
 
