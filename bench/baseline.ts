@@ -3,10 +3,10 @@ import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { launchDev, type DevCluster } from '../test/support/dev-cluster.ts'
-import { fanOut } from './fan-out.ts'
-import { httpLoad, quantile } from './http-load.ts'
-import { cpuSeconds, pidsOf, residentMiB } from './processes.ts'
-import { benchOptions } from './options.ts'
+import { fanOut } from './support/fan-out.ts'
+import { httpLoad, quantile } from './support/http-load.ts'
+import { cpuSeconds, pidsOf, residentMiB } from './support/processes.ts'
+import { benchOptions } from './support/options.ts'
 
 /**
  * Measures three brokers and their clients on this machine. Absolute figures from a shared machine mean little, so the

@@ -6,9 +6,9 @@ import { launchDev } from '../test/support/dev-cluster.ts'
 import { busiestLeader, call, json } from '../test/system/api.ts'
 import { deliveryTimes } from './compare/delivery-times.ts'
 import { startFollowers } from './compare/followers.ts'
-import { httpLoad } from './http-load.ts'
-import { produceLoad } from './produce-loads.ts'
-import { quantities } from './quantities.ts'
+import { httpLoad } from './support/http-load.ts'
+import { produceLoad } from './support/produce-loads.ts'
+import { quantities } from './support/quantities.ts'
 
 /**
  * How fast does a broker serve old records from disk, and how does that affect subscribers at the tail? Fills a

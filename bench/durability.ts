@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { call, json, produce, topicOf } from '../test/system/api.ts'
 import { launchDev, type DevCluster } from '../test/support/dev-cluster.ts'
-import { benchOptions } from './options.ts'
+import { benchOptions } from './support/options.ts'
 
 /**
  * Does an acknowledgement ever precede the fdatasync of a majority? Produces one record at a time under strace. Between

@@ -6,9 +6,9 @@ import { acknowledgedBeyond, LoadProducer } from '../test/system/producers.ts'
 import { busiestLeader, call, json, topicOf } from '../test/system/api.ts'
 import { launchDev, type DevCluster } from '../test/support/dev-cluster.ts'
 import { eventually } from '../test/support/eventually.ts'
-import { quantile } from './http-load.ts'
-import { ledBy } from './metrics.ts'
-import { benchOptions } from './options.ts'
+import { quantile } from './support/http-load.ts'
+import { ledBy } from './support/metrics.ts'
+import { benchOptions } from './support/options.ts'
 
 /**
  * Kills a topic's leader repeatedly under load. How long do acknowledgements pause, and are records lost, duplicated or

@@ -7,9 +7,9 @@ import { fileURLToPath } from 'node:url'
 import { call, topicOf } from '../test/system/api.ts'
 import { launchDev, MAIN, type DevCluster } from '../test/support/dev-cluster.ts'
 import { eventually } from '../test/support/eventually.ts'
-import type { Passage } from './gigabyte-client.ts'
-import { MemoryWatch } from './processes.ts'
-import { quantities } from './quantities.ts'
+import type { Passage } from './support/gigabyte-client.ts'
+import { MemoryWatch } from './support/processes.ts'
+import { quantities } from './support/quantities.ts'
 
 /**
  * Writes much data through `ingest`, and reads it back through `stream`, a binary session and `synod topic export`. The
@@ -17,7 +17,7 @@ import { quantities } from './quantities.ts'
  * `npm run bench:gigabyte [-- --bytes 1GiB --value 16KiB]`
  */
 const TOPIC = 'bytes'
-const CLIENT = fileURLToPath(new URL('gigabyte-client.js', import.meta.url))
+const CLIENT = fileURLToPath(new URL('support/gigabyte-client.js', import.meta.url))
 
 async function main(): Promise<void> {
   const { bytes, value } = quantities({ bytes: '1GiB', value: '16KiB' })

@@ -3,9 +3,9 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { call } from '../test/system/api.ts'
 import { launchDev, type DevCluster } from '../test/support/dev-cluster.ts'
-import { cpuSeconds, pidsOf, residentMiB } from './processes.ts'
-import { benchOptions } from './options.ts'
-import { ledBy, metric } from './metrics.ts'
+import { cpuSeconds, pidsOf, residentMiB } from './support/processes.ts'
+import { benchOptions } from './support/options.ts'
+import { ledBy, metric } from './support/metrics.ts'
 
 /**
  * Measures the cost of many idle topics or brokers: creation time, memory, CPU, and messages between brokers.

@@ -5,7 +5,7 @@ import { call, json } from '../test/system/api.ts'
 import { assertStored } from '../test/system/assert-stored.ts'
 import { acknowledgedBeyond, LoadProducer } from '../test/system/producers.ts'
 import { launchDev } from '../test/support/dev-cluster.ts'
-import { benchOptions } from './options.ts'
+import { benchOptions } from './support/options.ts'
 
 /**
  * Repeatedly kills all brokers at once under load. At the end, each must serve every acknowledged record.

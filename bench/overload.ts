@@ -4,11 +4,11 @@ import { join } from 'node:path'
 import { launchDev, type DevCluster } from '../test/support/dev-cluster.ts'
 import { eventually } from '../test/support/eventually.ts'
 import { call, json, topicOf } from '../test/system/api.ts'
-import { httpLoad } from './http-load.ts'
-import { OpenLoadRun, type OpenLoadResult } from './open-load.ts'
-import { benchOptions } from './options.ts'
-import { MemoryWatch } from './processes.ts'
-import { produceLoad } from './produce-loads.ts'
+import { httpLoad } from './support/http-load.ts'
+import { OpenLoadRun, type OpenLoadResult } from './support/open-load.ts'
+import { benchOptions } from './support/options.ts'
+import { MemoryWatch } from './support/processes.ts'
+import { produceLoad } from './support/produce-loads.ts'
 
 /**
  * How does a broker behave under overload? Measures its peak in a closed loop, offers `--times` that rate in an open

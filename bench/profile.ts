@@ -4,9 +4,9 @@ import { join } from 'node:path'
 import { MAIN_IN_MODULES } from '../test/support/dev-cluster.ts'
 import { Bodies } from './compare/bodies.ts'
 import { startSynod } from './compare/systems/synod.ts'
-import { Inspector } from './inspector.ts'
-import { benchOptions } from './options.ts'
-import { cpuSeconds } from './processes.ts'
+import { Inspector } from './support/inspector.ts'
+import { benchOptions } from './support/options.ts'
+import { cpuSeconds } from './support/processes.ts'
 
 /**
  * Profiles the leader's main thread under W1. Prints CPU time by folder and function, and writes

@@ -5,8 +5,8 @@ import { assertStored } from '../test/system/assert-stored.ts'
 import { call, json } from '../test/system/api.ts'
 import { acknowledgedBeyond, LoadProducer } from '../test/system/producers.ts'
 import { launchDev, type DevCluster } from '../test/support/dev-cluster.ts'
-import { benchOptions } from './options.ts'
-import { acknowledged, fill, phase } from './partition-load.ts'
+import { benchOptions } from './support/options.ts'
+import { acknowledged, fill, phase } from './support/partition-load.ts'
 
 /**
  * One of three brokers loses its disk under load. How long until it votes in all partitions again, what is the

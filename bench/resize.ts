@@ -6,8 +6,8 @@ import { call, json } from '../test/system/api.ts'
 import { acknowledgedBeyond, LoadProducer } from '../test/system/producers.ts'
 import { launchDev, type DevCluster } from '../test/support/dev-cluster.ts'
 import { eventually } from '../test/support/eventually.ts'
-import { benchOptions } from './options.ts'
-import { acknowledged, fill, phase } from './partition-load.ts'
+import { benchOptions } from './support/options.ts'
+import { acknowledged, fill, phase } from './support/partition-load.ts'
 
 /**
  * Grows a cluster from three to five brokers, rebalances all partitions and shrinks it again, under load. How long does

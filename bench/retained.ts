@@ -5,11 +5,11 @@ import { join } from 'node:path'
 import { launchDev, type DevCluster } from '../test/support/dev-cluster.ts'
 import { busiestLeader, call, json, topicOf } from '../test/system/api.ts'
 import { folderBytes } from '../test/support/folder-bytes.ts'
-import { httpLoad, quantile } from './http-load.ts'
-import { ledBy } from './metrics.ts'
-import { ownMiB, pidsOf } from './processes.ts'
-import { produceLoad } from './produce-loads.ts'
-import { quantities } from './quantities.ts'
+import { httpLoad, quantile } from './support/http-load.ts'
+import { ledBy } from './support/metrics.ts'
+import { ownMiB, pidsOf } from './support/processes.ts'
+import { produceLoad } from './support/produce-loads.ts'
+import { quantities } from './support/quantities.ts'
 
 /**
  * Does retained data slow down new writes? Fills a topic in steps. After each, reports W1, the longest gap between

@@ -4,9 +4,9 @@ import { join } from 'node:path'
 import { launchDev } from '../test/support/dev-cluster.ts'
 import { folderBytes } from '../test/support/folder-bytes.ts'
 import { busiestLeader, call, json } from '../test/system/api.ts'
-import { httpLoad } from './http-load.ts'
-import { produceLoad } from './produce-loads.ts'
-import { quantities } from './quantities.ts'
+import { httpLoad } from './support/http-load.ts'
+import { produceLoad } from './support/produce-loads.ts'
+import { quantities } from './support/quantities.ts'
 
 /**
  * Does retention bound disk usage under full load? Produces batches of 100 records of 1 KiB, 16 in flight. Every 10 s,

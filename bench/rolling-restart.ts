@@ -4,8 +4,8 @@ import { join } from 'node:path'
 import { call, json } from '../test/system/api.ts'
 import { restartGently } from '../test/system/rolling.ts'
 import { launchDev, type DevCluster } from '../test/support/dev-cluster.ts'
-import { quantile } from './http-load.ts'
-import { benchOptions } from './options.ts'
+import { quantile } from './support/http-load.ts'
+import { benchOptions } from './support/options.ts'
 
 /**
  * Restarts each broker gracefully under load. Does a request to a live broker fail, and how long does the slowest one

@@ -1,7 +1,7 @@
 import { ByteReader } from '../src/codec/bytes.ts'
 import { decodeHeartbeat } from '../src/transport/codec/heartbeat-codec.ts'
-import { departureFigures, takeoverFigures } from './scale-failures.ts'
-import { encodedHeartbeat, heartbeatFigures, placementFigures } from './scale-figures.ts'
+import { departureFigures, takeoverFigures } from './support/scale-failures.ts'
+import { encodedHeartbeat, heartbeatFigures, placementFigures } from './support/scale-figures.ts'
 
 /** Prints the tables of docs/scale.md. The counts are deterministic; the CPU figures depend on the machine. */
 

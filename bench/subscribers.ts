@@ -7,10 +7,10 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { call, produce } from '../test/system/api.ts'
 import { launchDev, type DevCluster } from '../test/support/dev-cluster.ts'
-import { memoryOf } from './processes.ts'
-import { quantities } from './quantities.ts'
-import type { Order, Report } from './subscriber-process.ts'
-import { numberedValue } from './subscriber-sockets.ts'
+import { memoryOf } from './support/processes.ts'
+import { quantities } from './support/quantities.ts'
+import type { Order, Report } from './support/subscriber-process.ts'
+import { numberedValue } from './support/subscriber-sockets.ts'
 
 /**
  * Runs many WebSocket subscribers on one of three brokers. Four phases alternate without and with idlers: subscribers
@@ -42,7 +42,7 @@ async function main(): Promise<void> {
   requireFiles(wish.sockets)
   const folder = await mkdtemp(join(tmpdir(), 'synod-subscribers-'))
   const cluster = await launchDev({ folder })
-  const child = fileURLToPath(new URL('subscriber-process.js', import.meta.url))
+  const child = fileURLToPath(new URL('support/subscriber-process.js', import.meta.url))
   const processes = Array.from({ length: PROCESSES }, () => fork(child))
   try {
     const { url, pid } = cluster.brokers()[0]!

@@ -1,7 +1,7 @@
 import { connect } from 'node:net'
-import { FrameSocket } from '../frame-socket.ts'
-import { quantile, requestBytes } from '../http-load.ts'
-import { Client } from '../open-load.ts'
+import { FrameSocket } from '../support/frame-socket.ts'
+import { quantile, requestBytes } from '../support/http-load.ts'
+import { Client } from '../support/open-load.ts'
 import type { LoadResult, Work } from './system.ts'
 
 /**

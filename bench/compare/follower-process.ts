@@ -3,7 +3,7 @@
  * is the record size. Prints the number of deliveries as JSON once all are open, and again for each line of input.
  */
 import { createInterface } from 'node:readline'
-import { FrameSocket } from '../frame-socket.ts'
+import { FrameSocket } from '../support/frame-socket.ts'
 import { BINARY_SUBPROTOCOL, headerOf, sessionFrame, valueBytesOf } from './session-frames.ts'
 
 const OPENING_AT_ONCE = 100

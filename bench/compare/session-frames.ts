@@ -1,4 +1,4 @@
-import { clientMessage } from '../frame-socket.ts'
+import { clientMessage } from '../support/frame-socket.ts'
 
 /** The part of the binary session protocol (docs/sessions.md) that the load generators need. */
 export const BINARY_SUBPROTOCOL = 'synod.v1.bin'

@@ -1,5 +1,5 @@
-import { FrameSocket } from '../frame-socket.ts'
-import { quantile } from '../http-load.ts'
+import { FrameSocket } from '../support/frame-socket.ts'
+import { quantile } from '../support/http-load.ts'
 import { BINARY_SUBPROTOCOL, headerOf, sessionFrame } from './session-frames.ts'
 import type { LoadResult, Work } from './system.ts'
 

@@ -1,4 +1,4 @@
-import { quantile } from '../http-load.ts'
+import { quantile } from '../support/http-load.ts'
 
 /** One system under one workload in one round. */
 export interface Round {

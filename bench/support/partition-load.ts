@@ -1,6 +1,6 @@
-import { call } from '../test/system/api.ts'
-import type { LoadProducer } from '../test/system/producers.ts'
-import { eventually } from '../test/support/eventually.ts'
+import { call } from '../../test/system/api.ts'
+import type { LoadProducer } from '../../test/system/producers.ts'
+import { eventually } from '../../test/support/eventually.ts'
 
 const VALUE_BYTES = 1_000
 

@@ -1,4 +1,4 @@
-import type { DevBroker } from '../test/support/dev-cluster.ts'
+import type { DevBroker } from '../../test/support/dev-cluster.ts'
 
 /** Reads one value from `/metrics`. NaN if it is missing. */
 export async function metric({ url }: Pick<DevBroker, 'url'>, name: string): Promise<number> {

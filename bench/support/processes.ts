@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs'
-import type { DevCluster } from '../test/support/dev-cluster.ts'
+import type { DevCluster } from '../../test/support/dev-cluster.ts'
 
 export function pidsOf(cluster: DevCluster): readonly number[] {
   return cluster.brokers().map(({ pid }) => pid)
