@@ -1,12 +1,11 @@
 import { Level } from 'level'
-import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { launchDev, type DevCluster } from '../test/support/dev-cluster.ts'
+import type { DevCluster } from '../test/support/dev-cluster.ts'
 import { fanOut } from './support/fan-out.ts'
 import { httpLoad, quantile } from './support/http-load.ts'
 import { cpuSeconds, pidsOf, residentMiB } from './support/processes.ts'
 import { benchOptions } from './support/options.ts'
+import { withCluster, saveResult } from './support/run.ts'
 
 /**
  * Measures three brokers and their clients on this machine. Absolute figures from a shared machine mean little, so the
@@ -30,16 +29,11 @@ interface Figure {
 
 async function main(): Promise<void> {
   const { rounds } = benchOptions({ rounds: 3 }).counts
-  const folder = await mkdtemp(join(tmpdir(), 'synod-bench-'))
-  const cluster = await launchDev({ folder: join(folder, 'data') })
-  try {
+  await withCluster(async (cluster, folder) => {
     const figures = await measure(cluster, folder, rounds)
     print(figures)
-    await keep(figures)
-  } finally {
-    await cluster.stop()
-    await rm(folder, { recursive: true, force: true })
-  }
+    await saveResult('baseline.json', figures)
+  })
 }
 
 async function measure(cluster: DevCluster, folder: string, rounds: number): Promise<readonly Figure[]> {
@@ -121,12 +115,6 @@ function print(figures: readonly Figure[]): void {
       `${name.padEnd(46)} ${shown(quantile(sorted, 0.5)).padStart(10)} ${unit.padEnd(10)} (${perRound.map(shown).join(', ')})`,
     )
   }
-}
-
-async function keep(figures: readonly Figure[]): Promise<void> {
-  const folder = new URL('../../bench/results/', import.meta.url)
-  await mkdir(folder, { recursive: true })
-  await writeFile(new URL('baseline.json', folder), `${JSON.stringify(figures, null, 2)}\n`)
 }
 
 await main()

@@ -1,14 +1,10 @@
-import { mkdtemp, rm } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { launchDev } from '../test/support/dev-cluster.ts'
 import { busiestLeader, call, json } from '../test/system/api.ts'
 import { deliveryTimes } from './compare/delivery-times.ts'
 import { startFollowers } from './compare/followers.ts'
-import { httpLoad } from './support/http-load.ts'
-import { produceLoad } from './support/produce-loads.ts'
-import { quantities } from './support/quantities.ts'
+import { httpLoad, produceLoad } from './support/http-load.ts'
+import { quantities } from './support/options.ts'
+import { withCluster } from './support/run.ts'
 
 /**
  * How fast does a broker serve old records from disk, and how does that affect subscribers at the tail? Fills a
@@ -22,9 +18,7 @@ const FOLLOWER = fileURLToPath(new URL('compare/follower-process.js', import.met
 
 async function main(): Promise<void> {
   const { bytes, readers, seconds } = quantities({ bytes: '2GiB', readers: '2', seconds: '4' })
-  const folder = await mkdtemp(join(tmpdir(), 'synod-catch-up-'))
-  const cluster = await launchDev({ folder })
-  try {
+  await withCluster(async (cluster) => {
     await call(cluster.brokers()[0]!.url, `/v1/topics/${TOPIC}`, json('PUT', { partitions: 1 }))
     const leader = async () =>
       cluster.broker(await busiestLeader(cluster.brokers()[0]!.url, TOPIC)).url + `/v1/topics/${TOPIC}`
@@ -50,10 +44,7 @@ async function main(): Promise<void> {
     console.log(`they got ${Math.round(perSecond)} MiB/s together${isWhole ? ', and were done' : ''}`)
     await reading.stop()
     await live('alone again')
-  } finally {
-    await cluster.stop()
-    await rm(folder, { recursive: true, force: true })
-  }
+  })
 }
 
 await main()

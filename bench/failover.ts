@@ -1,14 +1,14 @@
-import { mkdtemp, rm } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { assertStored } from '../test/system/assert-stored.ts'
 import { acknowledgedBeyond, LoadProducer } from '../test/system/producers.ts'
 import { busiestLeader, call, json, topicOf } from '../test/system/api.ts'
-import { launchDev, type DevCluster } from '../test/support/dev-cluster.ts'
+import type { DevCluster } from '../test/support/dev-cluster.ts'
 import { eventually } from '../test/support/eventually.ts'
 import { quantile } from './support/http-load.ts'
 import { ledBy } from './support/metrics.ts'
 import { benchOptions } from './support/options.ts'
+import { acknowledged } from './support/partition-load.ts'
+import { withCluster } from './support/run.ts'
 
 /**
  * Kills a topic's leader repeatedly under load. How long do acknowledgements pause, and are records lost, duplicated or
@@ -32,10 +32,8 @@ interface Scene {
 
 async function main(): Promise<void> {
   const { counts, switches } = benchOptions({ times: 20, led: 1 }, ['silent'])
-  const folder = await mkdtemp(join(tmpdir(), 'synod-failover-'))
-  const cluster = await launchDev({ folder, brokers: BROKERS })
-  const rounds: Round[] = []
-  try {
+  await withCluster(async (cluster) => {
+    const rounds: Round[] = []
     const first = cluster.brokers()[0]!.url
     await call(first, `/v1/topics/${TOPIC}`, json('PUT', { partitions: 1 }))
     const idleCount = counts.led > 1 ? counts.led : 0
@@ -43,14 +41,11 @@ async function main(): Promise<void> {
       await call(first, `/v1/topics/${name}`, json('PUT', { partitions: idleCount }))
     const scene = startScene(cluster, switches.silent, 1 + 3 * idleCount)
     await acknowledgedBeyond(scene.producers, 100)
-    for (let i = 0; i < counts.times; i++) rounds.push(await takeAway(scene))
+    for (let i = 0; i < counts.times; i++) rounds.push(await failLeader(scene))
     await Promise.all(scene.producers.map((producer) => producer.stop()))
     await assertStored(cluster, TOPIC, 1, scene.producers)
     report(rounds, scene.producers)
-  } finally {
-    await cluster.stop()
-    await rm(folder, { recursive: true, force: true })
-  }
+  })
 }
 
 function startScene(cluster: DevCluster, isSilent: boolean, partitionCount: number): Scene {
@@ -79,7 +74,7 @@ interface Round {
 }
 
 /** Fails the leader and waits until it is back in sync. */
-async function takeAway(scene: Scene): Promise<Round> {
+async function failLeader(scene: Scene): Promise<Round> {
   const { cluster, producers, isSilent, partitionCount } = scene
   const leader = await busiestLeader(cluster.brokers()[0]!.url, TOPIC)
   const others = cluster.brokers().filter((broker) => broker.id !== leader)
@@ -87,21 +82,20 @@ async function takeAway(scene: Scene): Promise<Round> {
   if (isSilent) {
     scene.absent = leader
     // Let its pending requests finish.
-    await new Promise((resolve) => setTimeout(resolve, 200))
+    await sleep(200)
   }
   for (const producer of producers) producer.longestGapMs = 0
   const startMs = performance.now()
   if (isSilent) cluster.signal(leader, 'SIGSTOP')
   else cluster.kill(leader)
-  const count = producers.reduce((sum, producer) => sum + producer.acknowledged.length, 0)
+  const count = acknowledged(producers)
   const isServed = acknowledgedBeyond(producers, count + 200)
-  while ((await ledBy(others)) < partitionCount && performance.now() < startMs + 60_000)
-    await new Promise((resolve) => setTimeout(resolve, 20))
+  while ((await ledBy(others)) < partitionCount && performance.now() < startMs + 60_000) await sleep(20)
   const allLedMs = performance.now() - startMs
   await isServed
   const gapMs = Math.max(...producers.map((producer) => producer.longestGapMs))
   if (isSilent) {
-    await new Promise((resolve) => setTimeout(resolve, Math.max(0, startMs + SILENCE_MS - performance.now())))
+    await sleep(Math.max(0, startMs + SILENCE_MS - performance.now()))
     cluster.signal(leader, 'SIGCONT')
     scene.absent = undefined
   }
@@ -120,7 +114,6 @@ async function takeAway(scene: Scene): Promise<Round> {
 }
 
 function report(rounds: readonly Round[], producers: readonly LoadProducer[]): void {
-  const acknowledged = producers.reduce((sum, producer) => sum + producer.acknowledged.length, 0)
   const line = (name: string, values: readonly number[]) => {
     const sorted = values.toSorted((a, b) => a - b)
     const [p50, p99, worst] = [quantile(sorted, 0.5), quantile(sorted, 0.99), sorted.at(-1)!].map(Math.round)
@@ -140,7 +133,7 @@ function report(rounds: readonly Round[], producers: readonly LoadProducer[]): v
       rounds.map((round) => round.allLedMs),
     ),
   )
-  console.log(`${acknowledged} acknowledged: lost 0, repeated 0, out of order 0 on every broker`)
+  console.log(`${acknowledged(producers)} acknowledged: lost 0, repeated 0, out of order 0 on every broker`)
 }
 
 await main()

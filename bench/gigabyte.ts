@@ -1,15 +1,13 @@
 import { spawn, type ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdtemp, rm } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { call, topicOf } from '../test/system/api.ts'
-import { launchDev, MAIN, type DevCluster } from '../test/support/dev-cluster.ts'
+import { MAIN, type DevCluster } from '../test/support/dev-cluster.ts'
 import { eventually } from '../test/support/eventually.ts'
-import type { Passage } from './support/gigabyte-client.ts'
-import { MemoryWatch } from './support/processes.ts'
-import { quantities } from './support/quantities.ts'
+import type { Transfer } from './support/gigabyte-client.ts'
+import { MemoryWatch, mib } from './support/processes.ts'
+import { quantities } from './support/options.ts'
+import { withCluster } from './support/run.ts'
 
 /**
  * Writes much data through `ingest`, and reads it back through `stream`, a binary session and `synod topic export`. The
@@ -22,28 +20,24 @@ const CLIENT = fileURLToPath(new URL('support/gigabyte-client.js', import.meta.u
 async function main(): Promise<void> {
   const { bytes, value } = quantities({ bytes: '1GiB', value: '16KiB' })
   const count = Math.ceil(bytes / value)
-  const folder = await mkdtemp(join(tmpdir(), 'synod-gigabyte-'))
-  const cluster = await launchDev({ folder })
-  try {
+  await withCluster(async (cluster) => {
     const { url } = cluster.brokers()[0]!
     const topicUrl = `${url}/v1/topics/${TOPIC}`
     const created = await call(url, `/v1/topics/${TOPIC}`, { method: 'PUT' })
     if (created.status !== 201) throw new Error(JSON.stringify(created.body))
-    const client = (way: string): ChildProcess => start([CLIENT, way, topicUrl, String(count), String(value)])
+    const client = (method: string): ChildProcess =>
+      start([CLIENT, method, topicUrl, String(count), String(value)])
     const sent = await pass(cluster, 'ingest', client('ingest'))
     await caughtUp(cluster, count)
-    for (const way of ['stream', 'ws binary', 'export']) {
-      const lines = client(way === 'export' ? 'lines' : way)
-      const source = way === 'export' ? exporting(url, lines) : undefined
-      const got = await pass(cluster, way, lines, source)
+    for (const method of ['stream', 'ws binary', 'export']) {
+      const lines = client(method === 'export' ? 'lines' : method)
+      const source = method === 'export' ? exporting(url, lines) : undefined
+      const got = await pass(cluster, method, lines, source)
       const isEqual = got.hash === sent.hash && got.count === count
       console.log(`   ${isEqual ? 'equal, by SHA-256 of all values in order' : 'NOT what was sent'}`)
       if (!isEqual) process.exitCode = 1
     }
-  } finally {
-    await cluster.stop()
-    await rm(folder, { recursive: true, force: true })
-  }
+  })
 }
 
 function start(args: readonly string[]): ChildProcess {
@@ -62,10 +56,10 @@ function exporting(url: string, lines: ChildProcess): ChildProcess {
 /** Waits for the client, and prints its throughput and memory (that of `source`, if given). */
 async function pass(
   cluster: DevCluster,
-  way: string,
+  method: string,
   client: ChildProcess,
   source?: ChildProcess,
-): Promise<Passage> {
+): Promise<Transfer> {
   const startMs = performance.now()
   const brokers = cluster
     .brokers()
@@ -83,17 +77,17 @@ async function pass(
   clearTimeout(watched)
   const seconds = (performance.now() - startMs) / 1000
   const memory = brokers.map(({ name, watch }) => ({ name, ...watch.stop() }))
-  if (said.trim() === '') throw new Error(`The client of ${way} failed.`)
-  const passage = JSON.parse(said) as Passage
-  const rate = passage.bytes / 2 ** 20 / seconds
+  if (said.trim() === '') throw new Error(`The client of ${method} failed.`)
+  const transfer = JSON.parse(said) as Transfer
+  const rate = transfer.bytes / 2 ** 20 / seconds
   console.log(
-    `${way}: ${passage.count} records, ${mib(passage.bytes)} in ${seconds.toFixed(1)} s, ${rate.toFixed(1)} MiB/s`,
+    `${method}: ${transfer.count} records, ${mib(transfer.bytes)} in ${seconds.toFixed(1)} s, ${rate.toFixed(1)} MiB/s`,
   )
   for (const { name, first, last, most, mapped } of memory)
     console.log(
-      `   ${name}: ${mib(first)} first, ${mib(last)} last, ${mib(most)} at most; of files ${mib(mapped)}`,
+      `   ${name}: ${mib(first)} first, ${mib(last)} last, ${mib(most)} at most; mapped files ${mib(mapped)}`,
     )
-  return passage
+  return transfer
 }
 
 async function caughtUp(cluster: DevCluster, count: number): Promise<void> {
@@ -106,10 +100,6 @@ async function caughtUp(cluster: DevCluster, count: number): Promise<void> {
       },
       { timeoutMs: 120_000 },
     )
-}
-
-function mib(bytes: number): string {
-  return `${Math.round(bytes / 2 ** 20)} MiB`
 }
 
 await main()

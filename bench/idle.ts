@@ -1,6 +1,7 @@
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { call } from '../test/system/api.ts'
 import { launchDev, type DevCluster } from '../test/support/dev-cluster.ts'
 import { cpuSeconds, pidsOf, residentMiB } from './support/processes.ts'
@@ -27,7 +28,7 @@ async function main(): Promise<void> {
     console.log(
       `${topics} topics created in ${seconds(createdMs)} s, all led after ${seconds(performance.now() - startMs)} s`,
     )
-    await new Promise((done) => setTimeout(done, 5_000))
+    await sleep(5_000)
     await watchQuiet(cluster, emptyMiB)
     await cluster.stop()
     const restartMs = performance.now()
@@ -53,22 +54,22 @@ async function createTopics(cluster: DevCluster, topics: number): Promise<void> 
 }
 
 async function untilAllAreLed(cluster: DevCluster, topics: number): Promise<void> {
-  while ((await ledBy(cluster.brokers())) < topics) await new Promise((done) => setTimeout(done, 50))
+  while ((await ledBy(cluster.brokers())) < topics) await sleep(50)
 }
 
 async function watchQuiet(cluster: DevCluster, emptyMiB: number): Promise<void> {
   const cpuBefore = cpuSeconds(pidsOf(cluster))
   const framesBefore = await framesSent(cluster)
   const startMs = performance.now()
-  await new Promise((done) => setTimeout(done, QUIET_MS))
+  await sleep(QUIET_MS)
   const elapsed = (performance.now() - startMs) / 1000
   const brokers = cluster.brokers().length
   const cpu = ((cpuSeconds(pidsOf(cluster)) - cpuBefore) / elapsed / brokers) * 100
   const frames = ((await framesSent(cluster)) - framesBefore) / elapsed
   console.log(
-    `idle: ${cpu.toFixed(1)} % of a core and ${Math.round(residentMiB(pidsOf(cluster)) / brokers)} MiB a broker (${Math.round(emptyMiB / brokers)} MiB before)`,
+    `idle: ${cpu.toFixed(1)} % of a core and ${Math.round(residentMiB(pidsOf(cluster)) / brokers)} MiB per broker (${Math.round(emptyMiB / brokers)} MiB before)`,
   )
-  console.log(`idle: ${Math.round(frames)} messages a second between all brokers`)
+  console.log(`idle: ${Math.round(frames)} messages per second between all brokers`)
 }
 
 async function framesSent(cluster: DevCluster): Promise<number> {

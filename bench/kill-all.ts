@@ -6,6 +6,7 @@ import { assertStored } from '../test/system/assert-stored.ts'
 import { acknowledgedBeyond, LoadProducer } from '../test/system/producers.ts'
 import { launchDev } from '../test/support/dev-cluster.ts'
 import { benchOptions } from './support/options.ts'
+import { acknowledged } from './support/partition-load.ts'
 
 /**
  * Repeatedly kills all brokers at once under load. At the end, each must serve every acknowledged record.
@@ -23,28 +24,24 @@ async function main(): Promise<void> {
     const urls = () => cluster.brokers().map((broker) => broker.url)
     const producers = ['a', 'b', 'c', 'd'].map((name) => new LoadProducer({ urls, topic: TOPIC, name }))
     for (let i = 0; i < times; i++) {
-      await acknowledgedBeyond(producers, count(producers) + 200)
+      await acknowledgedBeyond(producers, acknowledged(producers) + 200)
       await cluster.killAll()
       const startMs = performance.now()
       cluster = await launchDev({ folder, args: ['--no-restart'] })
       console.log(
-        `killed all at ${count(producers)} acknowledgements; ready again after ${Math.round(performance.now() - startMs)} ms`,
+        `killed all at ${acknowledged(producers)} acknowledgements; ready again after ${Math.round(performance.now() - startMs)} ms`,
       )
     }
-    await acknowledgedBeyond(producers, count(producers) + 200)
+    await acknowledgedBeyond(producers, acknowledged(producers) + 200)
     await Promise.all(producers.map((producer) => producer.stop()))
     await assertStored(cluster, TOPIC, PARTITIONS, producers)
     console.log(
-      `${times} times: all of ${count(producers)} acknowledged records are on every broker, once, where their producers were told`,
+      `${times} times: all of ${acknowledged(producers)} acknowledged records are on every broker, once, at their acknowledged offsets`,
     )
   } finally {
     await cluster.stop()
     await rm(folder, { recursive: true, force: true })
   }
-}
-
-function count(producers: readonly LoadProducer[]): number {
-  return producers.reduce((sum, producer) => sum + producer.acknowledged.length, 0)
 }
 
 await main()

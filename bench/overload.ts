@@ -1,14 +1,11 @@
-import { mkdtemp, rm } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
-import { launchDev, type DevCluster } from '../test/support/dev-cluster.ts'
+import type { DevCluster } from '../test/support/dev-cluster.ts'
 import { eventually } from '../test/support/eventually.ts'
 import { call, json, topicOf } from '../test/system/api.ts'
-import { httpLoad } from './support/http-load.ts'
+import { httpLoad, produceLoad } from './support/http-load.ts'
 import { OpenLoadRun, type OpenLoadResult } from './support/open-load.ts'
 import { benchOptions } from './support/options.ts'
 import { MemoryWatch } from './support/processes.ts'
-import { produceLoad } from './support/produce-loads.ts'
+import { withCluster } from './support/run.ts'
 
 /**
  * How does a broker behave under overload? Measures its peak in a closed loop, offers `--times` that rate in an open
@@ -21,38 +18,33 @@ const MIB = 2 ** 20
 const TOPIC = 'overload'
 
 async function main(): Promise<void> {
-  const usual = { times: 3, records: 100, 'in-flight': 16, seconds: 10, connections: 2_000 }
-  const { counts } = benchOptions(usual)
-  const folder = await mkdtemp(join(tmpdir(), 'synod-overload-'))
-  const cluster = await launchDev({ folder: join(folder, 'data') })
-  try {
+  const defaults = { times: 3, records: 100, 'in-flight': 16, seconds: 10, connections: 2_000 }
+  const { counts } = benchOptions(defaults)
+  await withCluster(async (cluster) => {
     const leader = await leaderOf(cluster)
     const load = produceLoad(`${leader.url}/v1/topics/${TOPIC}`, counts.records)
     const closed = { ...load, inFlight: counts['in-flight'] }
     await httpLoad({ ...closed, durationMs: WARM_UP_MS })
     const peak = await httpLoad({ ...closed, durationMs: PEAK_MS })
-    tell(`peak: ${round(peak.perSecond * counts.records)} records/s, p99 ${round(peak.p99Ms)} ms`)
+    console.log(`peak: ${round(peak.perSecond * counts.records)} records/s, p99 ${round(peak.p99Ms)} ms`)
     const memory = new MemoryWatch(leader.pid)
     const cpu = process.cpuUsage()
     const perSecond = peak.perSecond * counts.times
     const { seconds, connections } = counts
-    tellOpen(
+    printOpenLoad(
       await new OpenLoadRun({ ...load, perSecond, connections, seconds }).run(),
       { perSecond, peakPerSecond: peak.perSecond },
       counts,
     )
     const { user, system } = process.cpuUsage(cpu)
-    tell(`the load itself took ${Math.round((user + system) / 1e4 / counts.seconds)} % of a processor`)
+    console.log(`the load itself took ${Math.round((user + system) / 1e4 / counts.seconds)} % of a CPU`)
     const { first, most } = memory.stop()
-    tell(`the leader's own memory: ${round(first / MIB)} MiB before, at most ${round(most / MIB)} MiB`)
+    console.log(`the leader's own memory: ${round(first / MIB)} MiB before, at most ${round(most / MIB)} MiB`)
     const after = await httpLoad({ ...closed, durationMs: PEAK_MS })
-    tell(
+    console.log(
       `afterwards: ${round(after.perSecond * counts.records)} records/s (${ratio(after.perSecond, peak.perSecond)} of the peak), p99 ${round(after.p99Ms)} ms`,
     )
-  } finally {
-    await cluster.stop()
-    await rm(folder, { recursive: true, force: true })
-  }
+  })
 }
 
 /** Creates the topic and waits for its preferred leader, so that leadership does not move during the run. */
@@ -70,12 +62,14 @@ async function leaderOf(cluster: DevCluster): Promise<{ readonly url: string; re
   )
 }
 
-function tellOpen(
+function printOpenLoad(
   result: OpenLoadResult,
   rates: { readonly perSecond: number; readonly peakPerSecond: number },
   { records, times }: { readonly records: number; readonly times: number },
 ): void {
-  tell(`offered: ${times} times that, ${round(rates.perSecond)} requests/s for ${round(result.seconds)} s`)
+  console.log(
+    `offered: ${times} times that, ${round(rates.perSecond)} requests/s for ${round(result.seconds)} s`,
+  )
   for (const [status, { count, inTimeCount, p50Ms, p99Ms }] of [...result.byStatus].sort(
     ([a], [b]) => a - b,
   )) {
@@ -84,13 +78,13 @@ function tellOpen(
       status === 201
         ? `, ${round(perSecond * records)} records/s, ${ratio(perSecond, rates.peakPerSecond)} of the peak`
         : ''
-    tell(
+    console.log(
       `${status}: ${count} (${round(perSecond)}/s${share}), p50 ${round(p50Ms)} ms, p99 ${round(p99Ms)} ms`,
     )
   }
   const { brokenCount, notSentCount, connectionCount, withoutRetryAfter } = result
-  tell(
-    `broken connections ${brokenCount}, not sent for want of one ${notSentCount}, opened ${connectionCount}, 503 without Retry-After ${withoutRetryAfter}`,
+  console.log(
+    `broken connections ${brokenCount}, skipped for lack of a connection ${notSentCount}, opened ${connectionCount}, 503 without Retry-After ${withoutRetryAfter}`,
   )
 }
 
@@ -100,10 +94,6 @@ function ratio(value: number, of: number): string {
 
 function round(value: number): string {
   return Math.round(value).toLocaleString('en')
-}
-
-function tell(line: string): void {
-  console.log(line)
 }
 
 await main()

@@ -1,4 +1,4 @@
-import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises'
+import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { MAIN_IN_MODULES } from '../test/support/dev-cluster.ts'
@@ -7,6 +7,7 @@ import { startSynod } from './compare/systems/synod.ts'
 import { Inspector } from './support/inspector.ts'
 import { benchOptions } from './support/options.ts'
 import { cpuSeconds } from './support/processes.ts'
+import { saveResult } from './support/run.ts'
 
 /**
  * Profiles the leader's main thread under W1. Prints CPU time by folder and function, and writes
@@ -53,9 +54,7 @@ async function main(): Promise<void> {
     const { ok } = await topic.load({ ...work, seconds })
     const { profile } = (await inspector.ask('Profiler.stop')) as { profile: Profile }
     inspector.close()
-    const results = new URL('../../bench/results/', import.meta.url)
-    await mkdir(results, { recursive: true })
-    await writeFile(new URL('leader.cpuprofile', results), JSON.stringify(profile))
+    await saveResult('leader.cpuprofile', profile)
     report(profile, ok * records)
   } finally {
     await synod.stop()
@@ -68,23 +67,23 @@ function report({ nodes, samples, timeDeltas }: Profile, records: number): void 
   const frames = new Map(nodes.map(({ id, callFrame }) => [id, callFrame]))
   const callers = new Map(nodes.flatMap(({ id, children }) => (children ?? []).map((child) => [child, id])))
   const byPart = new Map<string, number>()
-  const byPlace = new Map<string, number>()
+  const byFunction = new Map<string, number>()
   let busy = 0
   samples.forEach((id, index) => {
     const { functionName } = frames.get(id)!
     if (functionName === '(idle)') return
     const took = timeDeltas[index]!
     busy += took
-    let place = functionName.startsWith('(') ? functionName : `node: ${functionName}`
+    let location = functionName.startsWith('(') ? functionName : `node: ${functionName}`
     for (let at: number | undefined = id; at !== undefined; at = callers.get(at)) {
       const { url, functionName: name, lineNumber } = frames.get(at)!
       const file = url.split('/dist/src/')[1]
       if (file === undefined) continue
-      place = `${file} ${name}:${lineNumber}`
+      location = `${file} ${name}:${lineNumber}`
       break
     }
-    byPlace.set(place, (byPlace.get(place) ?? 0) + took)
-    const part = /^(?:node:|\()/.test(place) ? place.split(' ')[0]! : place.split('/')[0]!
+    byFunction.set(location, (byFunction.get(location) ?? 0) + took)
+    const part = /^(?:node:|\()/.test(location) ? location.split(' ')[0]! : location.split('/')[0]!
     byPart.set(part, (byPart.get(part) ?? 0) + took)
   })
   const print = (title: string, times: ReadonlyMap<string, number>) => {
@@ -93,10 +92,10 @@ function report({ nodes, samples, timeDeltas }: Profile, records: number): void 
       console.log(`${(took / records).toFixed(2).padStart(8)}  ${name}`)
   }
   console.log(
-    `${records} records; the leader's main thread was busy for ${(busy / records).toFixed(1)} µs a record.`,
+    `${records} records; the leader's main thread was busy for ${(busy / records).toFixed(1)} µs per record.`,
   )
-  print('µs a record, by folder', byPart)
-  print('µs a record, by function (what node and LevelDB do for it included)', byPlace)
+  print('µs per record, by folder', byPart)
+  print('µs per record, by function (including its calls into Node and LevelDB)', byFunction)
 }
 
 await main()

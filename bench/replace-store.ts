@@ -1,12 +1,13 @@
-import { mkdtemp, rm } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
+import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { assertStored } from '../test/system/assert-stored.ts'
 import { call, json } from '../test/system/api.ts'
 import { acknowledgedBeyond, LoadProducer } from '../test/system/producers.ts'
-import { launchDev, type DevCluster } from '../test/support/dev-cluster.ts'
+import type { DevCluster } from '../test/support/dev-cluster.ts'
 import { benchOptions } from './support/options.ts'
 import { acknowledged, fill, phase } from './support/partition-load.ts'
+import { withCluster } from './support/run.ts'
 
 /**
  * One of three brokers loses its disk under load. How long until it votes in all partitions again, what is the
@@ -19,24 +20,19 @@ const QUIET_MS = 5_000
 
 async function main(): Promise<void> {
   const { partitions, kilobytes } = benchOptions({ partitions: 100, kilobytes: 100 }).counts
-  const folder = await mkdtemp(join(tmpdir(), 'synod-replace-'))
-  const cluster = await launchDev({ folder })
-  const urls = () => cluster.brokers().map(({ url }) => url)
-  try {
+  await withCluster(async (cluster) => {
+    const urls = () => cluster.brokers().map(({ url }) => url)
     const { url } = cluster.broker('1')
     await call(url, `/v1/topics/${TOPIC}`, json('PUT', { partitions }))
     await fill(url, { topic: TOPIC, partitionCount: partitions, kilobytes })
     const producers = ['a', 'b', 'c', 'd'].map((name) => new LoadProducer({ urls, topic: TOPIC, name }))
     await acknowledgedBeyond(producers, 100)
-    await phase(producers, 'nothing else', () => new Promise((resolve) => setTimeout(resolve, QUIET_MS)))
+    await phase(producers, 'nothing else', () => sleep(QUIET_MS))
     await phase(producers, `from an empty disk to a vote in ${partitions} partitions`, () => replace(cluster))
     await Promise.all(producers.map((producer) => producer.stop()))
     await assertStored(cluster, TOPIC, partitions, producers)
     console.log(`${acknowledged(producers)} acknowledged: lost 0, repeated 0, out of order 0 on each broker`)
-  } finally {
-    await cluster.stop()
-    await rm(folder, { recursive: true, force: true })
-  }
+  })
 }
 
 /** Wipes the broker and waits until its store is replaced. */
@@ -49,7 +45,7 @@ async function replace(cluster: DevCluster): Promise<void> {
       ({ kind }) => kind === 'replace-store',
     )
     if (newest?.['state'] === 'done') return
-    await new Promise((resolve) => setTimeout(resolve, 50))
+    await sleep(50)
   }
 }
 

@@ -1,6 +1,7 @@
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { assertStored } from '../test/system/assert-stored.ts'
 import { call, json } from '../test/system/api.ts'
 import { acknowledgedBeyond, LoadProducer } from '../test/system/producers.ts'
@@ -37,7 +38,7 @@ async function main(): Promise<void> {
     const producers = ['a', 'b', 'c', 'd'].map((name) => new LoadProducer({ urls, topic: TOPIC, name }))
     const scene: Scene = { cluster, partitionCount: partitions }
     await acknowledgedBeyond(producers, 100)
-    await phase(producers, 'nothing else', () => new Promise((resolve) => setTimeout(resolve, QUIET_MS)))
+    await phase(producers, 'nothing else', () => sleep(QUIET_MS))
     await phase(producers, `${partitions} partitions moved, 3 to 5 brokers`, () => moveAll(scene))
     for (const id of ['5', '4']) await phase(producers, `broker ${id} removed`, () => remove(scene, id))
     await Promise.all(producers.map((producer) => producer.stop()))
@@ -83,7 +84,7 @@ async function finish(url: string, path: string, init: RequestInit): Promise<voi
     const { body } = await call(url, `/v1/operations/${String(begun.body['id'])}`)
     if (body['state'] === 'done') return
     if (body['state'] !== 'running') throw new Error(JSON.stringify(body))
-    await new Promise((resolve) => setTimeout(resolve, 50))
+    await sleep(50)
   }
 }
 

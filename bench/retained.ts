@@ -2,14 +2,14 @@ import { readFileSync } from 'node:fs'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { launchDev, type DevCluster } from '../test/support/dev-cluster.ts'
 import { busiestLeader, call, json, topicOf } from '../test/system/api.ts'
 import { folderBytes } from '../test/support/folder-bytes.ts'
-import { httpLoad, quantile } from './support/http-load.ts'
+import { httpLoad, quantile, produceLoad } from './support/http-load.ts'
 import { ledBy } from './support/metrics.ts'
 import { ownMiB, pidsOf } from './support/processes.ts'
-import { produceLoad } from './support/produce-loads.ts'
-import { quantities } from './support/quantities.ts'
+import { quantities } from './support/options.ts'
 
 /**
  * Does retained data slow down new writes? Fills a topic in steps. After each, reports W1, the longest gap between
@@ -62,7 +62,7 @@ async function main(): Promise<void> {
     const restartMs = performance.now()
     cluster = await launchDev({ folder })
     const readyMs = performance.now() - restartMs
-    while ((await ledBy(cluster.brokers())) < partitions) await new Promise((done) => setTimeout(done, 50))
+    while ((await ledBy(cluster.brokers())) < partitions) await sleep(50)
     const ledMs = performance.now() - restartMs
     console.log(
       `started again: ready after ${(readyMs / 1000).toFixed(1)} s, all partitions led after ${(ledMs / 1000).toFixed(1)} s`,

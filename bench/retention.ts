@@ -1,12 +1,8 @@
-import { mkdtemp, rm } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
-import { launchDev } from '../test/support/dev-cluster.ts'
 import { folderBytes } from '../test/support/folder-bytes.ts'
 import { busiestLeader, call, json } from '../test/system/api.ts'
-import { httpLoad } from './support/http-load.ts'
-import { produceLoad } from './support/produce-loads.ts'
-import { quantities } from './support/quantities.ts'
+import { httpLoad, produceLoad } from './support/http-load.ts'
+import { quantities } from './support/options.ts'
+import { withCluster } from './support/run.ts'
 
 /**
  * Does retention bound disk usage under full load? Produces batches of 100 records of 1 KiB, 16 in flight. Every 10 s,
@@ -18,9 +14,7 @@ const LOAD = { records: 100, inFlight: 16, durationMs: 10_000 }
 const MIB = 2 ** 20
 
 const { partitions, retained, seconds } = quantities({ partitions: '6', retained: '64MiB', seconds: '120' })
-const folder = await mkdtemp(join(tmpdir(), 'synod-retention-'))
-const cluster = await launchDev({ folder })
-try {
+await withCluster(async (cluster, folder) => {
   const { url } = cluster.brokers()[0]!
   const config = { retentionBytes: retained }
   const { status, body } = await call(url, `/v1/topics/${TOPIC}`, json('PUT', { partitions, config }))
@@ -44,7 +38,4 @@ try {
       ].join('; '),
     )
   }
-} finally {
-  await cluster.stop()
-  await rm(folder, { recursive: true, force: true })
-}
+})

@@ -1,6 +1,7 @@
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { call, json } from '../test/system/api.ts'
 import { restartGently } from '../test/system/rolling.ts'
 import { launchDev, type DevCluster } from '../test/support/dev-cluster.ts'
@@ -50,10 +51,10 @@ async function restartOne(cluster: DevCluster, load: Load, id: string): Promise<
   const failed = load.failures.length
   load.stopping = id
   // Let its pending requests finish.
-  await new Promise((resolve) => setTimeout(resolve, 500))
+  await sleep(500)
   await restartGently(cluster, id, TOPIC)
   load.stopping = undefined
-  await new Promise((resolve) => setTimeout(resolve, 500))
+  await sleep(500)
   const slowest = Math.round(Math.max(...load.latenciesMs.slice(before)))
   console.log(`broker ${id}: ${load.failures.length - failed} failed, slowest request ${slowest} ms`)
 }

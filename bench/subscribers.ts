@@ -5,11 +5,12 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { call, produce } from '../test/system/api.ts'
 import { launchDev, type DevCluster } from '../test/support/dev-cluster.ts'
-import { memoryOf } from './support/processes.ts'
-import { quantities } from './support/quantities.ts'
-import type { Order, Report } from './support/subscriber-process.ts'
+import { memoryOf, mib } from './support/processes.ts'
+import { quantities } from './support/options.ts'
+import type { Command, Report } from './support/subscriber-process.ts'
 import { numberedValue } from './support/subscriber-sockets.ts'
 
 /**
@@ -36,21 +37,21 @@ interface Scene {
 }
 
 async function main(): Promise<void> {
-  const usual = { sockets: '10000', 'not-reading': '0.1', 'per-second': '5', seconds: '50' }
-  const wish = quantities(usual)
-  const idleCount = Math.round(wish.sockets * wish['not-reading'])
-  requireFiles(wish.sockets)
+  const defaults = { sockets: '10000', 'not-reading': '0.1', 'per-second': '5', seconds: '50' }
+  const options = quantities(defaults)
+  const idleCount = Math.round(options.sockets * options['not-reading'])
+  requireFiles(options.sockets)
   const folder = await mkdtemp(join(tmpdir(), 'synod-subscribers-'))
   const cluster = await launchDev({ folder })
   const child = fileURLToPath(new URL('support/subscriber-process.js', import.meta.url))
   const processes = Array.from({ length: PROCESSES }, () => fork(child))
   try {
     const { url, pid } = cluster.brokers()[0]!
-    const turnMs = wish.seconds * 1000
-    const perSecond = wish['per-second']
+    const turnMs = options.seconds * 1000
+    const perSecond = options['per-second']
     const scene: Scene = { cluster, url, pid, processes, idleCount, turnMs, perSecond, produced: 0 }
     await fillBacklog(scene)
-    await measureIdle(scene, wish.sockets - idleCount)
+    await measureIdle(scene, options.sockets - idleCount)
     for (const isWith of [false, true, false, true]) await takeTurn(scene, isWith)
     await judge(scene)
   } finally {
@@ -90,7 +91,7 @@ async function measureIdle(scene: Scene, readerCount: number): Promise<void> {
   const perSubscriber = (memoryOf(scene.pid).own - before) / readerCount
   console.log(
     `${readerCount} readers subscribed in ${(elapsedMs / 1000).toFixed(1)} s: the broker has ${mib(before)} before, ` +
-      `${mib(memoryOf(scene.pid).own)} after, ${(perSubscriber / 1024).toFixed(1)} KiB a subscriber`,
+      `${mib(memoryOf(scene.pid).own)} after, ${(perSubscriber / 1024).toFixed(1)} KiB per subscriber`,
   )
 }
 
@@ -121,29 +122,29 @@ async function takeTurn(scene: Scene, isWithIdlers: boolean): Promise<void> {
     await send(scene, VALUE_BYTES)
     most = Math.max(most, memoryOf(scene.pid).own)
   }
-  await readersAreThere(scene)
+  await waitForReaders(scene)
   const { p50, p99, count } = delaysOf(await all(scene, { do: 'report' }))
   console.log(
     `${isWithIdlers ? `B, ${scene.idleCount} do not read` : 'A, all read'}: ${count} deliveries, p50 ${p50} ms, p99 ${p99} ms; ` +
       `the broker has ${mib(before)} before, ${mib(most)} at most, ${mib(memoryOf(scene.pid).own)} after`,
   )
-  if (isWithIdlers) await tellOfIdlers(scene)
+  if (isWithIdlers) await resumeIdlers(scene)
 }
 
 /** Resumes the idlers. Each must either catch up or have been disconnected. */
-async function tellOfIdlers(scene: Scene): Promise<void> {
+async function resumeIdlers(scene: Scene): Promise<void> {
   const cutOffBefore = sum(await all(scene, { do: 'report' }), ({ idlers }) => idlers.closedCount)
   await all(scene, { do: 'read-all' })
   const endMs = performance.now() + CATCH_UP_MS_MAX
   let reports = await all(scene, { do: 'report' })
-  while (!reports.every(({ idlers }) => isThere(idlers, scene.produced)) && performance.now() < endMs) {
+  while (!reports.every(({ idlers }) => isCaughtUp(idlers, scene.produced)) && performance.now() < endMs) {
     await until(performance.now() + 200)
     reports = await all(scene, { do: 'report' })
   }
   const closed = sum(reports, ({ idlers }) => idlers.closedCount)
   const faults = sum(reports, ({ idlers }) => idlers.faultCount)
   const codes = [...new Set(reports.flatMap(({ idlers }) => idlers.closeCodes))]
-  const isAll = reports.every(({ idlers }) => isThere(idlers, scene.produced))
+  const isAll = reports.every(({ idlers }) => isCaughtUp(idlers, scene.produced))
   console.log(
     `   they read again: ${scene.idleCount - closed} went on and ${isAll ? 'got everything' : 'did NOT get everything'}, ` +
       `${closed} had been cut off${codes.length > 0 ? ` (close codes ${codes.join()})` : ''}, ${faults} gaps or repetitions`,
@@ -153,16 +154,17 @@ async function tellOfIdlers(scene: Scene): Promise<void> {
   await all(scene, { do: 'end-idle' })
 }
 
-async function readersAreThere(scene: Scene): Promise<void> {
+async function waitForReaders(scene: Scene): Promise<void> {
   const endMs = performance.now() + CATCH_UP_MS_MAX
   for (;;) {
     const reports = await all(scene, { do: 'look' })
-    if (reports.every(({ readers }) => isThere(readers, scene.produced)) || performance.now() > endMs) return
+    if (reports.every(({ readers }) => isCaughtUp(readers, scene.produced)) || performance.now() > endMs)
+      return
     await until(performance.now() + 100)
   }
 }
 
-function isThere(group: Report['readers'], produced: number): boolean {
+function isCaughtUp(group: Report['readers'], produced: number): boolean {
   return group.closedCount === group.count || group.nextLeast === produced
 }
 
@@ -172,21 +174,21 @@ async function judge(scene: Scene): Promise<void> {
   const closed = sum(reports, ({ readers }) => readers.closedCount)
   const faults = sum(reports, ({ readers }) => readers.faultCount)
   const isAll =
-    reports.every(({ readers }) => isThere(readers, scene.produced)) && closed === 0 && faults === 0
+    reports.every(({ readers }) => isCaughtUp(readers, scene.produced)) && closed === 0 && faults === 0
   console.log(
     `${count} readers: ${isAll ? 'each got every record once, in order' : `NOT all got everything: ${closed} closed, ${faults} gaps`}`,
   )
   if (!isAll) process.exitCode = 1
 }
 
-async function order(to: ChildProcess, what: Order): Promise<Report> {
+async function order(to: ChildProcess, what: Command): Promise<Report> {
   const answered = once(to, 'message') as Promise<[Report]>
   to.send(what)
   const [report] = await answered
   return report
 }
 
-function all(scene: Scene, what: Order): Promise<Report[]> {
+function all(scene: Scene, what: Command): Promise<Report[]> {
   return Promise.all(scene.processes.map((each) => order(each, what)))
 }
 
@@ -207,12 +209,8 @@ function sum(reports: readonly Report[], of: (report: Report) => number): number
   return reports.reduce((total, report) => total + of(report), 0)
 }
 
-function mib(bytes: number): string {
-  return `${Math.round(bytes / 2 ** 20)} MiB`
-}
-
 async function until(atMs: number): Promise<void> {
-  await new Promise((done) => setTimeout(done, Math.max(0, atMs - performance.now())))
+  await sleep(Math.max(0, atMs - performance.now()))
 }
 
 await main()

@@ -1,14 +1,15 @@
 import { createInterface } from 'node:readline'
-import { converse } from './programs.ts'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { startInteractive } from './programs.ts'
 import type { Followers, LoadResult, Reading, System, Work } from './system.ts'
 
 /** Delivery counts as complete after this long without a record. */
 const SILENCE_MS = 500
-const LOOK_EACH_MS = 50
+const POLL_MS = 50
 
 /** Starts a program that follows the protocol of `follower-process.ts`. */
 export async function startFollowers(program: string, args: readonly string[]): Promise<Followers> {
-  const { child, stop } = converse(program, args)
+  const { child, stop } = startInteractive(program, args)
   const lines = createInterface(child.stdout)[Symbol.asyncIterator]()
   const next = async (): Promise<number> => {
     const { value, done } = await lines.next()
@@ -42,7 +43,7 @@ export async function deliverTo(
     const load = await system.load(work)
     let [deliveries, lastMs] = [await followers.delivered(), performance.now()]
     while (performance.now() - lastMs < SILENCE_MS) {
-      await new Promise((done) => setTimeout(done, LOOK_EACH_MS))
+      await sleep(POLL_MS)
       const now = await followers.delivered()
       if (now > deliveries) lastMs = performance.now()
       deliveries = now

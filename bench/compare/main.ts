@@ -1,9 +1,10 @@
 import { rmSync } from 'node:fs'
-import { mkdir, mkdtemp, writeFile } from 'node:fs/promises'
+import { mkdtemp } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { join, resolve } from 'node:path'
 import { parseArgs } from 'node:util'
 import { cpuSeconds, ownMiB } from '../support/processes.ts'
+import { saveResult } from '../support/run.ts'
 import { Bodies } from './bodies.ts'
 import { deliverTo } from './followers.ts'
 import { startCeiling } from './systems/ceiling.ts'
@@ -20,7 +21,8 @@ const PEERS: Readonly<Record<string, (folder: string, bodies: Bodies) => Promise
   etcd: startEtcd,
 }
 const USAGE = `npm run bench -- [${WORKLOADS.map(({ name }) => name).join(' ')}] [--peers nats,etcd] [--rounds 3] [--seconds 4] [--syncs]
-Synod, its ceiling and its peers on this machine, in turn, under the same work. bench/README.md says what to distrust.`
+  [--against CHECKOUT] [--warm-up SECONDS]
+Runs the same workloads on Synod and other systems in turn. See bench/README.md.`
 /**
  * Warm-up runs repeat until two in a row set no new record. V8 needs about 20 s to optimize hot code, and comparing a
  * warm system with a cold one would be unfair.
@@ -28,18 +30,22 @@ Synod, its ceiling and its peers on this machine, in turn, under the same work. 
 const WARM_UP_SECONDS = 4
 const WARM_UP_RUNS_MAX = 10
 
-interface Wish {
+interface Options {
   readonly workloads: readonly Workload[]
   readonly peers: readonly string[]
   readonly rounds: number
   readonly seconds: number
   /** Also count file syncs. */
   readonly syncs: boolean
+  /** Another built checkout. It replaces the ceiling and the default peers. */
+  readonly against: string | undefined
+  /** A fixed warm-up per system and workload, in seconds. */
+  readonly warmUp: number | undefined
 }
 
 async function main(): Promise<number> {
-  const wish = readWish()
-  if (wish === undefined) {
+  const options = readOptions()
+  if (options === undefined) {
     console.error(USAGE)
     return 2
   }
@@ -49,41 +55,52 @@ async function main(): Promise<number> {
   try {
     const bodies = new Bodies(folder)
     const synod = await startSynod(folder, bodies)
-    systems.push(synod, await startCeiling(folder, bodies))
-    for (const name of wish.peers) {
+    systems.push(synod)
+    if (options.against === undefined) systems.push(await startCeiling(folder, bodies))
+    else {
+      const other = await startSynod(
+        join(folder, 'other'),
+        bodies,
+        resolve(options.against, 'dist/synod/main.js'),
+      )
+      systems.push({ ...other, name: 'other checkout' })
+    }
+    for (const name of options.peers) {
       const peer = await PEERS[name]!(folder, bodies)
       if (peer === undefined) console.log(`${name} is missing: sh bench/peers/install.sh`)
       else systems.push(peer)
     }
     const results = []
-    for (const workload of wish.workloads) {
+    for (const workload of options.workloads) {
       const { name, question, partitions } = workload
       const taking =
         partitions === undefined
           ? systems.filter((system) => canTake(system, workload))
           : await Promise.all(partitions.map(synod.on))
-      const rounds = await compare(taking, workload, wish)
+      const rounds = await compare(taking, workload, options)
       const [first, ...others] = taking.map((system) => system.name) as [string, ...string[]]
       const pairs = others.map((other): [string, string] =>
         partitions === undefined ? [first, other] : [other, first],
       )
       console.log(['', `${name}: ${question}`, ...tableOf(rounds, pairs)].join('\n'))
-      if (wish.syncs && partitions === undefined && workload.reading === undefined)
-        await tellSyncs(taking, workload, wish.seconds, folder)
+      if (options.syncs && partitions === undefined && workload.reading === undefined)
+        await printSyncs(taking, workload, options.seconds, folder)
       results.push({ workload: workload.name, systems: Object.fromEntries(rounds) })
     }
-    await keep(results)
+    await saveResult('compare.json', results)
     return 0
   } finally {
     for (const system of systems) await system.stop()
   }
 }
 
-function readWish(): Wish | undefined {
+function readOptions(): Options | undefined {
   const { values, positionals } = parseArgs({
     allowPositionals: true,
     options: {
-      peers: { type: 'string', default: Object.keys(PEERS).join(',') },
+      peers: { type: 'string' },
+      against: { type: 'string' },
+      'warm-up': { type: 'string' },
       rounds: { type: 'string', default: '3' },
       seconds: { type: 'string', default: '4' },
       syncs: { type: 'boolean', default: false },
@@ -91,23 +108,30 @@ function readWish(): Wish | undefined {
   })
   const names = positionals.length === 0 ? WORKLOADS.map(({ name }) => name) : positionals
   const workloads = WORKLOADS.filter(({ name }) => names.includes(name))
-  const peers = values.peers.split(',').filter((name) => name !== '')
+  const { against, syncs } = values
+  const defaultPeers = against === undefined ? Object.keys(PEERS) : []
+  const peers = values.peers?.split(',').filter((name) => name !== '') ?? defaultPeers
+  const warmUp = values['warm-up'] === undefined ? undefined : Number(values['warm-up'])
   const [rounds, seconds] = [Number(values.rounds), Number(values.seconds)]
   const isKnown = workloads.length === new Set(names).size && peers.every((name) => name in PEERS)
-  const isCounted = [rounds, seconds].every((count) => Number.isInteger(count) && count > 0)
-  return isKnown && isCounted ? { workloads, peers, rounds, seconds, syncs: values.syncs } : undefined
+  const isCounted = [rounds, seconds, warmUp ?? 1].every((count) => Number.isInteger(count) && count > 0)
+  return isKnown && isCounted ? { workloads, peers, rounds, seconds, syncs, against, warmUp } : undefined
 }
 
 /** Systems alternate within each round, so that changes in the machine's load affect all of them. */
-async function compare(systems: readonly System[], workload: Workload, wish: Wish): Promise<Rounds> {
-  for (const system of systems) await warmUp(loadOf(system, workload), workload.work)
+async function compare(systems: readonly System[], workload: Workload, options: Options): Promise<Rounds> {
+  for (const system of systems) {
+    if (options.warmUp === undefined) await warmUpUntilStable(loadOf(system, workload), workload.work)
+    else await measure(system, workload, options.warmUp)
+  }
   const rounds = new Map<string, Round[]>(systems.map(({ name }) => [name, []]))
-  for (let round = 0; round < wish.rounds; round++)
-    for (const system of systems) rounds.get(system.name)!.push(await measure(system, workload, wish.seconds))
+  for (let round = 0; round < options.rounds; round++)
+    for (const system of systems)
+      rounds.get(system.name)!.push(await measure(system, workload, options.seconds))
   return rounds
 }
 
-async function warmUp(load: System['load'], work: Workload['work']): Promise<void> {
+async function warmUpUntilStable(load: System['load'], work: Workload['work']): Promise<void> {
   let [fastest, slowerCount] = [0, 0]
   for (let run = 0; run < WARM_UP_RUNS_MAX && slowerCount < 2; run++) {
     const { ok, seconds } = await load({ ...work, seconds: WARM_UP_SECONDS })
@@ -156,7 +180,7 @@ async function take(
   return { load: result, records: result.ok * work.records, seconds: result.seconds }
 }
 
-async function tellSyncs(
+async function printSyncs(
   systems: readonly System[],
   workload: Workload,
   seconds: number,
@@ -166,14 +190,8 @@ async function tellSyncs(
     const load = loadOf(system, workload)
     const count = await syncsPer1000({ ...system, load }, { ...workload.work, seconds }, folder)
     if (count === undefined) return console.log('syncs are not counted: strace is missing')
-    console.log(`${system.name}: ${Math.round(count)} syncs for 1,000 records that were acknowledged`)
+    console.log(`${system.name}: ${Math.round(count)} syncs per 1,000 acknowledged records`)
   }
-}
-
-async function keep(results: unknown): Promise<void> {
-  const folder = new URL('../../../bench/results/', import.meta.url)
-  await mkdir(folder, { recursive: true })
-  await writeFile(new URL('compare.json', folder), `${JSON.stringify(results, null, 2)}\n`)
 }
 
 // Run the exit handlers on a signal too, so that no server outlives this process.

@@ -47,7 +47,7 @@ export function serve(
 }
 
 /** Starts an interactive program. `stop` closes its input and waits for it to exit. */
-export function converse(
+export function startInteractive(
   program: string,
   args: readonly string[],
 ): { readonly child: ChildProcessByStdio<Writable, Readable, null>; readonly stop: () => Promise<void> } {

@@ -17,7 +17,7 @@ const KIB = 1024
 export const WORKLOADS: readonly Workload[] = [
   {
     name: 'W1',
-    question: 'Records of 1 KiB, one a request, 64 requests in flight',
+    question: 'Records of 1 KiB, one per request, 64 requests in flight',
     work: { inFlight: 64, records: 1, bytes: KIB },
   },
   {
@@ -34,7 +34,7 @@ export const WORKLOADS: readonly Workload[] = [
   },
   {
     name: 'W3',
-    question: 'Records of 1 KiB, 100 a request, 16 requests in flight',
+    question: 'Records of 1 KiB, 100 per request, 16 requests in flight',
     work: { inFlight: 16, records: 100, bytes: KIB },
   },
   {
@@ -45,7 +45,7 @@ export const WORKLOADS: readonly Workload[] = [
   },
   {
     name: 'W4',
-    question: 'Records of 1 KiB, one a request, one request in flight',
+    question: 'Records of 1 KiB, one per request, one request in flight',
     work: { inFlight: 1, records: 1, bytes: KIB },
   },
   {
@@ -56,7 +56,7 @@ export const WORKLOADS: readonly Workload[] = [
   },
   {
     name: 'W6',
-    question: 'Deliveries of 1 KiB to 100 subscribers; 16 produces in flight, of which the times are',
+    question: 'Deliveries of 1 KiB to 100 subscribers, 16 produces in flight (latencies are of the produces)',
     work: { inFlight: 16, records: 1, bytes: KIB },
     reading: { subscribers: 100, isBinary: false },
   },

@@ -14,6 +14,6 @@ export async function wrk(
     { BODY: request.bodyFile, TYPE: request.contentType },
   )
   const line = text.split('\n').find((each) => each.startsWith('{'))
-  if (line === undefined) throw new Error(`wrk says no result: ${text}`)
+  if (line === undefined) throw new Error(`wrk printed no result: ${text}`)
   return JSON.parse(line) as LoadResult
 }

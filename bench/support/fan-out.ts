@@ -1,4 +1,5 @@
 import { WebSocket } from 'ws'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { httpLoad } from './http-load.ts'
 
 export interface FanOut {
@@ -24,8 +25,7 @@ export async function fanOut(work: FanOut): Promise<{ deliveriesPerSecond: numbe
     durationMs: work.durationMs,
   })
   const due = load.okCount * work.subscriberCount
-  for (let waitedMs = 0; delivered < due && waitedMs < 10_000; waitedMs += 20)
-    await new Promise((done) => setTimeout(done, 20))
+  for (let waitedMs = 0; delivered < due && waitedMs < 10_000; waitedMs += 20) await sleep(20)
   const elapsedMs = performance.now() - startMs
   for (const socket of sockets) socket.terminate()
   return { deliveriesPerSecond: (delivered / elapsedMs) * 1000, missing: due - delivered }

@@ -5,14 +5,14 @@ import { createInterface } from 'node:readline'
 import { WebSocket } from 'ws'
 
 /** The result of one transfer. The hash covers all values in order. */
-export interface Passage {
+export interface Transfer {
   readonly hash: string
   readonly count: number
   readonly bytes: number
 }
 
 // One process per transfer, to measure its memory. Arguments: METHOD TOPIC-URL COUNT VALUE-BYTES.
-const [way, url = '', countText, bytesText] = process.argv.slice(2)
+const [method, url = '', countText, bytesText] = process.argv.slice(2)
 const count = Number(countText)
 const valueBytes = Number(bytesText)
 const CREDIT_BYTES = 4 * 1024 * 1024
@@ -28,13 +28,13 @@ class Tally {
     this.bytes += value.length
   }
 
-  passage(): Passage {
+  transfer(): Transfer {
     return { hash: this.#hash.digest('hex'), count: this.count, bytes: this.bytes }
   }
 }
 
 /** Sends lines as fast as the broker accepts them, and reads receipts concurrently. */
-async function ingest(): Promise<Passage> {
+async function ingest(): Promise<Transfer> {
   const sending = request(`${url}/ingest`, {
     method: 'POST',
     headers: { 'content-type': 'application/x-ndjson' },
@@ -50,7 +50,7 @@ async function ingest(): Promise<Passage> {
   }
   sending.end()
   await receipts
-  return tally.passage()
+  return tally.transfer()
 }
 
 /** Rejects unless the offsets are consecutive and the last line confirms the count. */
@@ -66,25 +66,25 @@ async function readReceipts(sending: ReturnType<typeof request>): Promise<void> 
   throw new Error(`The receipts ended after ${next}.`)
 }
 
-async function readLines(input: NodeJS.ReadableStream): Promise<Passage> {
+async function readLines(input: NodeJS.ReadableStream): Promise<Transfer> {
   const tally = new Tally()
   for await (const line of createInterface({ input })) {
     tally.add((JSON.parse(line) as { text: string }).text)
     if (tally.count === count) break
   }
-  return tally.passage()
+  return tally.transfer()
 }
 
-async function stream(): Promise<Passage> {
+async function stream(): Promise<Transfer> {
   const asking = request(`${url}/stream?from=earliest`)
   asking.end()
   const [answer] = (await once(asking, 'response')) as [IncomingMessage]
-  const passage = await readLines(answer)
+  const transfer = await readLines(answer)
   asking.destroy()
-  return passage
+  return transfer
 }
 
-async function webSocket(): Promise<Passage> {
+async function webSocket(): Promise<Transfer> {
   const address = new URL(url)
   const socket = new WebSocket(`ws://${address.host}/v1/ws`, 'synod.v1.bin')
   const send = (frame: unknown): void => {
@@ -109,7 +109,7 @@ async function webSocket(): Promise<Passage> {
     })
   })
   socket.terminate()
-  return tally.passage()
+  return tally.transfer()
 }
 
 /** Returns the total size of the frame's values. */
@@ -125,7 +125,7 @@ function addFrame(data: Buffer, tally: Tally): number {
   return at - begin
 }
 
-const WAYS: Readonly<Record<string, () => Promise<Passage>>> = {
+const METHODS: Readonly<Record<string, () => Promise<Transfer>>> = {
   ingest,
   stream,
   'ws binary': webSocket,
@@ -133,6 +133,6 @@ const WAYS: Readonly<Record<string, () => Promise<Passage>>> = {
   lines: () => readLines(process.stdin),
 }
 
-const passage = await WAYS[way ?? '']?.()
-console.log(JSON.stringify(passage))
+const transfer = await METHODS[method ?? '']?.()
+console.log(JSON.stringify(transfer))
 process.exit(0)

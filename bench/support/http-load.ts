@@ -87,7 +87,7 @@ function oneConnection(
     socket.on('error', reject)
     socket.on('data', (data: Buffer) => {
       pending = pending.length === 0 ? data : Buffer.concat([pending, data])
-      const answer = completeAnswer(pending)
+      const answer = parseResponse(pending)
       if (answer === undefined) return
       pending = pending.subarray(answer.byteLength)
       count(answer.status, performance.now() - sentMs)
@@ -106,7 +106,7 @@ function endWithTimer(socket: Socket, atMs: number): void {
 }
 
 /** Parses the first response, if it is complete. */
-export function completeAnswer(bytes: Buffer): { status: number; byteLength: number } | undefined {
+export function parseResponse(bytes: Buffer): { status: number; byteLength: number } | undefined {
   const headEnd = bytes.indexOf('\r\n\r\n')
   if (headEnd < 0) return undefined
   const head = bytes.toString('latin1', 0, headEnd)
@@ -114,4 +114,21 @@ export function completeAnswer(bytes: Buffer): { status: number; byteLength: num
   if (length === undefined) throw new Error(`An answer without a content length: ${head}`)
   const byteLength = headEnd + 4 + Number(length)
   return bytes.length < byteLength ? undefined : { status: Number(head.slice(9, 12)), byteLength }
+}
+
+const TEXT = 'x'.repeat(1024)
+
+/** A produce request with 1 KiB records: a raw body for one record, a JSON batch for more. */
+export function produceLoad(
+  topicUrl: string,
+  records: number,
+): { readonly url: string; readonly body: Buffer; readonly contentType: string } {
+  if (records === 1)
+    return { url: `${topicUrl}/records`, body: Buffer.from(TEXT), contentType: 'application/octet-stream' }
+  const batch = { records: Array.from({ length: records }, () => ({ text: TEXT })) }
+  return {
+    url: `${topicUrl}/batches`,
+    body: Buffer.from(JSON.stringify(batch)),
+    contentType: 'application/json',
+  }
 }

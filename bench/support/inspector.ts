@@ -1,4 +1,5 @@
 import { WebSocket } from 'ws'
+import { setTimeout as sleep } from 'node:timers/promises'
 
 const TRIES_MAX = 200
 
@@ -35,7 +36,7 @@ export class Inspector {
         return new Inspector(socket)
       } catch (error) {
         if (tries === TRIES_MAX) throw error
-        await new Promise((resolve) => setTimeout(resolve, 50))
+        await sleep(50)
       }
     }
   }

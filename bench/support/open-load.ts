@@ -1,6 +1,7 @@
 import { once } from 'node:events'
 import { connect, type Socket } from 'node:net'
-import { completeAnswer, quantile, requestBytes } from './http-load.ts'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { parseResponse, quantile, requestBytes } from './http-load.ts'
 
 export interface OpenLoad {
   readonly url: string
@@ -64,13 +65,12 @@ export class OpenLoadRun {
     for (let begun = 0; begun < perSecond * seconds;) {
       const dueCount = Math.min(perSecond * seconds, ((performance.now() - startMs) / 1000) * perSecond)
       for (; begun < dueCount; begun++) this.#begin(startMs + (begun / perSecond) * 1000)
-      await new Promise((resolve) => setTimeout(resolve, TICK_MS))
+      await sleep(TICK_MS)
     }
     const took = (performance.now() - startMs) / 1000
     this.#isOver = true
     const giveUpMs = performance.now() + 30_000
-    while (this.#idle.length < this.#clients.size && performance.now() < giveUpMs)
-      await new Promise((resolve) => setTimeout(resolve, TICK_MS))
+    while (this.#idle.length < this.#clients.size && performance.now() < giveUpMs) await sleep(TICK_MS)
     for (const client of this.#clients) client.end()
     return {
       seconds: took,
@@ -103,12 +103,12 @@ export class OpenLoadRun {
     this.#opened++
     const { hostname, port } = new URL(this.#load.url)
     const client = new Client(connect({ port: Number(port), host: hostname, noDelay: true }), {
-      answered: (status, tookMs, isRetryTold, isLast) => {
+      answered: (status, tookMs, hasRetryAfter, isLast) => {
         const times = this.#times.get(status) ?? []
         this.#times.set(status, times)
         times.push(tookMs)
         if (!this.#isOver) this.#inTime.set(status, (this.#inTime.get(status) ?? 0) + 1)
-        if (status === OVERLOADED && !isRetryTold) this.#withoutRetryAfter++
+        if (status === OVERLOADED && !hasRetryAfter) this.#withoutRetryAfter++
         if (!isLast) this.#idle.push(client)
       },
       gone: (wasAsked) => {
@@ -127,7 +127,7 @@ export class OpenLoadRun {
 
 interface ClientEvents {
   /** `isLast`: the server takes no more requests on this connection. */
-  readonly answered: (status: number, tookMs: number, isRetryTold: boolean, isLast: boolean) => void
+  readonly answered: (status: number, tookMs: number, hasRetryAfter: boolean, isLast: boolean) => void
   readonly gone: (wasAsked: boolean) => void
 }
 
@@ -141,7 +141,7 @@ export class Client {
     let pending: Buffer = Buffer.alloc(0)
     socket.on('data', (data: Buffer) => {
       pending = pending.length === 0 ? data : Buffer.concat([pending, data])
-      const answer = completeAnswer(pending)
+      const answer = parseResponse(pending)
       if (answer === undefined || this.#dueMs === undefined) return
       const head = pending.toString('latin1', 0, answer.byteLength)
       pending = pending.subarray(answer.byteLength)

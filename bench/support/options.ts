@@ -8,18 +8,18 @@ export interface BenchOptions<Counts extends string, Switches extends string> {
 
 /** Exits with a message if an option is unknown or invalid. */
 export function benchOptions<Counts extends string, Switches extends string = never>(
-  usual: Readonly<Record<Counts, number>>,
+  defaults: Readonly<Record<Counts, number>>,
   switchNames: readonly Switches[] = [],
 ): BenchOptions<Counts, Switches> {
   const options: Record<string, { type: 'string' | 'boolean' }> = {}
-  for (const name of Object.keys(usual)) options[name] = { type: 'string' }
+  for (const name of Object.keys(defaults)) options[name] = { type: 'string' }
   for (const name of switchNames) options[name] = { type: 'boolean' }
   const values = parsed(options)
-  const counts: Record<Counts, number> = { ...usual }
-  for (const name of Object.keys(usual) as Counts[]) {
-    counts[name] = Number(values[name] ?? usual[name])
+  const counts: Record<Counts, number> = { ...defaults }
+  for (const name of Object.keys(defaults) as Counts[]) {
+    counts[name] = Number(values[name] ?? defaults[name])
     if (!Number.isInteger(counts[name]) || counts[name] < 1)
-      refuse(`--${name} takes a whole number from 1 on, not '${String(values[name])}'.`)
+      refuse(`--${name} takes a positive integer, not '${String(values[name])}'.`)
   }
   const switches = Object.fromEntries(switchNames.map((name) => [name, values[name] === true]))
   return { counts, switches: switches as Record<Switches, boolean> }
@@ -39,4 +39,31 @@ function parsed(options: Record<string, { type: 'string' | 'boolean' }>): Record
 function refuse(sentence: string): never {
   console.error(sentence)
   process.exit(2)
+}
+
+const UNITS: Readonly<Record<string, number>> = { '': 1, KiB: 2 ** 10, MiB: 2 ** 20, GiB: 2 ** 30 }
+
+/** Parses positive quantities such as `--share 0.1` and `--bytes 1GiB`. Exits with a message on any other option. */
+export function quantities<Names extends string>(
+  defaults: Readonly<Record<Names, string>>,
+): Readonly<Record<Names, number>> {
+  const names = Object.keys(defaults) as Names[]
+  const options = Object.fromEntries(names.map((name) => [name, { type: 'string' as const }]))
+  try {
+    const { values } = parseArgs({ options })
+    return Object.fromEntries(
+      names.map((name) => [name, quantity(name, values[name] ?? defaults[name])]),
+    ) as Record<Names, number>
+  } catch (error) {
+    const known = names.map((name) => `--${name} ${defaults[name]}`).join(', ')
+    console.error(`${(error as Error).message.split('.')[0]}. Known: ${known}.`)
+    return process.exit(2)
+  }
+}
+
+function quantity(name: string, text: string): number {
+  const [, number = '', unit = ''] = /^([\d.]+)([A-Za-z]*)$/.exec(text) ?? []
+  const value = Number(number) * (UNITS[unit] ?? NaN)
+  if (!(value > 0)) throw new Error(`--${name} takes a quantity such as 1000, 0.1 or 1GiB, not '${text}'`)
+  return value
 }

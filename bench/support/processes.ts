@@ -61,3 +61,7 @@ export class MemoryWatch {
     return { first: own[0]!, last: own.at(-1)!, most: Math.max(...own), mapped }
   }
 }
+
+export function mib(bytes: number): string {
+  return `${Math.round(bytes / 2 ** 20)} MiB`
+}

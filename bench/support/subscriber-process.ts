@@ -1,7 +1,7 @@
 import { DELAY_BUCKETS, SubscriberSocket } from './subscriber-sockets.ts'
 
 /** A command for a subscriber process. The response is always a `Report`. */
-export type Order =
+export type Command =
   | {
       readonly do: 'open'
       readonly url: string
@@ -40,7 +40,7 @@ let idlers: SubscriberSocket[] = []
 let delays = new Uint32Array(DELAY_BUCKETS)
 const unmeasured = new Uint32Array(DELAY_BUCKETS)
 
-async function open(order: Extract<Order, { do: 'open' }>): Promise<void> {
+async function open(order: Extract<Command, { do: 'open' }>): Promise<void> {
   for (let left = order.count; left > 0; left -= OPENING_AT_ONCE) {
     const sockets = Array.from(
       { length: Math.min(left, OPENING_AT_ONCE) },
@@ -74,7 +74,7 @@ function report(): Report {
   return { delays: pairs, readers: groupOf(readers), idlers: groupOf(idlers) }
 }
 
-async function carryOut(order: Order): Promise<void> {
+async function execute(order: Command): Promise<void> {
   if (order.do === 'open') await open(order)
   if (order.do === 'read-all') for (const socket of idlers) socket.resume()
   if (order.do === 'end-idle') {
@@ -85,8 +85,8 @@ async function carryOut(order: Order): Promise<void> {
   if (order.do === 'report') delays = new Uint32Array(DELAY_BUCKETS)
 }
 
-process.on('message', (order: Order) => {
-  carryOut(order).catch((error: unknown) => {
+process.on('message', (order: Command) => {
+  execute(order).catch((error: unknown) => {
     console.error(error)
     process.exit(1)
   })

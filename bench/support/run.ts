@@ -1,0 +1,26 @@
+import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { launchDev, type DevCluster } from '../../test/support/dev-cluster.ts'
+
+/** Runs a benchmark against three new brokers in a temporary folder, and removes both afterwards. */
+export async function withCluster(
+  run: (cluster: DevCluster, folder: string) => Promise<void>,
+): Promise<void> {
+  const folder = await mkdtemp(join(tmpdir(), 'synod-bench-'))
+  let cluster: DevCluster | undefined
+  try {
+    cluster = await launchDev({ folder: join(folder, 'data') })
+    await run(cluster, folder)
+  } finally {
+    await cluster?.stop()
+    await rm(folder, { recursive: true, force: true })
+  }
+}
+
+/** Writes JSON to `bench/results`. */
+export async function saveResult(name: string, result: unknown): Promise<void> {
+  const folder = new URL('../../../bench/results/', import.meta.url)
+  await mkdir(folder, { recursive: true })
+  await writeFile(new URL(name, folder), `${JSON.stringify(result, null, 2)}\n`)
+}
