@@ -23,7 +23,7 @@ import {
   type ConnectionErrorParts,
 } from './server/http-connection.ts'
 import { BodyReader } from './server/request.ts'
-import { createSubscribeUpgrade, type SubscribeUpgrade } from './ws/subscribe.ts'
+import { UpgradeHandler } from './ws/subscribe.ts'
 
 export type GatewaySettings = Partial<GatewayOptions> & Pick<GatewayOptions, 'version' | 'metrics' | 'log'>
 
@@ -69,7 +69,7 @@ class HttpGateway implements Gateway {
   readonly #connections: ConnectionTracker
   readonly #unfinished: ByteBudget
   readonly #server: Server
-  readonly #subscribe: SubscribeUpgrade
+  readonly #subscribe: UpgradeHandler
   readonly #sweep: NodeJS.Timeout
   #warnedAtMs = -Infinity
 
@@ -89,7 +89,7 @@ class HttpGateway implements Gateway {
     this.#dispatcher = new Dispatcher(context, this.#bodies, origins)
     const newRequestId = (): string => this.#dispatcher.newRequestId()
     const broker = String(ports.cluster.broker)
-    this.#subscribe = createSubscribeUpgrade({
+    this.#subscribe = new UpgradeHandler({
       ports,
       sessions: {
         gateway: context,
@@ -161,7 +161,7 @@ class HttpGateway implements Gateway {
       else if (isWebSocketUpgrade(request)) {
         // HTTP errors must no longer be written to this socket.
         this.#connections.markBroken(socket)
-        this.#subscribe(request, socket, head)
+        void this.#subscribe.upgrade(request, socket, head)
       } else withdrawUpgrade(server, request, socket, head)
     })
     return server

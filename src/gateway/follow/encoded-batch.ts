@@ -1,6 +1,7 @@
 import type { CommittedBatch } from '../../types/record.ts'
 import { invariant } from '../../types/invariant.ts'
 import { batchLines } from '../records/record-json.ts'
+import type { Chunk } from './follow.ts'
 
 /** Encodings of a batch: NDJSON, array elements with or without values, WebSocket frames of records or of values. */
 export type BatchForm = 'lines' | 'elements' | 'heads' | 'recordFrames' | 'valueFrames'
@@ -43,11 +44,6 @@ class EncodingBudget {
 const FORGOTTEN = { byteLength: 0, forget: () => undefined }
 const kept = new EncodingBudget()
 
-/** Counts an encoding that is kept beside a batch; `forget` is called when it must go, and must not hold the batch. */
-export function keepEncoding(byteLength: number, forget: () => void): void {
-  kept.keep(byteLength, forget)
-}
-
 /**
  * An encoding lives no longer than its batch. Readers at the tail hold the same batch object, so 100 subscribers cost
  * one encoding, and their sockets share its bytes.
@@ -74,7 +70,7 @@ export function encodedOnce(
     )
     forms.set(form, encoded)
     const keptForms = forms
-    keepEncoding(encoded.bytes.length + encoded.starts.byteLength, () => keptForms.delete(form))
+    kept.keep(encoded.bytes.length + encoded.starts.byteLength, () => keptForms.delete(form))
   }
   return encoded
 }
@@ -98,14 +94,55 @@ export function ndjsonFrom(
   return encodedFrom(batch, encoded, fromOffset)
 }
 
-function encodeLines(lines: readonly string[]): EncodedBatch {
+/** Ends each line with `terminator`. */
+export function encodeLines(lines: readonly string[], terminator: '\n' | ',' = '\n'): EncodedBatch {
   const starts = new Uint32Array(lines.length)
   let length = 0
   for (const [index, line] of lines.entries()) {
     starts[index] = length
     length += Buffer.byteLength(line) + 1
   }
-  const bytes = Buffer.from(`${lines.join('\n')}\n`)
+  const bytes = Buffer.from(lines.join(terminator) + terminator)
   invariant(bytes.length === length, 'Lines have the computed length.')
   return { bytes, starts }
+}
+
+/** Encodings of a whole chunk: arrays of records, records within a size limit, and frames of binary sessions. */
+export type ChunkForm = 'arrays' | 'boundedRecords' | 'binaryFrame'
+
+interface Latest {
+  readonly key: string
+  readonly pieces: readonly Buffer[]
+}
+
+const latestEncodings = new WeakMap<CommittedBatch, Map<ChunkForm, Latest>>()
+
+/**
+ * Caches the latest encoding of a chunk, because subscribers at the tail all request the same one. The bytes must
+ * depend only on the first batch, the chunk's offsets and `variant`. They are shared: do not modify them.
+ */
+export function cachedEncoding(
+  chunk: Chunk,
+  form: ChunkForm,
+  variant: string,
+  encode: () => readonly Buffer[],
+): readonly Buffer[] {
+  const [first] = chunk.batches
+  if (first === undefined) return encode()
+  const key = `${chunk.fromOffset} ${chunk.nextOffset} ${variant}`
+  let forms = latestEncodings.get(first)
+  const known = forms?.get(form)
+  if (known?.key === key) return known.pieces
+  const latest = { key, pieces: encode() }
+  if (forms === undefined) {
+    forms = new Map()
+    latestEncodings.set(first, forms)
+  }
+  forms.set(form, latest)
+  const keptForms = forms
+  const byteLength = latest.pieces.reduce((sum, piece) => sum + piece.length, 0)
+  kept.keep(byteLength, () => {
+    if (keptForms.get(form) === latest) keptForms.delete(form)
+  })
+  return latest.pieces
 }

@@ -1,6 +1,5 @@
-import { SynodError } from '../../errors.ts'
 import type { Topic } from '../../types/topic.ts'
-import { checkTopicName, findPartition } from '../records/topic-lookup.ts'
+import { checkTopicName, findPartition, topicNotFound } from '../records/topic-lookup.ts'
 import type { Topics } from '../ports.ts'
 import { decodeCursor, type Cursor } from './cursor.ts'
 import { CURSOR_PREFIX, parseFrom, type StartPlan } from './start-position.ts'
@@ -30,7 +29,7 @@ export interface TargetRequest {
 export async function findTarget(topics: Topics, request: TargetRequest): Promise<ReadTarget> {
   checkTopicName(request.topicName)
   const topic = await findFor(topics, request)
-  if (topic === undefined) throw notFound(topics, request)
+  if (topic === undefined) throw topicNotFound(topics, request.topicName, request.host)
   const named =
     request.partition === undefined
       ? request.partitions?.map((partition) => findPartition(topic, String(partition)))
@@ -62,14 +61,4 @@ async function findFor(topics: Topics, request: TargetRequest): Promise<Topic | 
 
 function cursorOf({ from }: TargetRequest): Cursor | undefined {
   return from?.startsWith(CURSOR_PREFIX) === true ? decodeCursor(from.slice(CURSOR_PREFIX.length)) : undefined
-}
-
-function notFound(topics: Topics, { topicName, host }: TargetRequest): SynodError {
-  const near = topics.suggest(topicName)
-  const create = `curl -X PUT http://${host}/v1/topics/${topicName}`
-  return new SynodError('topic-not-found', `There is no topic '${topicName}'.`, {
-    hint:
-      near === undefined ? `Create it: ${create}` : `Did you mean '${near}'? If not, create it: ${create}`,
-    facts: near === undefined ? {} : { suggestion: near },
-  })
 }

@@ -14,8 +14,7 @@ import {
 } from '../api/responses.ts'
 import { batchReceiptSchema, batchSchema, receiptSchema } from '../api/schemas.ts'
 import { handleIngest } from './ingest/ingest.ts'
-import { produceBatch } from './produce-batch.ts'
-import { produceRecord } from './produce-record.ts'
+import { produceBatch, produceRecord } from './produce.ts'
 
 const acks = z.enum(['majority', 'all']).optional().openapi({
   description: '`all` waits for every in-sync replica, in addition to a majority.',

@@ -172,11 +172,9 @@ function isObject(value: unknown): value is JsonObject {
 function checkFields(value: JsonObject, known: readonly string[], pointer: string): void {
   for (const name of Object.keys(value)) {
     if (known.includes(name)) continue
-    const detail = `There is no field '${name.slice(0, 128)}' here.`
-    throw new SynodError('unknown-field', detail, {
-      hint: unknownFieldHint(name.slice(0, 128), known),
-      facts: { errors: [{ pointer: `${pointer}/${name.slice(0, 128)}`, code: 'unknown-field', detail }] },
-    })
+    const shown = name.slice(0, 128)
+    const detail = `There is no field '${shown}' here.`
+    throw fieldError('unknown-field', `${pointer}/${shown}`, detail, unknownFieldHint(shown, known))
   }
 }
 
@@ -190,8 +188,15 @@ function unknownFieldHint(name: string, known: readonly string[]): string {
 }
 
 function invalid(pointer: string, detail: string, hint: string): SynodError {
-  return new SynodError('invalid-field', detail, {
-    hint,
-    facts: { errors: [{ pointer, code: 'invalid-field', detail }] },
-  })
+  return fieldError('invalid-field', pointer, detail, hint)
+}
+
+/** An error that locates the field with a JSON pointer. */
+export function fieldError(
+  code: 'invalid-field' | 'unknown-field',
+  pointer: string,
+  detail: string,
+  hint: string,
+): SynodError {
+  return new SynodError(code, detail, { hint, facts: { errors: [{ pointer, code, detail }] } })
 }

@@ -1,7 +1,7 @@
 import { asBuffer } from '../../codec/bytes.ts'
 import { escapeLineSeparators } from '../../types/json-line.ts'
 import type { CommittedBatch, StoredRecord } from '../../types/record.ts'
-import { TIMESTAMP_MS_MAX } from './timestamp.ts'
+import { timeText } from './timestamp.ts'
 
 /**
  * Encodes a record as one line of JSON, without a line break. Absent fields are omitted. A JSON value appears byte for
@@ -68,18 +68,6 @@ function sizeMembers({ form, value }: StoredRecord): string {
 /** JSON forbids raw line breaks inside strings, so every line break is between two tokens. */
 function onOneLine(source: string): string {
   return source.includes('\n') || source.includes('\r') ? source.replaceAll(/[\r\n]/g, ' ') : source
-}
-
-/** Cached, because consecutive records often have the same timestamp. */
-let newest = { ms: 0, text: '1970-01-01T00:00:00.000Z' }
-
-/** Formats a time as RFC 3339. Clamps it, because an out-of-range time would break the stream here or in the client. */
-export function timeText(timestampMs: number): string {
-  if (newest.ms !== timestampMs) {
-    const text = new Date(Math.max(0, Math.min(TIMESTAMP_MS_MAX, timestampMs))).toISOString()
-    newest = { ms: timestampMs, text }
-  }
-  return newest.text
 }
 
 /** A name that stands more than once is joined with commas, as HTTP does it: JSON objects name a member once. */

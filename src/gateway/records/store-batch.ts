@@ -15,7 +15,7 @@ import {
   type AppendOptions,
 } from './append.ts'
 import type { RequestContext } from '../server/context.ts'
-import type { StickyPartitioner } from './partition-choice.ts'
+import type { StickyPartitioner } from './topic-lookup.ts'
 
 /** The records of a request that go to one partition. They are stored atomically. */
 interface Part {

@@ -3,7 +3,7 @@ const RFC_3339 = /^(\d{4})-(\d{2})-(\d{2})T\d{2}:\d{2}:\d{2}(?:\.\d{1,9})?(?:Z|[
 /**
  * The latest time that RFC 3339 can express. A zone offset can exceed it, and clients cannot parse five-digit years.
  */
-export const TIMESTAMP_MS_MAX = Date.UTC(9999, 11, 31, 23, 59, 59, 999)
+const TIMESTAMP_MS_MAX = Date.UTC(9999, 11, 31, 23, 59, 59, 999)
 
 /** Parses an RFC 3339 time from 1970 to 9999 (UTC) to whole epoch milliseconds. Returns undefined if it is invalid. */
 export function parseTimestamp(text: string): number | undefined {
@@ -14,4 +14,16 @@ export function parseTimestamp(text: string): number | undefined {
   if (Number(match[3]) > daysInMonth) return undefined
   const timeMs = Date.parse(text)
   return timeMs >= 0 && timeMs <= TIMESTAMP_MS_MAX ? timeMs : undefined
+}
+
+/** Cached, because consecutive records often have the same timestamp. */
+let newest = { ms: 0, text: '1970-01-01T00:00:00.000Z' }
+
+/** Formats a time as RFC 3339. Clamps it, because an out-of-range time would break the stream here or in the client. */
+export function timeText(timestampMs: number): string {
+  if (newest.ms !== timestampMs) {
+    const text = new Date(Math.max(0, Math.min(TIMESTAMP_MS_MAX, timestampMs))).toISOString()
+    newest = { ms: timestampMs, text }
+  }
+  return newest.text
 }

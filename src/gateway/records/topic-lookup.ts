@@ -1,6 +1,8 @@
+import { crc32 } from 'node:zlib'
 import { SynodError } from '../../errors.ts'
 import { invariant } from '../../types/invariant.ts'
 import { TOPIC_NAME, type Topic } from '../../types/topic.ts'
+import type { Topics } from '../ports.ts'
 import type { GatewayContext, RequestContext } from '../server/context.ts'
 
 /** Errors: 'invalid-parameter'. */
@@ -20,9 +22,14 @@ export async function findTopic(
   checkTopicName(name)
   const topic = await context.ports.topics.find(name, options)
   if (topic !== undefined) return topic
-  const near = context.ports.topics.suggest(name)
-  const create = `curl -X PUT http://${context.host}/v1/topics/${name}`
-  throw new SynodError('topic-not-found', `There is no topic '${name}'.`, {
+  throw topicNotFound(context.ports.topics, name, context.host)
+}
+
+/** The hint suggests a similar name and the command that creates the topic. */
+export function topicNotFound(topics: Topics, name: string, host: string): SynodError {
+  const near = topics.suggest(name)
+  const create = `curl -X PUT http://${host}/v1/topics/${name}`
+  return new SynodError('topic-not-found', `There is no topic '${name}'.`, {
     hint:
       near === undefined ? `Create it: ${create}` : `Did you mean '${near}'? If not, create it: ${create}`,
     facts: near === undefined ? {} : { suggestion: near },
@@ -36,10 +43,7 @@ export function findPartition(topic: Topic, text: string): number {
     throw new SynodError('invalid-parameter', `'${text}' is not a partition number.`, {
       hint: `Topic '${topic.name}' has the partitions 0 to ${topic.partitions.length - 1}.`,
     })
-  if (partition < topic.partitions.length) return partition
-  throw new SynodError('partition-not-found', `Topic '${topic.name}' has no partition ${partition}.`, {
-    hint: `It has the partitions 0 to ${topic.partitions.length - 1}.`,
-  })
+  return namedPartition(topic, partition)
 }
 
 const CREATING_MAX = 1_000
@@ -76,4 +80,51 @@ export class TopicCreator {
     this.#creating.set(name, created)
     return created
   }
+}
+
+/** Under load, dozens of requests arrive within this time. */
+const STICKY_MS = 4
+
+/**
+ * Chooses the partition for records without a key. Concurrent requests within a few milliseconds get the same
+ * partition, so they share log entries, messages and fsyncs. Sequential requests rotate through all partitions.
+ */
+export class StickyPartitioner {
+  readonly #isIdle: () => boolean
+  readonly #afterWindow: (run: () => void) => void
+  #current = 0
+  #isWindowOpen = false
+
+  /** `isIdle` returns true if no other request is being stored. */
+  constructor(
+    isIdle: () => boolean,
+    afterWindow: (run: () => void) => void = (run) => setTimeout(run, STICKY_MS).unref(),
+  ) {
+    this.#isIdle = isIdle
+    this.#afterWindow = afterWindow
+  }
+
+  next(topic: Topic): number {
+    if (!this.#isWindowOpen) {
+      this.#isWindowOpen = true
+      this.#afterWindow(() => (this.#isWindowOpen = false))
+      this.#current++
+    } else if (this.#isIdle()) {
+      this.#current++
+    }
+    return this.#current % topic.partitions.length
+  }
+}
+
+/** Keys go where zlib's crc32 of their UTF-8 says, so that any client can tell too. */
+export function partitionOfKey(topic: Topic, key: string): number {
+  return topic.partitions.length === 1 ? 0 : crc32(key) % topic.partitions.length
+}
+
+/** Errors: 'partition-not-found'. */
+export function namedPartition(topic: Topic, partition: number): number {
+  if (partition < topic.partitions.length) return partition
+  throw new SynodError('partition-not-found', `Topic '${topic.name}' has no partition ${partition}.`, {
+    hint: `It has the partitions 0 to ${topic.partitions.length - 1}.`,
+  })
 }

@@ -7,7 +7,7 @@ import { Ticker } from '../../time/ticker.ts'
 import { invariant } from '../../types/invariant.ts'
 import type { OriginGuard } from '../server/cors.ts'
 import { parseQuery } from '../server/request.ts'
-import type { SessionParts } from './session/session-parts.ts'
+import { TEXT_CODEC } from './session/session-json.ts'
 import type { GatewayLog } from '../options.ts'
 import type { Ports } from '../ports.ts'
 import { draining, toProblem, type Problem } from '../problem.ts'
@@ -15,9 +15,9 @@ import { SYSTEM_CLOCK, type Timers } from '../../time/clock.ts'
 import { checkHandshake, redirectHandshake, rejectHandshake } from './handshake.ts'
 import { CLOSE_CODE } from './close-code.ts'
 import { WebSocketConnection } from './connection.ts'
+import type { SessionParts } from './session/session-produces.ts'
 import { Session, SESSION_PATH } from './session/session.ts'
 import { codecOf, SUBPROTOCOLS } from './session/session-protocol.ts'
-import { TEXT_CODEC } from './session/session-text.ts'
 import { SimpleSession, type ServedSocket } from './simple-session.ts'
 import { prepareSubscription, readAddress, LeaderRedirect } from './subscription.ts'
 import { createWebSocketServer } from './web-socket-server.ts'
@@ -42,26 +42,6 @@ export interface SubscribeDependencies {
   readonly timers?: Timers
 }
 
-/** Handles upgrades of `GET /v1/topics/{topic}/subscribe` and `GET /v1/ws`. Other paths get 404. */
-export interface SubscribeUpgrade {
-  (request: IncomingMessage, socket: Duplex, head: Buffer): void
-  /** Open sockets and pending handshakes. */
-  readonly count: number
-  /** Tells sessions, closes all and takes no more. Resolves when none is left; who does not answer is cut off. */
-  closeAll(): Promise<void>
-}
-
-export function createSubscribeUpgrade(dependencies: SubscribeDependencies): SubscribeUpgrade {
-  const server = new SubscribeServer(dependencies)
-  const upgrade = (request: IncomingMessage, socket: Duplex, head: Buffer): void => {
-    void server.upgrade(request, socket, head)
-  }
-  return Object.defineProperties(upgrade, {
-    count: { get: () => server.count },
-    closeAll: { value: () => server.closeAll() },
-  }) as SubscribeUpgrade
-}
-
 interface Handshake {
   readonly request: IncomingMessage
   readonly socket: Duplex
@@ -79,7 +59,8 @@ interface Prepared {
   readonly abandon: () => void
 }
 
-class SubscribeServer {
+/** Handles upgrades of `GET /v1/topics/{topic}/subscribe` and `GET /v1/ws`. Other paths get 404. */
+export class UpgradeHandler {
   readonly #dependencies: SubscribeDependencies
   readonly #timers: Timers
   readonly #simple: WebSocketServer
@@ -106,6 +87,7 @@ class SubscribeServer {
     })
   }
 
+  /** Open sockets and pending handshakes. */
   get count(): number {
     return this.#sessions.size + this.#handshakes.size
   }
@@ -132,6 +114,7 @@ class SubscribeServer {
     this.#settle()
   }
 
+  /** Rejects new handshakes, sends `goaway` and closes all sockets. Destroys those that do not respond. */
   async closeAll(): Promise<void> {
     this.#isClosing = true
     for (const fail of this.#handshakes) fail(draining())

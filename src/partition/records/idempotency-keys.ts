@@ -1,9 +1,7 @@
 import { Buffer } from 'node:buffer'
-import { asBuffer } from '../../codec/bytes.ts'
-import type { Row } from '../../storage/log-store.ts'
 import { invariant } from '../../types/invariant.ts'
 import { APPEND, type Decision } from './producers.ts'
-import { tableRows } from './table-rows.ts'
+import { StateTable } from './state-table.ts'
 import { TimeSteps } from './time-steps.ts'
 import { readUint53, writeInt53 } from './wire.ts'
 
@@ -52,29 +50,28 @@ export function fingerprintText(fingerprint: Uint8Array): string {
 export const AGED_KEYS_PER_APPLY_MAX = 64
 
 /** The idempotency keys of one partition. The oldest is first, because corrected append time never decreases. */
-export class KeyTable {
+export class KeyTable extends StateTable<KeyState> {
   readonly #window: DedupWindow
   readonly #timeSteps: TimeSteps
-  /** Oldest first: keys are appended in log order, and corrected append time never falls. */
-  readonly #states = new Map<string, KeyState>()
-  readonly #changed = new Set<string>()
 
   constructor(window: DedupWindow, timeSteps = new TimeSteps()) {
     invariant(
       window.dedupWindowMs >= 0 && window.dedupWindowCount >= 1,
       'A dedup window is not negative and holds one key.',
     )
+    super(window.dedupWindowCount, {
+      prefix: 2,
+      encode: encodeState,
+      decode: decodeState,
+      slotOf: (state) => state.slot,
+    })
     this.#window = window
     this.#timeSteps = timeSteps
   }
 
-  get size(): number {
-    return this.#states.size
-  }
-
   /** The key's state for a batch appended at `atMs`. An expired key is unknown, even if it has not been removed yet. */
   get(key: string, atMs: number): KeyState | undefined {
-    const state = this.#states.get(key)
+    const state = this.states.get(key)
     return state !== undefined && this.#remembers(state, atMs) ? state : undefined
   }
 
@@ -83,64 +80,14 @@ export class KeyTable {
     return atMs - sinceMs <= this.#window.dedupWindowMs
   }
 
-  set(key: string, state: KeyState): void {
-    this.#states.delete(key)
-    this.#states.set(key, state)
-    this.#changed.add(key)
-    for (const oldest of this.#states.keys()) {
-      if (this.#states.size <= this.#window.dedupWindowCount) break
-      this.#delete(oldest)
-    }
-  }
-
   /** Called with the append time of each DATA entry. */
   forgetAged(atMs: number): void {
     let left = AGED_KEYS_PER_APPLY_MAX
-    for (const [key, state] of this.#states) {
+    for (const [key, state] of this.states) {
       if (left-- === 0 || this.#remembers(state, atMs)) return
-      this.#delete(key)
+      this.delete(key)
     }
   }
-
-  #delete(key: string): void {
-    this.#states.delete(key)
-    this.#changed.add(key)
-  }
-
-  /** Rows of the keys that changed since the last call. */
-  takeRows(): Row[] {
-    const rows: Row[] = []
-    for (const key of this.#changed) {
-      const state = this.#states.get(key)
-      rows.push({ key: rowKey(key), value: state === undefined ? undefined : encodeState(state) })
-    }
-    this.#changed.clear()
-    return rows
-  }
-
-  /** Of all that are remembered now, in the order of the log. Each is encoded when it is read. */
-  allRows(): Iterable<Row> {
-    return tableRows(this.#states, (key, state) => ({ key: rowKey(key), value: encodeState(state) }))
-  }
-
-  /** Replaces everything by what the rows say. */
-  restore(rows: readonly Row[]): void {
-    this.#states.clear()
-    this.#changed.clear()
-    const found = rows.map((row) => ({
-      key: asBuffer(row.key).toString('utf8', 1),
-      state: decodeState(row.value),
-    }))
-    found.sort((a, b) => a.state.slot - b.state.slot)
-    for (const { key, state } of found) this.#states.set(key, state)
-  }
-}
-
-/** The prefix of these rows. It is stored on disk: do not change it. */
-export const KEY_ROW = 2
-
-function rowKey(key: string): Buffer {
-  return Buffer.concat([Buffer.of(KEY_ROW), Buffer.from(key)])
 }
 
 const STATE_BYTES = 62

@@ -1,8 +1,7 @@
 import { Buffer } from 'node:buffer'
 import { asBuffer } from '../../codec/bytes.ts'
-import type { Row } from '../../storage/log-store.ts'
 import { invariant } from '../../types/invariant.ts'
-import { tableRows } from './table-rows.ts'
+import { StateTable } from './state-table.ts'
 import { readUint53, writeInt53 } from './wire.ts'
 
 /** Producers remembered per group (docs/protocol.md#deduplication). */
@@ -93,76 +92,19 @@ export function afterAppend(
 }
 
 /** The producers of one partition. */
-export class ProducerTable {
-  /** Least recently used first, since every append puts its producer at the end. */
-  readonly #states = new Map<string, ProducerState>()
-  readonly #changed = new Set<string>()
-
-  get size(): number {
-    return this.#states.size
+export class ProducerTable extends StateTable<ProducerState> {
+  constructor() {
+    super(PRODUCERS_MAX, {
+      prefix: 1,
+      encode: encodeState,
+      decode: decodeState,
+      slotOf: (state) => state.lastSlot,
+    })
   }
 
   get(id: string): ProducerState | undefined {
-    return this.#states.get(id)
+    return this.states.get(id)
   }
-
-  /** A full table forgets whom the log mentioned longest ago. */
-  set(id: string, state: ProducerState): void {
-    this.#states.delete(id)
-    if (this.#states.size >= PRODUCERS_MAX) this.delete(this.leastRecent(1)[0]!)
-    this.#states.set(id, state)
-    this.#changed.add(id)
-  }
-
-  delete(id: string): void {
-    if (this.#states.delete(id)) this.#changed.add(id)
-  }
-
-  /** The `count` producers that were used longest ago by slot. */
-  leastRecent(count: number): readonly string[] {
-    const ids: string[] = []
-    for (const id of this.#states.keys()) {
-      if (ids.length >= count) break
-      ids.push(id)
-    }
-    return ids
-  }
-
-  /** Rows of the producers that changed since the last call. */
-  takeRows(): Row[] {
-    const rows: Row[] = []
-    for (const id of this.#changed) {
-      const state = this.#states.get(id)
-      rows.push({ key: rowKey(id), value: state === undefined ? undefined : encodeState(state) })
-    }
-    this.#changed.clear()
-    return rows
-  }
-
-  /** Of all that are remembered now, in the order of the log. Each is encoded when it is read. */
-  allRows(): Iterable<Row> {
-    return tableRows(this.#states, (id, state) => ({ key: rowKey(id), value: encodeState(state) }))
-  }
-
-  /** Replaces everything by what the rows say. */
-  restore(rows: readonly Row[]): void {
-    this.#states.clear()
-    this.#changed.clear()
-    const found = rows.map((row) => ({
-      id: asBuffer(row.key).toString('utf8', 1),
-      state: decodeState(row.value),
-    }))
-    found.sort((a, b) => a.state.lastSlot - b.state.lastSlot)
-    for (const { id, state } of found) this.#states.set(id, state)
-    invariant(this.#states.size <= PRODUCERS_MAX, 'The stored producer table is within its bound.')
-  }
-}
-
-/** The prefix of these rows. It is stored on disk: do not change it. */
-export const PRODUCER_ROW = 1
-
-function rowKey(id: string): Buffer {
-  return Buffer.concat([Buffer.of(PRODUCER_ROW), Buffer.from(id)])
 }
 
 const STATE_BYTES = 17

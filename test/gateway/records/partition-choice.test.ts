@@ -5,7 +5,7 @@ import {
   namedPartition,
   partitionOfKey,
   StickyPartitioner,
-} from '../../../src/gateway/records/partition-choice.ts'
+} from '../../../src/gateway/records/topic-lookup.ts'
 import { fakePorts } from '../fakes.ts'
 
 test('a key goes where zlib’s crc32 of its UTF-8 says, in every client', () => {

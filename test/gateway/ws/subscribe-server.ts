@@ -4,15 +4,10 @@ import type { AddressInfo, Socket } from 'node:net'
 import type { TestContext } from 'node:test'
 import { WebSocket } from 'ws'
 import { OriginGuard } from '../../../src/gateway/server/cors.ts'
-import {
-  createSubscribeUpgrade,
-  type SubscribeDependencies,
-  type SubscribeUpgrade,
-} from '../../../src/gateway/ws/subscribe.ts'
+import { type SubscribeDependencies, UpgradeHandler } from '../../../src/gateway/ws/subscribe.ts'
 import { Admission, ByteBudget } from '../../../src/gateway/server/byte-budget.ts'
 import type { GatewayContext } from '../../../src/gateway/server/context.ts'
-import { StickyPartitioner } from '../../../src/gateway/records/partition-choice.ts'
-import { TopicCreator } from '../../../src/gateway/records/topic-lookup.ts'
+import { StickyPartitioner, TopicCreator } from '../../../src/gateway/records/topic-lookup.ts'
 import { DEFAULT_GATEWAY_OPTIONS } from '../../../src/gateway/options.ts'
 import { fakePorts, type FakePorts } from '../fakes.ts'
 
@@ -25,7 +20,7 @@ export interface SubscribeServer {
   /** What unfinished messages hold. */
   readonly unfinished: ByteBudget
   readonly ports: FakePorts
-  readonly upgrade: SubscribeUpgrade
+  readonly upgrade: UpgradeHandler
   readonly port: number
   readonly errors: unknown[]
   /** Bytes that wait in this process for the clients' sockets, of the one with the most. */
@@ -64,7 +59,7 @@ export async function startSubscribeServer(
   }
   const budget = new ByteBudget(SESSION_BUDGET_BYTES)
   const unfinished = new ByteBudget(UNFINISHED_BYTES)
-  const upgrade = createSubscribeUpgrade({
+  const upgrade = new UpgradeHandler({
     ports,
     sessions: {
       gateway,
@@ -90,7 +85,7 @@ export async function startSubscribeServer(
     sockets.add(socket)
     socket.once('close', () => sockets.delete(socket))
   })
-  server.on('upgrade', upgrade)
+  server.on('upgrade', (request, socket, head) => void upgrade.upgrade(request, socket, head))
   server.listen(0, '127.0.0.1')
   await once(server, 'listening')
   const { port } = server.address() as AddressInfo

@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { ENTRY_KIND } from '../../../src/paxos/state.ts'
 import {
   batchOf,
   decide,
   decideAppend,
   readOffered,
   type DuplicateView,
-} from '../../../src/partition/records/duplicates.ts'
+} from '../../../src/partition/records/record-machine.ts'
+import { ENTRY_KIND } from '../../../src/paxos/state.ts'
 import { fingerprintText } from '../../../src/partition/records/idempotency-keys.ts'
 import { batch, dataAt, entryAt, key, noopAt, producer } from '../entries.ts'
 

@@ -77,6 +77,10 @@ test('a higher epoch forgets the batches of the lower one', () => {
   assert.equal(state.batches.length, 1)
 })
 
+/** Least recently used first. */
+const idsOf = (table: ProducerTable) =>
+  Array.from(table.allRows(), ({ key }) => Buffer.from(key).toString('utf8', 1))
+
 function filled(producerCount: number): ProducerTable {
   const table = new ProducerTable()
   for (let index = 0; index < producerCount; index++) {
@@ -115,8 +119,8 @@ test('the table holds its bound and then forgets who was used longest ago', () =
 test('candidates for expiry are those used longest ago by slot', () => {
   const table = filled(4)
   table.set('p0', afterAppend(table.get('p0'), claim(1, 1), { slot: 9, baseOffset: 9, appendedAtMs: 10 }))
-  assert.deepEqual(table.leastRecent(2), ['p1', 'p2'])
-  assert.deepEqual(table.leastRecent(9), ['p1', 'p2', 'p3', 'p0'])
+  assert.deepEqual(idsOf(table).slice(0, 2), ['p1', 'p2'])
+  assert.deepEqual(idsOf(table), ['p1', 'p2', 'p3', 'p0'])
 })
 
 test('rows restore the same table with the same order of use', () => {
@@ -141,8 +145,8 @@ test('rows restore the same table with the same order of use', () => {
       }
       const restored = new ProducerTable()
       restored.restore([...table.takeRows()].sort((a, b) => Buffer.compare(a.key, b.key)))
-      assert.deepEqual(restored.leastRecent(9), table.leastRecent(9))
-      for (const id of table.leastRecent(9)) assert.deepEqual(restored.get(id), table.get(id))
+      assert.deepEqual(idsOf(restored), idsOf(table))
+      for (const id of idsOf(table)) assert.deepEqual(restored.get(id), table.get(id))
       assert.deepEqual(restored.takeRows(), [])
     }),
   )

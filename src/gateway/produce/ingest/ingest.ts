@@ -3,22 +3,26 @@ import type { IncomingMessage, ServerResponse } from 'node:http'
 import { SynodError } from '../../../errors.ts'
 import type { Topic } from '../../../types/topic.ts'
 import { SYSTEM_CLOCK, type Timers } from '../../../time/clock.ts'
-import { checkSize, choosePartition, recordBytesMax, parseAppendOptions } from '../../records/append.ts'
+import {
+  checkSize,
+  choosePartition,
+  ingestProducer,
+  parseAppendOptions,
+  recordBytesMax,
+} from '../../records/append.ts'
 import type { PlacedDraft, ProduceParts, AppendOptions } from '../../records/append.ts'
 import { parseRecord } from '../../records/batch-body.ts'
+import { partitionOfKey } from '../../records/topic-lookup.ts'
 import type { RequestContext } from '../../server/context.ts'
-import { ingestProducer } from '../../records/idempotency.ts'
-import { partitionOfKey } from '../../records/partition-choice.ts'
 import { draining } from '../../problem.ts'
 import { choice, type Query } from '../../server/request.ts'
 import { redirectedUnread } from '../../server/response.ts'
 import { namedContentType } from '../../records/record-draft.ts'
 import { Inflow } from './inflow.ts'
-import { ingestProblem } from './ingest-problem.ts'
 import { IngestResponse } from './ingest-response.ts'
 import { Lane } from './lane.ts'
 import { LineSplitter, type SourceLine } from './line-splitter.ts'
-import { Receipts } from './receipts.ts'
+import { ingestProblem, Receipts } from './receipts.ts'
 
 /** Reading pauses while this many records of one request have no receipt. */
 export const INGEST_RECORDS_MAX = 10_000

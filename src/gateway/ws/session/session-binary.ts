@@ -2,11 +2,11 @@ import { isUtf8 } from 'node:buffer'
 import { asBuffer } from '../../../codec/bytes.ts'
 import { SynodError } from '../../../errors.ts'
 import type { RecordForm } from '../../../types/record.ts'
-import { cachedEncoding } from '../../follow/cached-encoding.ts'
-import { recordsOf, type Chunk } from '../../follow/follow.ts'
+import { cachedEncoding } from '../../follow/encoded-batch.ts'
 import type { PlacedDraft } from '../../records/append.ts'
-import { parseRecordHeads } from '../../records/batch-body.ts'
+import { fieldError, parseRecordHeads } from '../../records/batch-body.ts'
 import { isJson } from '../../records/json-slices.ts'
+import { recordsOf, type Chunk } from '../../follow/follow.ts'
 import { headerLength, writeHeader } from '../frame.ts'
 import type { RecordsHead, SessionCodec } from './session-codec.ts'
 import type { ClientFrameOf } from './session-frames.ts'
@@ -121,8 +121,5 @@ function formOf(form: unknown, value: Buffer, pointer: string): RecordForm {
 }
 
 function invalid(pointer: string, detail: string): SynodError {
-  return new SynodError('invalid-field', detail, {
-    hint: 'GET /asyncapi.json describes the layout of a binary frame.',
-    facts: { errors: [{ pointer, code: 'invalid-field', detail }] },
-  })
+  return fieldError('invalid-field', pointer, detail, 'GET /asyncapi.json describes binary frames.')
 }

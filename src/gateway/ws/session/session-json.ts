@@ -1,15 +1,17 @@
 import { SynodError } from '../../../errors.ts'
 import { unknownNameHint } from '../../../types/did-you-mean.ts'
-import { BATCH_DEPTH, parseJson, withoutBom } from '../../records/json-slices.ts'
+import { fieldError, parseBatch } from '../../records/batch-body.ts'
+import { BATCH_DEPTH, memberSlices, parseJson, withoutBom } from '../../records/json-slices.ts'
 import { withoutUnsetFields } from '../../records/unset-fields.ts'
-import { encodedOnce, type EncodedBatch } from '../../follow/encoded-batch.ts'
+import { encodedOnce, encodeLines } from '../../follow/encoded-batch.ts'
 import type { Chunk } from '../../follow/follow.ts'
 import { batchHeads, batchLines } from '../../records/record-json.ts'
-import type { RecordsHead } from './session-codec.ts'
+import { headerLength, textFrame, writeHeader } from '../frame.ts'
+import type { RecordsHead, SessionCodec } from './session-codec.ts'
 import { READ_FRAMES, type ClientFrame } from './session-frames.ts'
 
 /*
- * Shared by both subprotocols: a frame is a JSON object, and records are encoded once for all subscribers.
+ * The text subprotocol. The binary one uses the same JSON as its header. Records are encoded once for all subscribers.
  */
 
 const FRAMES_HINT = 'GET /asyncapi.json describes the fields of each frame.'
@@ -22,7 +24,7 @@ export function readFrame(json: Buffer): ClientFrame {
   const names = Object.keys(READ_FRAMES)
   if (typeof type !== 'string' || !Object.hasOwn(READ_FRAMES, type)) {
     const given = typeof type === 'string' ? type.slice(0, 64) : ''
-    throw fault(
+    throw fieldError(
       'invalid-field',
       '/type',
       `There is no frame of type '${given}'.`,
@@ -37,10 +39,10 @@ export function readFrame(json: Buffer): ClientFrame {
   const pointer = (issue?.path ?? []).map((part) => `/${String(part).slice(0, 128)}`).join('')
   if (issue?.code === 'unrecognized_keys') {
     const name = (issue.keys[0] ?? '').slice(0, 128)
-    throw fault('unknown-field', `${pointer}/${name}`, `There is no field '${name}' here.`, FRAMES_HINT)
+    throw fieldError('unknown-field', `${pointer}/${name}`, `There is no field '${name}' here.`, FRAMES_HINT)
   }
   const detail = `The frame '${type}' is invalid at '${pointer}': ${issue?.message ?? 'it is invalid'}.`
-  throw fault('invalid-field', pointer, detail, FRAMES_HINT)
+  throw fieldError('invalid-field', pointer, detail, FRAMES_HINT)
 }
 
 /** The frame `produced`; `results` are receipts as JSON. */
@@ -52,7 +54,7 @@ export function producedJson(id: string, results: readonly string[]): string {
 export function recordsJson(chunk: Chunk, head: RecordsHead, form: keyof typeof LINES_OF): readonly Buffer[] {
   const parts = chunk.batches.flatMap((batch): Buffer[] => {
     const { bytes, starts } = encodedOnce(batch, form, () =>
-      elementsOf(LINES_OF[form](head.topicName, chunk.partition, batch)),
+      encodeLines(LINES_OF[form](head.topicName, chunk.partition, batch), ','),
     )
     const begin = Math.max(0, chunk.fromOffset - batch.baseOffset)
     const end = Math.min(batch.recordCount, chunk.nextOffset - batch.baseOffset)
@@ -66,21 +68,30 @@ export function recordsJson(chunk: Chunk, head: RecordsHead, form: keyof typeof 
   return [Buffer.from(before), ...elements, Buffer.from(`],"cursor":"${cursor}"}`)]
 }
 
-function elementsOf(lines: readonly string[]): EncodedBatch {
-  const starts = new Uint32Array(lines.length)
-  let length = 0
-  for (const [index, line] of lines.entries()) {
-    starts[index] = length
-    length += Buffer.byteLength(line) + 1
-  }
-  return { bytes: Buffer.from(`${lines.join(',')},`), starts }
+/** `synod.v1.json`: each frame is one JSON object in a text message. */
+export const TEXT_CODEC: SessionCodec = {
+  read(data, isBinary) {
+    if (!isBinary) return readFrame(data)
+    throw new SynodError('unsupported-media-type', 'This text session received a binary message.', {
+      hint: 'Open the session with the subprotocol synod.v1.bin.',
+    })
+  },
+  recordsOf: (data) => parseBatch(batchOf(data)),
+  frame: (frame) => textFrame(JSON.stringify(frame)),
+  produced: (id, results) => textFrame(producedJson(id, results)),
+  records: recordsText,
 }
 
-function fault(
-  code: 'invalid-field' | 'unknown-field',
-  pointer: string,
-  detail: string,
-  hint: string,
-): SynodError {
-  return new SynodError(code, detail, { hint, facts: { errors: [{ pointer, code, detail }] } })
+/** Slices a produce frame into the body of an HTTP batch, which preserves values byte for byte. */
+function batchOf(data: Buffer): Buffer {
+  const records = memberSlices(withoutBom(data)).get('records') ?? Buffer.from('null')
+  return Buffer.concat([Buffer.from('{"records":'), records, Buffer.from('}')])
+}
+
+function recordsText(chunk: Chunk, head: RecordsHead): readonly Buffer[] {
+  const pieces = recordsJson(chunk, head, 'elements')
+  const length = pieces.reduce((sum, piece) => sum + piece.length, 0)
+  const header = Buffer.allocUnsafe(headerLength(length))
+  writeHeader(header, 0, 'text', length)
+  return [header, ...pieces]
 }

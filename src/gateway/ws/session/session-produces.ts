@@ -1,9 +1,9 @@
 import { SynodError } from '../../../errors.ts'
 import type { Topic } from '../../../types/topic.ts'
-import type { PlacedDraft } from '../../records/append.ts'
+import type { PlacedDraft, ProduceParts } from '../../records/append.ts'
 import { findTopicFor, storeBatch } from '../../records/store-batch.ts'
-import type { SessionParts } from './session-parts.ts'
-import type { RequestContext } from '../../server/context.ts'
+import type { ByteBudget } from '../../server/byte-budget.ts'
+import type { GatewayContext, RequestContext } from '../../server/context.ts'
 import type { WebSocketConnection } from '../connection.ts'
 import type { SessionCodec } from './session-codec.ts'
 import type { ClientFrameOf } from './session-frames.ts'
@@ -111,4 +111,16 @@ export class SessionProduces {
       return false
     return (this.#epochs.get(producer.id) ?? producer.epoch) <= producer.epoch
   }
+}
+
+/** State that all sessions of a broker share. */
+export interface SessionParts {
+  readonly gateway: GatewayContext
+  readonly produce: ProduceParts
+  /** For produce frames that are not yet stored. */
+  readonly budget: ByteBudget
+  /** For partially received messages. */
+  readonly unfinished: ByteBudget
+  /** The largest frame that a client may send. */
+  readonly frameBytesMax: number
 }

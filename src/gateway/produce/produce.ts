@@ -1,5 +1,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 
+import { parseBatch } from '../records/batch-body.ts'
+import { findTopicFor, storeBatch } from '../records/store-batch.ts'
 import { wholeNumber } from '../server/request.ts'
 import { redirected, sendProduced } from '../server/response.ts'
 import {
@@ -44,5 +46,25 @@ export async function produceRecord(
     status: receipt.duplicate ? 200 : 201,
     headers: producedHeaders([receipt], appendOptions),
     body: receiptJson(topic, partition, { receipt, index: 0, draft }),
+  })
+}
+
+/** POST /v1/topics/{topic}/batches: atomic per partition, but not across partitions. */
+export async function produceBatch(
+  request: IncomingMessage,
+  response: ServerResponse,
+  context: RequestContext,
+  input: ProduceInput,
+): Promise<void> {
+  const appendOptions = parseAppendOptions(request, context.search, input)
+  const placed = parseBatch(input.body)
+  const topic = await findTopicFor(context, input.parts, { topicName: context.params[0] ?? '', placed })
+  const asked = { query: input.query, topic, partitions: possiblePartitions(placed, topic, appendOptions) }
+  if (redirected(response, context, asked)) return
+  const { receipts, results } = await storeBatch(context, input.parts, { topic, appendOptions, placed })
+  sendProduced(response, context, {
+    status: receipts.every(({ duplicate }) => duplicate) ? 200 : 201,
+    headers: producedHeaders(receipts, appendOptions),
+    body: `{"results":[${results.join(',')}]}`,
   })
 }
