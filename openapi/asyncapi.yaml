@@ -24,17 +24,17 @@ channels:
       Subprotocol synod.v1.json (the default) or synod.v1.bin.
 
       Close codes:
-      - 1001: the broker stops and said `goaway` before: go on at another one at once
-      - 1012: the broker stops and could not say so before: go on at another one
-      - 1013: the broker has no room for what comes: connect again with backoff, best at another one
-      - 4100: something went wrong: connect again with backoff
-      - 4101: nothing came and nothing left for 40 s: connect again with backoff
-      - 4102: for 30 s nothing could be read for want of a majority: connect again with backoff, best at another broker
-      - 4500: what came is no frame: do not connect again as before
-      - 4504: no subprotocol that was offered is known: do not connect again as before
+      - 1001: the broker is shutting down and has sent `goaway`: reconnect to another broker immediately
+      - 1012: the broker is shutting down and could not send `goaway`: reconnect to another broker
+      - 1013: the broker is overloaded: reconnect with backoff, preferably to another broker
+      - 4100: a temporary error occurred: reconnect with backoff
+      - 4101: no traffic in either direction for 40 s: reconnect with backoff
+      - 4102: the broker could not reach a majority for 30 s: reconnect with backoff, preferably to another broker
+      - 4500: the client sent an invalid frame: fix it before reconnecting
+      - 4504: none of the offered subprotocols is supported: offer a supported one
       - 4505: more subscriptions than `welcome` allows: open another session for them
-      - 4506: another instance took a producer of this session over with a newer epoch: stop
-      - 4507: the one subscription of the simple form has ended for good: do not connect again as before
+      - 4506: another instance took over a producer of this session with a newer epoch: stop
+      - 4507: a simple subscription failed permanently: do not repeat the same request
 
       After any code from 4100 to 4199, reconnect with backoff. After 4500 to 4599, do not reconnect.
     messages:
@@ -257,10 +257,10 @@ components:
           type: string
           minLength: 1
           maxLength: 64
-          description: The client’s own name for this request; the answer has it too.
+          description: A request id that the client chooses. The response repeats it.
         topic:
           type: string
-          pattern: ^[A-Za-z0-9][A-Za-z0-9._-]{0,248}$
+          pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
           description: The name of a topic.
           example: orders
         records:
@@ -279,7 +279,7 @@ components:
               type: integer
               minimum: 0
               maximum: 9007199254740991
-              description: A higher one fences off the lower ones.
+              description: A higher epoch fences all lower ones.
               format: int64
             seq:
               type: integer
@@ -292,7 +292,7 @@ components:
             - epoch
             - seq
           additionalProperties: false
-          description: Makes sending again safe; all records go to one partition.
+          description: Makes retries safe. All records must go to one partition.
       required:
         - type
         - id
@@ -305,7 +305,7 @@ components:
       properties:
         topic:
           type: string
-          pattern: ^[A-Za-z0-9][A-Za-z0-9._-]{0,248}$
+          pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
           description: The name of a topic.
           example: orders
         partition:
@@ -327,6 +327,9 @@ components:
           example: 2026-01-31T12:00:00.000Z
         key:
           type: string
+        keyBase64:
+          type: string
+          description: Replaces `key` if the key is not UTF-8.
         contentType:
           type: string
           description: The content type that the producer sent.
@@ -334,16 +337,21 @@ components:
           type: object
           additionalProperties:
             type: string
-          description: Names in lower case.
+          description: Names keep their case.
           example:
             trace: abc
+        headersBase64:
+          type: object
+          additionalProperties:
+            type: string
+          description: The headers whose values are not UTF-8, in base64.
         form:
           type: string
           enum:
             - json
             - text
             - bytes
-          description: What the value is; bytes if left out.
+          description: "The kind of the value. Default: bytes."
         size:
           type: integer
           minimum: 0
@@ -363,13 +371,21 @@ components:
         key:
           type: string
           description: Records with the same key stay in one partition, in order.
+        keyBase64:
+          type: string
+          description: "Instead of `key`: any bytes, in base64."
         headers:
           type: object
           additionalProperties:
             type: string
-          description: Names in lower case.
+          description: Names keep their case.
           example:
             trace: abc
+        headersBase64:
+          type: object
+          additionalProperties:
+            type: string
+          description: More headers, with values of any bytes in base64.
         partition:
           type: integer
           minimum: 0
@@ -387,7 +403,7 @@ components:
             - json
             - text
             - bytes
-          description: What the value is; bytes if left out.
+          description: "The kind of the value. Default: bytes."
         size:
           type: integer
           minimum: 0
@@ -418,19 +434,19 @@ components:
           type: string
           minLength: 1
           maxLength: 64
-          description: The client’s own name for a subscription of this socket.
+          description: A subscription id that the client chooses. It must be unique within the session.
           example: a
         records:
           type: integer
           minimum: 0
           maximum: 9007199254740991
-          description: Records that may be sent besides.
+          description: Additional records that the broker may send.
           format: int64
         bytes:
           type: integer
           minimum: 0
           maximum: 9007199254740991
-          description: Bytes of keys and values that may be sent besides.
+          description: Additional bytes of keys and values that the broker may send.
           format: int64
       required:
         - type
@@ -438,7 +454,7 @@ components:
         - records
         - bytes
       additionalProperties: false
-      description: Adds to what may be sent. Of no effect on a subscription that has ended.
+      description: Adds credit to a subscription. Ignored if the subscription has ended.
     EndFrame:
       type: object
       properties:
@@ -450,19 +466,19 @@ components:
           type: string
           minLength: 1
           maxLength: 64
-          description: The client’s own name for this request; the answer has it too.
+          description: A request id that the client chooses. The response repeats it.
         sid:
           type: string
           minLength: 1
           maxLength: 64
-          description: The client’s own name for a subscription of this socket.
+          description: A subscription id that the client chooses. It must be unique within the session.
           example: a
       required:
         - type
         - id
         - sid
       additionalProperties: false
-      description: The subscription has ended as asked; no frame of it follows.
+      description: The subscription has ended as requested. No more frames follow for it.
     ErrorCode:
       type: string
       enum:
@@ -527,12 +543,12 @@ components:
           type: string
           minLength: 1
           maxLength: 64
-          description: The client’s own name for this request; the answer has it too.
+          description: A request id that the client chooses. The response repeats it.
         sid:
           type: string
           minLength: 1
           maxLength: 64
-          description: The client’s own name for a subscription of this socket.
+          description: A subscription id that the client chooses. It must be unique within the session.
           example: a
         problem:
           $ref: "#/components/schemas/Problem"
@@ -540,7 +556,7 @@ components:
         - type
         - problem
       additionalProperties: false
-      description: "With `id`: that request failed. With `sid`: that subscription has ended, all others go on."
+      description: "With `id`: that request failed. With `sid`: that subscription has ended, and all others continue."
     GoawayFrame:
       type: object
       properties:
@@ -552,13 +568,13 @@ components:
           type: integer
           minimum: 0
           maximum: 9007199254740991
-          description: When the broker closes the socket.
+          description: The time until the broker closes the socket.
           format: int64
       required:
         - type
         - closeInMs
       additionalProperties: false
-      description: "The broker stops: go on with the cursors on another one."
+      description: The broker is shutting down. Resume from your cursors on another broker.
     HeartbeatFrame:
       type: object
       properties:
@@ -574,7 +590,7 @@ components:
         - type
         - subs
       additionalProperties: false
-      description: Says that the broker lives, and where each subscription is.
+      description: Shows that the broker is alive, and reports the progress of each subscription.
     PingFrame:
       type: object
       properties:
@@ -586,11 +602,11 @@ components:
           type: string
           minLength: 1
           maxLength: 64
-          description: The client’s own name for this request; the answer has it too.
+          description: A request id that the client chooses. The response repeats it.
       required:
         - type
       additionalProperties: false
-      description: Asks for a `pong`; browsers cannot send pings of the protocol.
+      description: Requests a `pong`. For browsers, which cannot send WebSocket pings.
     PongFrame:
       type: object
       properties:
@@ -602,7 +618,7 @@ components:
           type: string
           minLength: 1
           maxLength: 64
-          description: The client’s own name for this request; the answer has it too.
+          description: A request id that the client chooses. The response repeats it.
       required:
         - type
       additionalProperties: false
@@ -690,10 +706,10 @@ components:
           type: string
           minLength: 1
           maxLength: 64
-          description: The client’s own name for this request; the answer has it too.
+          description: A request id that the client chooses. The response repeats it.
         topic:
           type: string
-          pattern: ^[A-Za-z0-9][A-Za-z0-9._-]{0,248}$
+          pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
           description: The name of a topic.
           example: orders
         records:
@@ -712,7 +728,7 @@ components:
               type: integer
               minimum: 0
               maximum: 9007199254740991
-              description: A higher one fences off the lower ones.
+              description: A higher epoch fences all lower ones.
               format: int64
             seq:
               type: integer
@@ -725,14 +741,14 @@ components:
             - epoch
             - seq
           additionalProperties: false
-          description: Makes sending again safe; all records go to one partition.
+          description: Makes retries safe. All records must go to one partition.
       required:
         - type
         - id
         - topic
         - records
       additionalProperties: false
-      description: Stores records; `produced` or `error` answers it.
+      description: Stores records. The response is `produced` or `error`.
     ProducedFrame:
       type: object
       properties:
@@ -744,7 +760,7 @@ components:
           type: string
           minLength: 1
           maxLength: 64
-          description: The client’s own name for this request; the answer has it too.
+          description: A request id that the client chooses. The response repeats it.
         results:
           type: array
           items:
@@ -754,13 +770,13 @@ components:
         - id
         - results
       additionalProperties: false
-      description: All records are durable on a majority; receipts in their order.
+      description: All records are durable on a majority. The receipts are in record order.
     Receipt:
       type: object
       properties:
         topic:
           type: string
-          pattern: ^[A-Za-z0-9][A-Za-z0-9._-]{0,248}$
+          pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
           description: The name of a topic.
           example: orders
         partition:
@@ -793,7 +809,7 @@ components:
       properties:
         topic:
           type: string
-          pattern: ^[A-Za-z0-9][A-Za-z0-9._-]{0,248}$
+          pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
           description: The name of a topic.
           example: orders
         partition:
@@ -815,6 +831,9 @@ components:
           example: 2026-01-31T12:00:00.000Z
         key:
           type: string
+        keyBase64:
+          type: string
+          description: Replaces `key` if the key is not UTF-8.
         value:
           description: The value, if it was produced as JSON.
         text:
@@ -830,9 +849,14 @@ components:
           type: object
           additionalProperties:
             type: string
-          description: Names in lower case.
+          description: Names keep their case.
           example:
             trace: abc
+        headersBase64:
+          type: object
+          additionalProperties:
+            type: string
+          description: The headers whose values are not UTF-8, in base64.
       required:
         - topic
         - partition
@@ -845,6 +869,9 @@ components:
         key:
           type: string
           description: Records with the same key stay in one partition, in order.
+        keyBase64:
+          type: string
+          description: "Instead of `key`: any bytes, in base64."
         value:
           description: Any JSON; kept byte for byte.
         text:
@@ -857,9 +884,14 @@ components:
           type: object
           additionalProperties:
             type: string
-          description: Names in lower case.
+          description: Names keep their case.
           example:
             trace: abc
+        headersBase64:
+          type: object
+          additionalProperties:
+            type: string
+          description: More headers, with values of any bytes in base64.
         partition:
           type: integer
           minimum: 0
@@ -884,13 +916,13 @@ components:
           type: string
           minLength: 1
           maxLength: 64
-          description: The client’s own name for a subscription of this socket.
+          description: A subscription id that the client chooses. It must be unique within the session.
           example: a
         epoch:
           type: integer
           minimum: 0
           maximum: 9007199254740991
-          description: Begins at 0 and grows when the subscription begins anew at another place.
+          description: Starts at 0 and increases whenever a seek or reset moves the subscription.
           format: int64
         records:
           type: array
@@ -906,7 +938,7 @@ components:
         - records
         - cursor
       additionalProperties: false
-      description: Records of one partition in the order of their offsets, none skipped or repeated in an epoch.
+      description: Records of one partition in offset order. Within an epoch, none is skipped or repeated.
     ResetFrame:
       type: object
       properties:
@@ -918,13 +950,13 @@ components:
           type: string
           minLength: 1
           maxLength: 64
-          description: The client’s own name for a subscription of this socket.
+          description: A subscription id that the client chooses. It must be unique within the session.
           example: a
         epoch:
           type: integer
           minimum: 0
           maximum: 9007199254740991
-          description: Begins at 0 and grows when the subscription begins anew at another place.
+          description: Starts at 0 and increases whenever a seek or reset moves the subscription.
           format: int64
         reason:
           type: string
@@ -952,7 +984,7 @@ components:
         - resumeFrom
         - cursor
       additionalProperties: false
-      description: "What came next is gone: a new epoch begins at the first record that is there."
+      description: The next records were trimmed. The subscription continues at the earliest remaining record.
     SeekFrame:
       type: object
       properties:
@@ -964,12 +996,12 @@ components:
           type: string
           minLength: 1
           maxLength: 64
-          description: The client’s own name for this request; the answer has it too.
+          description: A request id that the client chooses. The response repeats it.
         sid:
           type: string
           minLength: 1
           maxLength: 64
-          description: The client’s own name for a subscription of this socket.
+          description: A subscription id that the client chooses. It must be unique within the session.
           example: a
         from:
           type: string
@@ -984,7 +1016,7 @@ components:
         - id
         - sid
       additionalProperties: false
-      description: Goes on at another place, in a new epoch, with the credit that is left.
+      description: Moves a subscription to another position. It starts a new epoch and keeps its remaining credit.
     SessionCredit:
       type: object
       properties:
@@ -1034,16 +1066,16 @@ components:
           type: string
           minLength: 1
           maxLength: 64
-          description: The client’s own name for this request; the answer has it too.
+          description: A request id that the client chooses. The response repeats it.
         sid:
           type: string
           minLength: 1
           maxLength: 64
-          description: The client’s own name for a subscription of this socket.
+          description: A subscription id that the client chooses. It must be unique within the session.
           example: a
         topic:
           type: string
-          pattern: ^[A-Za-z0-9][A-Za-z0-9._-]{0,248}$
+          pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
           description: The name of a topic.
           example: orders
         partitions:
@@ -1056,7 +1088,7 @@ components:
             format: int64
           minItems: 1
           maxItems: 1000
-          description: All of them, later ones too, if left out.
+          description: "Default: all partitions, including those added later."
         from:
           type: string
           minLength: 1
@@ -1074,7 +1106,7 @@ components:
         - topic
         - credit
       additionalProperties: false
-      description: Begins a subscription; `subscribed` or `error` answers it.
+      description: Starts a subscription. The response is `subscribed` or `error`.
     SubscribedFrame:
       type: object
       properties:
@@ -1086,18 +1118,18 @@ components:
           type: string
           minLength: 1
           maxLength: 64
-          description: The client’s own name for this request; the answer has it too.
+          description: A request id that the client chooses. The response repeats it.
         sid:
           type: string
           minLength: 1
           maxLength: 64
-          description: The client’s own name for a subscription of this socket.
+          description: A subscription id that the client chooses. It must be unique within the session.
           example: a
         epoch:
           type: integer
           minimum: 0
           maximum: 9007199254740991
-          description: Begins at 0 and grows when the subscription begins anew at another place.
+          description: Starts at 0 and increases whenever a seek or reset moves the subscription.
           format: int64
         positions:
           type: array
@@ -1114,7 +1146,7 @@ components:
         - positions
         - cursor
       additionalProperties: false
-      description: "The start is fixed: records come from these positions."
+      description: The subscription has started. Records follow from these positions.
     SubscriptionState:
       type: object
       properties:
@@ -1122,13 +1154,13 @@ components:
           type: string
           minLength: 1
           maxLength: 64
-          description: The client’s own name for a subscription of this socket.
+          description: A subscription id that the client chooses. It must be unique within the session.
           example: a
         highWatermark:
           type: integer
           minimum: 0
           maximum: 9007199254740991
-          description: The first offset not yet readable when last read, summed over its partitions.
+          description: The sum of its partitions’ high watermarks, as of their last read.
           format: int64
         lag:
           type: integer
@@ -1148,7 +1180,7 @@ components:
             bytes:
               type: integer
               format: int64
-              description: "Below 0 after a record that was larger than what was left: grants pay for it first."
+              description: Negative after a record that exceeded the remaining credit. Later grants repay that first.
           required:
             - records
             - bytes
@@ -1170,19 +1202,19 @@ components:
           type: string
           minLength: 1
           maxLength: 64
-          description: The client’s own name for this request; the answer has it too.
+          description: A request id that the client chooses. The response repeats it.
         sid:
           type: string
           minLength: 1
           maxLength: 64
-          description: The client’s own name for a subscription of this socket.
+          description: A subscription id that the client chooses. It must be unique within the session.
           example: a
       required:
         - type
         - id
         - sid
       additionalProperties: false
-      description: Ends a subscription; `end` answers it.
+      description: Ends a subscription. The response is `end`.
     WelcomeFrame:
       type: object
       properties:
@@ -1192,14 +1224,14 @@ components:
             - welcome
         session:
           type: string
-          description: Names this socket in the broker’s log.
+          description: Identifies this session in the broker’s log.
         broker:
           type: string
         heartbeatMs:
           type: integer
           minimum: 0
           maximum: 9007199254740991
-          description: How often a `heartbeat` comes.
+          description: The interval between `heartbeat` frames.
           format: int64
         limits:
           type: object
@@ -1208,7 +1240,7 @@ components:
               type: integer
               minimum: 0
               maximum: 9007199254740991
-              description: Subscriptions at the same time.
+              description: The maximum number of concurrent subscriptions.
               format: int64
             frameBytes:
               type: integer
@@ -1226,7 +1258,7 @@ components:
               type: integer
               minimum: 0
               maximum: 9007199254740991
-              description: Key, value and headers of one record.
+              description: "The largest record: key, value and headers together."
               format: int64
           required:
             - subscriptions

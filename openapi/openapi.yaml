@@ -45,7 +45,7 @@ components:
           example: a
         topic:
           type: string
-          pattern: ^[A-Za-z0-9][A-Za-z0-9._-]{0,248}$
+          pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
           description: The name of a topic.
           example: orders
         partitions:
@@ -142,7 +142,7 @@ components:
           description: A request id that the client chooses. The response repeats it.
         topic:
           type: string
-          pattern: ^[A-Za-z0-9][A-Za-z0-9._-]{0,248}$
+          pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
           description: The name of a topic.
           example: orders
         records:
@@ -188,6 +188,9 @@ components:
         key:
           type: string
           description: Records with the same key stay in one partition, in order.
+        keyBase64:
+          type: string
+          description: "Instead of `key`: any bytes, in base64."
         value:
           description: Any JSON; kept byte for byte.
         text:
@@ -200,9 +203,14 @@ components:
           type: object
           additionalProperties:
             type: string
-          description: Names in lower case.
+          description: Names keep their case.
           example:
             trace: abc
+        headersBase64:
+          type: object
+          additionalProperties:
+            type: string
+          description: More headers, with values of any bytes in base64.
         partition:
           type: integer
           minimum: 0
@@ -445,7 +453,7 @@ components:
       properties:
         topic:
           type: string
-          pattern: ^[A-Za-z0-9][A-Za-z0-9._-]{0,248}$
+          pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
           description: The name of a topic.
           example: orders
         partition:
@@ -467,6 +475,9 @@ components:
           example: 2026-01-31T12:00:00.000Z
         key:
           type: string
+        keyBase64:
+          type: string
+          description: Replaces `key` if the key is not UTF-8.
         value:
           description: The value, if it was produced as JSON.
         text:
@@ -482,9 +493,14 @@ components:
           type: object
           additionalProperties:
             type: string
-          description: Names in lower case.
+          description: Names keep their case.
           example:
             trace: abc
+        headersBase64:
+          type: object
+          additionalProperties:
+            type: string
+          description: The headers whose values are not UTF-8, in base64.
       required:
         - topic
         - partition
@@ -518,7 +534,7 @@ components:
       properties:
         topic:
           type: string
-          pattern: ^[A-Za-z0-9][A-Za-z0-9._-]{0,248}$
+          pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
           description: The name of a topic.
           example: orders
         partition:
@@ -874,7 +890,7 @@ components:
           description: A request id that the client chooses. The response repeats it.
         topic:
           type: string
-          pattern: ^[A-Za-z0-9][A-Za-z0-9._-]{0,248}$
+          pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
           description: The name of a topic.
           example: orders
         records:
@@ -920,13 +936,21 @@ components:
         key:
           type: string
           description: Records with the same key stay in one partition, in order.
+        keyBase64:
+          type: string
+          description: "Instead of `key`: any bytes, in base64."
         headers:
           type: object
           additionalProperties:
             type: string
-          description: Names in lower case.
+          description: Names keep their case.
           example:
             trace: abc
+        headersBase64:
+          type: object
+          additionalProperties:
+            type: string
+          description: More headers, with values of any bytes in base64.
         partition:
           type: integer
           minimum: 0
@@ -969,7 +993,7 @@ components:
       properties:
         topic:
           type: string
-          pattern: ^[A-Za-z0-9][A-Za-z0-9._-]{0,248}$
+          pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
           description: The name of a topic.
           example: orders
         partition:
@@ -991,6 +1015,9 @@ components:
           example: 2026-01-31T12:00:00.000Z
         key:
           type: string
+        keyBase64:
+          type: string
+          description: Replaces `key` if the key is not UTF-8.
         contentType:
           type: string
           description: The content type that the producer sent.
@@ -998,9 +1025,14 @@ components:
           type: object
           additionalProperties:
             type: string
-          description: Names in lower case.
+          description: Names keep their case.
           example:
             trace: abc
+        headersBase64:
+          type: object
+          additionalProperties:
+            type: string
+          description: The headers whose values are not UTF-8, in base64.
         form:
           type: string
           enum:
@@ -1038,7 +1070,7 @@ components:
       properties:
         name:
           type: string
-          pattern: ^[A-Za-z0-9][A-Za-z0-9._-]{0,248}$
+          pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
           description: The name of a topic.
           example: orders
         id:
@@ -1138,6 +1170,12 @@ components:
           maximum: 500000
           description: How many idempotency keys a partition remembers. Cannot be changed once the topic exists.
           format: int64
+        partitioner:
+          type: string
+          enum:
+            - crc32
+            - murmur2
+          description: The hash that maps a key to a partition. `crc32` matches librdkafka, and `murmur2` matches Kafka’s Java client. Cannot be changed once the topic exists.
         closed:
           type: boolean
           description: A closed topic takes no more records.
@@ -1152,13 +1190,14 @@ components:
         - minInSync
         - dedupWindowMs
         - dedupWindowCount
+        - partitioner
         - closed
     Topic:
       type: object
       properties:
         name:
           type: string
-          pattern: ^[A-Za-z0-9][A-Za-z0-9._-]{0,248}$
+          pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
           description: The name of a topic.
           example: orders
         id:
@@ -1312,6 +1351,12 @@ components:
           maximum: 500000
           description: How many idempotency keys a partition remembers. Cannot be changed once the topic exists.
           format: int64
+        partitioner:
+          type: string
+          enum:
+            - crc32
+            - murmur2
+          description: The hash that maps a key to a partition. `crc32` matches librdkafka, and `murmur2` matches Kafka’s Java client. Cannot be changed once the topic exists.
         closed:
           type: boolean
           description: A closed topic takes no more records.
@@ -1408,7 +1453,7 @@ components:
       properties:
         topic:
           type: string
-          pattern: ^[A-Za-z0-9][A-Za-z0-9._-]{0,248}$
+          pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
           description: The name of a topic.
           example: orders
         partition:
@@ -1445,7 +1490,7 @@ components:
       properties:
         topic:
           type: string
-          pattern: ^[A-Za-z0-9][A-Za-z0-9._-]{0,248}$
+          pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
           description: The name of a topic.
           example: orders
         partition:
@@ -1571,7 +1616,7 @@ components:
       properties:
         topic:
           type: string
-          pattern: ^[A-Za-z0-9][A-Za-z0-9._-]{0,248}$
+          pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
           description: The name of a topic.
           example: orders
         partition:
@@ -1797,7 +1842,7 @@ components:
             - cancelled
         topic:
           type: string
-          pattern: ^[A-Za-z0-9][A-Za-z0-9._-]{0,248}$
+          pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
           description: The name of a topic.
           example: orders
         partition:
@@ -1963,7 +2008,7 @@ paths:
       parameters:
         - schema:
             type: string
-            pattern: ^[A-Za-z0-9][A-Za-z0-9._-]{0,248}$
+            pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
             description: The name of a topic.
             example: orders
           required: true
@@ -2094,7 +2139,7 @@ paths:
       parameters:
         - schema:
             type: string
-            pattern: ^[A-Za-z0-9][A-Za-z0-9._-]{0,248}$
+            pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
             description: The name of a topic.
             example: orders
           required: true
@@ -2183,7 +2228,7 @@ paths:
       parameters:
         - schema:
             type: string
-            pattern: ^[A-Za-z0-9][A-Za-z0-9._-]{0,248}$
+            pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
             description: The name of a topic.
             example: orders
           required: true
@@ -2314,7 +2359,7 @@ paths:
       parameters:
         - schema:
             type: string
-            pattern: ^[A-Za-z0-9][A-Za-z0-9._-]{0,248}$
+            pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
             description: The name of a topic.
             example: orders
           required: true
@@ -2403,7 +2448,7 @@ paths:
       parameters:
         - schema:
             type: string
-            pattern: ^[A-Za-z0-9][A-Za-z0-9._-]{0,248}$
+            pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
             description: The name of a topic.
             example: orders
           required: true
@@ -2416,6 +2461,13 @@ paths:
           required: false
           description: Records with the same key stay in one partition, in order, until partitions are added.
           name: key
+          in: query
+        - schema:
+            type: string
+            description: "Instead of `key`: any bytes, in base64."
+          required: false
+          description: "Instead of `key`: any bytes, in base64."
+          name: keyBase64
           in: query
         - schema:
             type: integer
@@ -2489,6 +2541,13 @@ paths:
           required: false
           description: Append only if the first record gets this offset.
           name: expected-offset
+          in: header
+        - schema:
+            type: string
+            description: Record headers with values of any bytes, as `name=base64, name=base64`. Proxies cannot change the case of these names.
+          required: false
+          description: Record headers with values of any bytes, as `name=base64, name=base64`. Proxies cannot change the case of these names.
+          name: record-headers-base64
           in: header
         - schema:
             type: string
@@ -2604,7 +2663,7 @@ paths:
               schema:
                 $ref: "#/components/schemas/Problem"
         "409":
-          description: "`sequence-gap`, `topic-closed`"
+          description: "`sequence-gap`, `topic-closed`, `upgrade-unfinished`"
           content:
             application/problem+json:
               schema:
@@ -2672,7 +2731,7 @@ paths:
       parameters:
         - schema:
             type: string
-            pattern: ^[A-Za-z0-9][A-Za-z0-9._-]{0,248}$
+            pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
             description: The name of a topic.
             example: orders
           required: true
@@ -2857,7 +2916,7 @@ paths:
       parameters:
         - schema:
             type: string
-            pattern: ^[A-Za-z0-9][A-Za-z0-9._-]{0,248}$
+            pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
             description: The name of a topic.
             example: orders
           required: true
@@ -3037,7 +3096,7 @@ paths:
               schema:
                 $ref: "#/components/schemas/Problem"
         "409":
-          description: "`sequence-gap`, `topic-closed`"
+          description: "`sequence-gap`, `topic-closed`, `upgrade-unfinished`"
           content:
             application/problem+json:
               schema:
@@ -3106,7 +3165,7 @@ paths:
       parameters:
         - schema:
             type: string
-            pattern: ^[A-Za-z0-9][A-Za-z0-9._-]{0,248}$
+            pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
             description: The name of a topic.
             example: orders
           required: true
@@ -3257,7 +3316,7 @@ paths:
               schema:
                 $ref: "#/components/schemas/Problem"
         "409":
-          description: "`sequence-gap`, `topic-closed`"
+          description: "`sequence-gap`, `topic-closed`, `upgrade-unfinished`"
           content:
             application/problem+json:
               schema:
@@ -3326,7 +3385,7 @@ paths:
       parameters:
         - schema:
             type: string
-            pattern: ^[A-Za-z0-9][A-Za-z0-9._-]{0,248}$
+            pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
             description: The name of a topic.
             example: orders
           required: true
@@ -3565,7 +3624,7 @@ paths:
       parameters:
         - schema:
             type: string
-            pattern: ^[A-Za-z0-9][A-Za-z0-9._-]{0,248}$
+            pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
             description: The name of a topic.
             example: orders
           required: true
@@ -3676,6 +3735,18 @@ paths:
                 description: Percent-encoded.
               required: false
               description: Percent-encoded.
+            Record-Key-Base64:
+              schema:
+                type: string
+                description: Replaces Record-Key if the key is not UTF-8.
+              required: false
+              description: Replaces Record-Key if the key is not UTF-8.
+            Record-Headers-Base64:
+              schema:
+                type: string
+                description: Record headers whose values HTTP cannot carry, as `name=base64, name=base64`.
+              required: false
+              description: Record headers whose values HTTP cannot carry, as `name=base64, name=base64`.
           content:
             application/octet-stream:
               schema:
@@ -3800,7 +3871,7 @@ paths:
       parameters:
         - schema:
             type: string
-            pattern: ^[A-Za-z0-9][A-Za-z0-9._-]{0,248}$
+            pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
             description: The name of a topic.
             example: orders
           required: true
@@ -3967,7 +4038,7 @@ paths:
       parameters:
         - schema:
             type: string
-            pattern: ^[A-Za-z0-9][A-Za-z0-9._-]{0,248}$
+            pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
             description: The name of a topic.
             example: orders
           required: true
@@ -4138,7 +4209,7 @@ paths:
       parameters:
         - schema:
             type: string
-            pattern: ^[A-Za-z0-9][A-Za-z0-9._-]{0,248}$
+            pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
             description: The name of a topic.
             example: orders
           required: true
@@ -4352,7 +4423,7 @@ paths:
       parameters:
         - schema:
             type: string
-            pattern: ^[A-Za-z0-9][A-Za-z0-9._-]{0,248}$
+            pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
             description: The name of a topic.
             example: orders
           required: true
@@ -4494,7 +4565,7 @@ paths:
       parameters:
         - schema:
             type: string
-            pattern: ^[A-Za-z0-9][A-Za-z0-9._-]{0,248}$
+            pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
             description: The name of a topic.
             example: orders
           required: true
@@ -4578,7 +4649,7 @@ paths:
       parameters:
         - schema:
             type: string
-            pattern: ^[A-Za-z0-9][A-Za-z0-9._-]{0,248}$
+            pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
             description: The name of a topic.
             example: orders
           required: true
@@ -4694,7 +4765,7 @@ paths:
       parameters:
         - schema:
             type: string
-            pattern: ^[A-Za-z0-9][A-Za-z0-9._-]{0,248}$
+            pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
             description: The name of a topic.
             example: orders
           required: true
@@ -5299,7 +5370,7 @@ paths:
       parameters:
         - schema:
             type: string
-            pattern: ^[A-Za-z0-9][A-Za-z0-9._-]{0,248}$
+            pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
             description: The name of a topic.
             example: orders
           required: true

@@ -181,7 +181,7 @@ func TestJSONIsSentByteForByte(t *testing.T) {
 
 func TestWhatIsNoUTF8IsRefused(t *testing.T) {
 	for _, record := range []NewRecord{
-		Text("\xff"), Tombstone().WithKey("\xff"), Tombstone().WithHeaders(map[string]string{"who": "\xff"}),
+		Text("\xff"),
 	} {
 		if _, err := batchBody([]NewRecord{record}); err == nil {
 			t.Errorf("%+v", record)

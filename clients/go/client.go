@@ -5,12 +5,16 @@ import (
 	"bytes"
 	"context"
 	"crypto/rand"
+	"encoding/base64"
 	"encoding/json"
 	"fmt"
 	"io"
 	"log/slog"
 	"net/http"
+	"slices"
+	"strings"
 	"time"
+	"unicode/utf8"
 
 	"synod.dev/client/generated"
 )
@@ -138,14 +142,21 @@ func (c *Client) ProduceBytes(ctx context.Context, topic string, value []byte, o
 	if contentType == "" {
 		contentType = "application/octet-stream"
 	}
-	addHeaders := func(_ context.Context, request *http.Request) error {
-		for name, text := range options.Headers {
-			request.Header.Set("Record-Header-"+name, text)
-		}
-		return nil
+	if options.Key != nil && !utf8.ValidString(*options.Key) {
+		encoded := base64.StdEncoding.EncodeToString([]byte(*options.Key))
+		params.Key, params.KeyBase64 = nil, &encoded
+	}
+	// Unlike Record-Header-*, this form carries any bytes and keeps the case of names. It is sorted so that retries are equal.
+	var headers []string
+	for name, value := range options.Headers {
+		headers = append(headers, name+"="+base64.StdEncoding.EncodeToString([]byte(value)))
+	}
+	slices.Sort(headers)
+	if list := strings.Join(headers, ","); list != "" {
+		params.RecordHeadersBase64 = &list
 	}
 	body := bytes.NewReader(value)
-	response, err := c.api.ProduceRecordWithBody(ctx, topic, params, contentType, body, addHeaders)
+	response, err := c.api.ProduceRecordWithBody(ctx, topic, params, contentType, body)
 	var receipt Receipt
 	err = decode(response, err, &receipt)
 	return receipt, err

@@ -86,7 +86,7 @@ func decodeFrame(message []byte) (*serverFrame, error) {
 		} else if head.Form == FormNone {
 			head.Form = FormBytes
 		}
-		keySize := 0
+		keySize := len(head.KeyBytes)
 		if head.Key != nil {
 			keySize = len(*head.Key)
 		}

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"hash/crc32"
@@ -51,7 +52,11 @@ func (c *Client) Ingest(ctx context.Context, topic string, records iter.Seq2[New
 	if err := decode(response, err, &found); err != nil {
 		return IngestResult{}, err
 	}
-	load := ingest{client: c, topic: topic, key: key}
+	hash := keyHashes[string(found.Config.Partitioner)]
+	if hash == nil {
+		return IngestResult{}, fmt.Errorf("this client does not support the partitioner '%s'", found.Config.Partitioner)
+	}
+	load := ingest{client: c, topic: topic, key: key, hash: hash}
 	err = load.run(ctx, records, len(found.Partitions))
 	return load.result, err
 }
@@ -60,6 +65,7 @@ type ingest struct {
 	client *Client
 	topic  string
 	key    string
+	hash   func([]byte) uint32
 	result IngestResult
 }
 
@@ -77,7 +83,7 @@ func (i *ingest) run(ctx context.Context, records iter.Seq2[NewRecord, error], p
 		if err := cmp.Or(err, record.err, ctx.Err()); err != nil {
 			return err
 		}
-		byKey := int(crc32.ChecksumIEEE([]byte(*cmp.Or(record.head.Key, &i.key))) % uint32(partitionCount))
+		byKey := int(i.hash([]byte(*cmp.Or(record.head.Key, &i.key))) % uint32(partitionCount))
 		partition := *cmp.Or(record.head.Partition, &byKey)
 		var encoded bytes.Buffer
 		if err := record.OnPartition(partition).write(&encoded); err != nil {
@@ -142,4 +148,22 @@ func keyReused(key string) *Problem {
 		Hint:        "Repeat a load with exactly the same input; load new records under a new key.",
 		SideEffects: "possible",
 	}}
+}
+
+var keyHashes = map[string]func([]byte) uint32{"crc32": crc32.ChecksumIEEE, "murmur2": murmur2}
+
+// murmur2 is MurmurHash2 with Kafka's seed, without the sign bit.
+func murmur2(key []byte) uint32 {
+	const multiplier = 0x5bd1e995
+	hash := 0x9747b28c ^ uint32(len(key))
+	for ; len(key) >= 4; key = key[4:] {
+		word := binary.LittleEndian.Uint32(key) * multiplier
+		hash = (hash * multiplier) ^ ((word ^ word>>24) * multiplier)
+	}
+	var tail [4]byte
+	if copy(tail[:], key) > 0 {
+		hash = (hash ^ binary.LittleEndian.Uint32(tail[:])) * multiplier
+	}
+	hash = (hash ^ hash>>13) * multiplier
+	return (hash ^ hash>>15) & 0x7fffffff
 }

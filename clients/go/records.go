@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"strings"
 	"time"
 	"unicode/utf8"
@@ -31,7 +32,7 @@ type Record struct {
 	// Offset is dense within the partition, from 0.
 	Offset    int64
 	Timestamp time.Time
-	// Key is nil if there is none.
+	// Key is nil if there is none. Like a header value, it may hold any bytes.
 	Key         *string
 	ContentType string
 	Headers     map[string]string
@@ -62,10 +63,21 @@ type recordHead struct {
 	Key         *string           `json:"key"`
 	ContentType string            `json:"contentType"`
 	Headers     map[string]string `json:"headers"`
+	binaryFields
 }
 
 // record fails for a time that Go does not take, such as one in the year 10000.
 func (h *recordHead) record(form Form, value []byte) (Record, error) {
+	if h.KeyBytes != nil {
+		key := string(h.KeyBytes)
+		h.Key = &key
+	}
+	for name, value := range h.HeaderBytes {
+		if h.Headers == nil {
+			h.Headers = map[string]string{}
+		}
+		h.Headers[name] = string(value)
+	}
 	timestamp, err := time.Parse(time.RFC3339, h.Timestamp)
 	return Record{h.Topic, h.Partition, *h.Offset, timestamp, h.Key, h.ContentType, h.Headers, form, value}, err
 }
@@ -119,6 +131,28 @@ type newRecordHead struct {
 	Headers   map[string]string `json:"headers,omitempty"`
 	Partition *int              `json:"partition,omitempty"`
 	Timestamp *time.Time        `json:"timestamp,omitempty"`
+	binaryFields
+}
+
+// binaryFields holds the key and the header values that are not UTF-8. encoding/json writes []byte as base64.
+type binaryFields struct {
+	KeyBytes    []byte            `json:"keyBase64,omitempty"`
+	HeaderBytes map[string][]byte `json:"headersBase64,omitempty"`
+}
+
+// encodable moves what is not UTF-8 to the binary fields, because encoding/json would replace it.
+func (h newRecordHead) encodable() newRecordHead {
+	if h.Key != nil && !utf8.ValidString(*h.Key) {
+		h.Key, h.KeyBytes = nil, []byte(*h.Key)
+	}
+	h.Headers, h.HeaderBytes = maps.Clone(h.Headers), map[string][]byte{}
+	for name, value := range h.Headers {
+		if !utf8.ValidString(value) {
+			h.HeaderBytes[name] = []byte(value)
+			delete(h.Headers, name)
+		}
+	}
+	return h
 }
 
 // JSON makes a record of any value that encoding/json can write. A json.RawMessage is stored byte for byte.
@@ -151,22 +185,14 @@ func Tombstone() NewRecord {
 	return NewRecord{}
 }
 
-// WithKey gives it a key: records of one key are in one partition, in order.
+// WithKey sets the key, which may hold any bytes. Records with the same key stay in one partition, in order.
 func (n NewRecord) WithKey(key string) NewRecord {
-	if !utf8.ValidString(key) {
-		n.err = errors.New("a key is no UTF-8")
-	}
 	n.head.Key = &key
 	return n
 }
 
-// WithHeaders gives it headers; their names are stored in lower case.
+// WithHeaders sets the headers. Names keep their case, and values may hold any bytes.
 func (n NewRecord) WithHeaders(headers map[string]string) NewRecord {
-	for name, text := range headers {
-		if !utf8.ValidString(text) {
-			n.err = fmt.Errorf("the header '%s' is no UTF-8", name)
-		}
-	}
 	n.head.Headers = headers
 	return n
 }
@@ -204,7 +230,7 @@ func batchBody(records []NewRecord) ([]byte, error) {
 }
 
 func (n NewRecord) write(body *bytes.Buffer) error {
-	head, err := encodeJSON(n.head)
+	head, err := encodeJSON(n.head.encodable())
 	if err != nil {
 		return err
 	}

@@ -1,6 +1,6 @@
 import { unsupportedLevel } from '../types/feature-level.ts'
 import type { BrokerId, TopicId } from '../types/ids.ts'
-import type { Topic } from '../types/topic.ts'
+import { RESERVED_TOPIC_PREFIX, TOPIC_NAME_HINT, type Topic } from '../types/topic.ts'
 import type { TopicConfig } from '../types/topic-settings.ts'
 import { DEFAULT_TOPIC_CONFIG } from '../types/topic-settings.ts'
 import { SynodError } from '../errors.ts'
@@ -116,6 +116,12 @@ export class Controller {
   #createTopic(request: Extract<ControllerRequest, { kind: 'createTopic' }>): Command {
     const { group, wallMs } = this.#options
     if (!isTopicName(request.name)) throw invalidName(request.name)
+    if (request.name.startsWith(RESERVED_TOPIC_PREFIX))
+      throw new SynodError(
+        'invalid-parameter',
+        `Topic names that begin with '${RESERVED_TOPIC_PREFIX}' are reserved.`,
+        { hint: 'Choose another name.' },
+      )
     const existing = group.metadata.topic(request.name)
     // Of a topic that exists only what the request names is compared; its placement is not chosen again.
     const partitions =
@@ -222,7 +228,7 @@ function checkConfig(config: TopicConfig, replicationFactor: number): void {
 
 function invalidName(name: string): SynodError {
   return new SynodError('invalid-parameter', `'${name}' is not a topic name.`, {
-    hint: 'A name begins with a letter or digit and has up to 249 letters, digits, dots, dashes and underscores.',
+    hint: TOPIC_NAME_HINT,
   })
 }
 

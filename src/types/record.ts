@@ -1,28 +1,34 @@
 /** The kind of a value. It is determined when the record is produced, and decides how readers receive the value. */
 export type RecordForm = 'json' | 'text' | 'bytes' | 'tombstone'
 
+/** Any bytes. A string is stored as UTF-8. Readers get a string exactly if the stored bytes are valid UTF-8. */
+export type TextOrBytes = string | Uint8Array
+
+/** The name keeps its case, and may occur more than once in a record. */
+export type RecordHeader = readonly [name: string, value: TextOrBytes]
+
 /** A record as a producer sends it. */
 export interface RecordDraft {
   readonly form: RecordForm
-  readonly key: string | undefined
+  readonly key: TextOrBytes | undefined
   /** Empty for a tombstone. */
   readonly value: Uint8Array
   readonly contentType: string | undefined
   /** The producer's time in epoch milliseconds. It affects neither ordering nor retention. */
   readonly timestampMs: number | undefined
-  readonly headers: readonly (readonly [name: string, value: string])[]
+  readonly headers: readonly RecordHeader[]
 }
 
 /** A record as a reader receives it. `timestampMs` is the producer's time, or else the append time. */
 export interface StoredRecord {
   readonly offset: number
   readonly form: RecordForm
-  readonly key: string | undefined
+  readonly key: TextOrBytes | undefined
   /** A view into the stored batch. Do not modify it. */
   readonly value: Uint8Array
   readonly contentType: string | undefined
   readonly timestampMs: number
-  readonly headers: readonly (readonly [name: string, value: string])[]
+  readonly headers: readonly RecordHeader[]
 }
 
 /**

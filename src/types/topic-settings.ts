@@ -118,6 +118,15 @@ export const TOPIC_SETTINGS = {
     isFixed: true,
     doc: 'How many idempotency keys a partition remembers.',
   },
+  // A change would move keys to other partitions, which breaks their order and the detection of retries.
+  partitioner: {
+    level: 2,
+    kind: 'word',
+    default: 'crc32',
+    words: ['crc32', 'murmur2'],
+    isFixed: true,
+    doc: 'The hash that maps a key to a partition. `crc32` matches librdkafka, and `murmur2` matches Kafka’s Java client.',
+  },
   closed: { kind: 'flag', level: 1, default: false, doc: 'A closed topic takes no more records.' },
 } as const satisfies Record<string, TopicSetting>
 

@@ -109,3 +109,10 @@ test('a broker that moved is known at its new address', async (t) => {
       assert.equal(cluster.services(id).status.brokers()[0]!.publicUrl, 'http://elsewhere'),
     )
 })
+
+test('only topic names that begin with _synod. are reserved', async (t) => {
+  const cluster = await TestCluster.start(t, { size: 1 })
+  for (const name of ['_schemas', '_synod', '__proto__'])
+    assert.equal((await cluster.finish(create(cluster, name))).topic.name, name)
+  await cluster.refused(create(cluster, '_synod.groups'), 'invalid-parameter')
+})

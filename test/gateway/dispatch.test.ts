@@ -7,7 +7,7 @@ import { openGateway, problem } from './support/open-gateway.ts'
 import type { Endpoint } from '../../src/gateway/api/endpoint.ts'
 import { RouteTable } from '../../src/gateway/dispatch.ts'
 import { ENDPOINTS } from '../../src/gateway/docs/endpoints.ts'
-import { produceRecord } from '../../src/gateway/produce/produce-record.ts'
+import { produceRecord } from '../../src/gateway/produce/produce.ts'
 
 test('an unknown path returns 404, and an unknown method 405 with Allow', async (t) => {
   const { api } = await openGateway(t)

@@ -34,7 +34,7 @@ export class FakeCluster implements ClusterView {
   }
 
   featureLevel(): number {
-    return 1
+    return 2
   }
 
   brokers(): readonly BrokerState[] {

@@ -71,6 +71,17 @@ test('upgrade, downgrade, finishUpgrade and a late joiner keep all topics, ids a
   const { status, body } = await call(url(1), '/v1/cluster/upgrade', { method: 'POST' })
   assert.deepEqual([status, body['code']], [409, 'upgrade-unfinished'])
   assert.match(String(body['detail']), /broker 2\./)
+  for (const [name, spec] of Object.entries({
+    _schemas: {},
+    hashed: { config: { partitioner: 'murmur2' } },
+  })) {
+    const request = {
+      method: 'PUT',
+      headers: { 'content-type': 'application/json' },
+      body: JSON.stringify(spec),
+    }
+    assert.equal((await call(url(1), `/v1/topics/${name}`, request)).body['code'], 'upgrade-unfinished')
+  }
 
   await start(2, 2)
   assert.match((await runSynod(['cluster', '--url', url(2)])).out, /feature level 1/)

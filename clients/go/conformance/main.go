@@ -29,6 +29,7 @@ func main() {
 	report("stream", func() { records.stream(ctx) })
 	report("subscribe", func() { records.subscribe(ctx) })
 	report("hard-json", func() { hardJSON(ctx, client) })
+	report("binary-keys", func() { binaryKeys(ctx, client) })
 	report("resume", func() { resume(ctx, client) })
 	ask(deed{Event: "start-all"})
 	report("not-found", func() { notFound(ctx, client) })

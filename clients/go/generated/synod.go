@@ -61,7 +61,7 @@ const (
 	BrokerStateAlive    BrokerState = "alive"
 	BrokerStateDead     BrokerState = "dead"
 	BrokerStateDraining BrokerState = "draining"
-	BrokerStateOutsider BrokerState = "outsider"
+	BrokerStateFenced   BrokerState = "fenced"
 )
 
 // Valid indicates whether the value is a known member of the BrokerState enum.
@@ -73,7 +73,7 @@ func (e BrokerState) Valid() bool {
 		return true
 	case BrokerStateDraining:
 		return true
-	case BrokerStateOutsider:
+	case BrokerStateFenced:
 		return true
 	default:
 		return false
@@ -129,6 +129,7 @@ const (
 	ErrorCodeUnknownParameter       ErrorCode = "unknown-parameter"
 	ErrorCodeUnsupportedMediaType   ErrorCode = "unsupported-media-type"
 	ErrorCodeUpgradeRequired        ErrorCode = "upgrade-required"
+	ErrorCodeUpgradeUnfinished      ErrorCode = "upgrade-unfinished"
 	ErrorCodeWouldLoseQuorum        ErrorCode = "would-lose-quorum"
 )
 
@@ -228,6 +229,8 @@ func (e ErrorCode) Valid() bool {
 	case ErrorCodeUnsupportedMediaType:
 		return true
 	case ErrorCodeUpgradeRequired:
+		return true
+	case ErrorCodeUpgradeUnfinished:
 		return true
 	case ErrorCodeWouldLoseQuorum:
 		return true
@@ -416,6 +419,24 @@ func (e TopicConfigOnFull) Valid() bool {
 	}
 }
 
+// Defines values for TopicConfigPartitioner.
+const (
+	TopicConfigPartitionerCrc32   TopicConfigPartitioner = "crc32"
+	TopicConfigPartitionerMurmur2 TopicConfigPartitioner = "murmur2"
+)
+
+// Valid indicates whether the value is a known member of the TopicConfigPartitioner enum.
+func (e TopicConfigPartitioner) Valid() bool {
+	switch e {
+	case TopicConfigPartitionerCrc32:
+		return true
+	case TopicConfigPartitionerMurmur2:
+		return true
+	default:
+		return false
+	}
+}
+
 // Defines values for TopicConfigChangeCleanup.
 const (
 	TopicConfigChangeCleanupDelete TopicConfigChangeCleanup = "delete"
@@ -446,6 +467,24 @@ func (e TopicConfigChangeOnFull) Valid() bool {
 	case TopicConfigChangeOnFullReject:
 		return true
 	case TopicConfigChangeOnFullTrim:
+		return true
+	default:
+		return false
+	}
+}
+
+// Defines values for TopicConfigChangePartitioner.
+const (
+	TopicConfigChangePartitionerCrc32   TopicConfigChangePartitioner = "crc32"
+	TopicConfigChangePartitionerMurmur2 TopicConfigChangePartitioner = "murmur2"
+)
+
+// Valid indicates whether the value is a known member of the TopicConfigChangePartitioner enum.
+func (e TopicConfigChangePartitioner) Valid() bool {
+	switch e {
+	case TopicConfigChangePartitionerCrc32:
+		return true
+	case TopicConfigChangePartitionerMurmur2:
 		return true
 	default:
 		return false
@@ -875,57 +914,60 @@ type BatchReceipt struct {
 
 // Broker defines model for Broker.
 type Broker struct {
-	// Disk Whether its disk accepts writes. Left out for a dead broker.
+	// Disk Whether the broker’s disk accepts writes. Omitted for a dead broker.
 	Disk *BrokerDisk `json:"disk,omitempty"`
 
-	// DiskFreeBytes Only known of the broker that answers.
+	// DiskFreeBytes Reported only for the responding broker.
 	DiskFreeBytes *int64 `json:"diskFreeBytes,omitempty"`
 
-	// FailureDomain Replicas of one partition avoid the same one.
+	// FailureDomain A rack or zone. The replicas of a partition are spread across failure domains.
 	FailureDomain string `json:"failureDomain"`
+
+	// FeatureLevelMax The highest feature level that the broker supports.
+	FeatureLevelMax int64 `json:"featureLevelMax"`
 
 	// Id The broker’s id.
 	Id string `json:"id"`
 
-	// Lag How far its replica that is furthest behind is behind, of the partitions that the broker that answers leads. Left out when it leads none that this one holds.
+	// Lag The lag of this broker’s slowest replica, among the partitions that the responding broker leads. Omitted if there are no such replicas.
 	Lag *struct {
-		// Ms In time.
+		// Ms In milliseconds.
 		Ms int64 `json:"ms"`
 
-		// Slots In entries of a log.
+		// Slots In log entries.
 		Slots int64 `json:"slots"`
 	} `json:"lag,omitempty"`
 
-	// LeaderCount Partitions that it leads.
+	// LeaderCount The number of partitions that the broker leads.
 	LeaderCount int64 `json:"leaderCount"`
 
-	// Membership A broker that is drained gets no new replicas.
+	// Membership A draining broker receives no new replicas.
 	Membership BrokerMembership `json:"membership"`
 
-	// PendingStore The store that waits to take over the votes of the lost one.
+	// PendingStore The new store that is waiting to replace the broker’s lost store.
 	PendingStore *string `json:"pendingStore,omitempty"`
 
-	// Reason Why it is an outsider.
+	// Reason Why the broker is fenced.
 	Reason *string `json:"reason,omitempty"`
 
-	// ReplicaCount Partitions that it holds.
+	// ReplicaCount The number of replicas that the broker holds.
 	ReplicaCount int64 `json:"replicaCount"`
 
-	// State An outsider is there and takes part in no vote: its disk forgot something, or is another one.
+	// State `fenced`: reachable, but excluded from voting because its store lost data or was replaced.
 	State BrokerState `json:"state"`
 
-	// Url Where clients reach it.
+	// Url The broker’s URL for clients.
 	Url     string `json:"url"`
 	Version string `json:"version"`
 }
 
-// BrokerDisk Whether its disk accepts writes. Left out for a dead broker.
+// BrokerDisk Whether the broker’s disk accepts writes. Omitted for a dead broker.
 type BrokerDisk string
 
-// BrokerMembership A broker that is drained gets no new replicas.
+// BrokerMembership A draining broker receives no new replicas.
 type BrokerMembership string
 
-// BrokerState An outsider is there and takes part in no vote: its disk forgot something, or is another one.
+// BrokerState `fenced`: reachable, but excluded from voting because its store lost data or was replaced.
 type BrokerState string
 
 // BrokerList defines model for BrokerList.
@@ -935,37 +977,40 @@ type BrokerList struct {
 
 // Cluster defines model for Cluster.
 type Cluster struct {
-	// AliveCount Those that are alive.
+	// AliveCount The number of live brokers.
 	AliveCount int64 `json:"aliveCount"`
 
-	// Broker Who answers.
+	// Broker The responding broker.
 	Broker string `json:"broker"`
 
-	// BrokerCount Brokers of the cluster.
+	// BrokerCount The number of brokers.
 	BrokerCount int64 `json:"brokerCount"`
 
-	// Controller Who leads the metadata; left out while nobody does.
+	// Controller The leader of the metadata group. Omitted while there is none.
 	Controller *string `json:"controller,omitempty"`
+
+	// FeatureLevel The active feature level. Absent while the broker is starting.
+	FeatureLevel *int64 `json:"featureLevel,omitempty"`
+
+	// FencedBrokers Brokers that are reachable but excluded from voting. `GET /v1/brokers` gives the reasons.
+	FencedBrokers []string `json:"fencedBrokers"`
 
 	// Id The cluster’s id.
 	Id string `json:"id"`
 
-	// Outsiders Brokers that are there and take part in no vote; the list of brokers says why.
-	Outsiders []string `json:"outsiders"`
-
-	// Version The version of who answers.
+	// Version The version of the responding broker.
 	Version string `json:"version"`
 }
 
-// ErrorCode What went wrong, for programs.
+// ErrorCode The machine-readable error code.
 type ErrorCode string
 
 // Health defines model for Health.
 type Health struct {
-	// ClockWarning From `/readyz`: what is, or recently was, wrong with the broker’s clock.
+	// ClockWarning Only from `/readyz`: a current or recent problem with the broker’s clock.
 	ClockWarning *string `json:"clockWarning,omitempty"`
 
-	// Reason Why not.
+	// Reason Why the broker is unavailable.
 	Reason *string      `json:"reason,omitempty"`
 	Status HealthStatus `json:"status"`
 }
@@ -975,22 +1020,22 @@ type HealthStatus string
 
 // LeaderMove defines model for LeaderMove.
 type LeaderMove struct {
-	// Broker The broker that is to lead; it holds a replica.
+	// Broker The new leader. It must hold a replica.
 	Broker string `json:"broker"`
 }
 
 // Offsets defines model for Offsets.
 type Offsets struct {
-	// Earliest The first offset that is still there.
+	// Earliest The first retained offset.
 	Earliest int64 `json:"earliest"`
 
 	// Latest The offset that the next record gets.
 	Latest int64 `json:"latest"`
 
-	// Offset The offset that `at` means; left out without `at`.
+	// Offset The offset that `at` resolves to. Omitted without `at`.
 	Offset *int64 `json:"offset,omitempty"`
 
-	// Partition The number of a partition, from 0.
+	// Partition The partition number, starting at 0.
 	Partition int64 `json:"partition"`
 
 	// Topic The name of a topic.
@@ -999,45 +1044,45 @@ type Offsets struct {
 
 // Operation defines model for Operation.
 type Operation struct {
-	// Broker The broker whose replicas go to others, whose store is replaced, or that goes on alone.
+	// Broker The broker whose replicas are moved, whose store is replaced, or that continues alone.
 	Broker *string `json:"broker,omitempty"`
 
-	// EndedAt Left out while it runs.
+	// EndedAt Omitted while the operation is running.
 	EndedAt *time.Time `json:"endedAt,omitempty"`
 
 	// Id The operation’s id.
 	Id string `json:"id"`
 
-	// Kind What is done.
+	// Kind The kind of change.
 	Kind OperationKind `json:"kind"`
 
-	// Partition The number of a partition, from 0.
+	// Partition The partition number, starting at 0.
 	Partition *int64 `json:"partition,omitempty"`
 
-	// Problem Why it failed, was cancelled or waits; of unsafe-recover who did it, and what may be lost.
+	// Problem Why the operation failed, was cancelled or is waiting. For `unsafe-recover`: the operator, and the data that may be lost.
 	Problem *string `json:"problem,omitempty"`
 
-	// Replicas The replicas that the partition is to have, the preferred leader first.
+	// Replicas The target replicas, preferred leader first.
 	Replicas *[]string `json:"replicas,omitempty"`
 
-	// StartedAt When it was asked for.
+	// StartedAt When the operation was requested.
 	StartedAt time.Time      `json:"startedAt"`
 	State     OperationState `json:"state"`
 
-	// StepsDone How far it is.
+	// StepsDone The number of completed steps.
 	StepsDone int64 `json:"stepsDone"`
 
-	// StepsTotal Of how many steps: replicas of a broker, or phases of a move.
+	// StepsTotal The total number of steps: the replicas of a broker, or the phases of a move.
 	StepsTotal int64 `json:"stepsTotal"`
 
-	// Store The store that is given the votes of the one that was lost, or that goes on alone.
+	// Store The store that replaces the lost store, or that continues alone.
 	Store *string `json:"store,omitempty"`
 
 	// Topic The name of a topic.
 	Topic *string `json:"topic,omitempty"`
 }
 
-// OperationKind What is done.
+// OperationKind The kind of change.
 type OperationKind string
 
 // OperationState defines model for Operation.State.
@@ -1045,19 +1090,19 @@ type OperationState string
 
 // OperationList defines model for OperationList.
 type OperationList struct {
-	// Items The newest first.
+	// Items Newest first.
 	Items []Operation `json:"items"`
 }
 
 // Page defines model for Page.
 type Page struct {
-	// Cursor The place where this read ended: go on with `from=cursor:…`. At most 8 KiB.
+	// Cursor The position after this read. Continue with `from=cursor:…`. At most 8 KiB.
 	Cursor string `json:"cursor"`
 
-	// HighWatermark The first offset that is not yet readable; left out of a page that never changes.
+	// HighWatermark The first offset that is not yet readable. Omitted if the page has an ETag.
 	HighWatermark *int64 `json:"highWatermark,omitempty"`
 
-	// LogStart The first offset that is still there; left out of a page that never changes.
+	// LogStart The first retained offset. Omitted if the page has an ETag.
 	LogStart *int64 `json:"logStart,omitempty"`
 
 	// NextOffset Where the next page begins.
@@ -1073,16 +1118,16 @@ type Partition struct {
 	// HighWatermark The first offset that is not yet readable.
 	HighWatermark *int64 `json:"highWatermark,omitempty"`
 
-	// InSync Those that are within MaxLag; left out when not known.
+	// InSync The replicas that lag by at most `maxLagMs`. Omitted if unknown.
 	InSync *[]string `json:"inSync,omitempty"`
 
-	// Leader The broker that leads; left out while there is none.
+	// Leader Omitted while there is no leader.
 	Leader *string `json:"leader,omitempty"`
 
-	// LogStart The first offset that is still there.
+	// LogStart The first retained offset.
 	LogStart *int64 `json:"logStart,omitempty"`
 
-	// Partition The number of a partition, from 0.
+	// Partition The partition number, starting at 0.
 	Partition int64 `json:"partition"`
 
 	// Replicas The brokers that hold the partition.
@@ -1100,10 +1145,10 @@ type Paxos struct {
 	// AcceptedSlot The last slot accepted.
 	AcceptedSlot int64 `json:"acceptedSlot"`
 
-	// AnsweredBy The broker whose view this is.
+	// AnsweredBy The broker that reported this state.
 	AnsweredBy string `json:"answeredBy"`
 
-	// Ballot The ballot in force.
+	// Ballot The current ballot.
 	Ballot string `json:"ballot"`
 
 	// Chosen The highest slot known to be chosen.
@@ -1112,10 +1157,10 @@ type Paxos struct {
 	// HighWatermark The first offset that is not yet readable.
 	HighWatermark int64 `json:"highWatermark"`
 
-	// Leader Left out while there is none.
+	// Leader Omitted while there is no leader.
 	Leader *string `json:"leader,omitempty"`
 
-	// Partition The number of a partition, from 0.
+	// Partition The partition number, starting at 0.
 	Partition int64 `json:"partition"`
 
 	// Promised The highest ballot promised.
@@ -1130,15 +1175,15 @@ type Paxos struct {
 // PaxosRole defines model for Paxos.Role.
 type PaxosRole string
 
-// Problem What went wrong (RFC 9457). Further members give facts, such as `highWatermark`.
+// Problem An error (RFC 9457). Some codes add fields, such as `highWatermark`.
 type Problem struct {
-	// Code What went wrong, for programs.
+	// Code The machine-readable error code.
 	Code ErrorCode `json:"code"`
 
-	// Detail What went wrong this time; names the offending value.
+	// Detail What went wrong in this request, including the offending value.
 	Detail string `json:"detail"`
 
-	// Errors Each fault of a body, with a JSON pointer to its place.
+	// Errors All errors in the request body, each with a JSON pointer.
 	Errors *[]struct {
 		Code    string `json:"code"`
 		Detail  string `json:"detail"`
@@ -1151,13 +1196,13 @@ type Problem struct {
 	// Instance The path of the request.
 	Instance string `json:"instance"`
 
-	// RequestId The same as in the header Request-Id.
+	// RequestId The value of the Request-Id header.
 	RequestId string `json:"requestId"`
 
-	// RetryAfterMs When trying again may help.
+	// RetryAfterMs How long to wait before retrying.
 	RetryAfterMs *int64 `json:"retryAfterMs,omitempty"`
 
-	// Retryable Sending the same request again may succeed and does no harm.
+	// Retryable Whether retrying the same request is safe and may succeed.
 	Retryable bool `json:"retryable"`
 
 	// SideEffects Whether something may have been stored or changed.
@@ -1169,7 +1214,7 @@ type Problem struct {
 	// Title What the code means.
 	Title string `json:"title"`
 
-	// Type An address that stands for the code.
+	// Type The URL of the page that explains the code.
 	Type                 string                 `json:"type"`
 	AdditionalProperties map[string]interface{} `json:"-"`
 }
@@ -1179,16 +1224,16 @@ type ProblemSideEffects string
 
 // Receipt defines model for Receipt.
 type Receipt struct {
-	// Duplicate Stored already by an earlier try.
+	// Duplicate An earlier attempt was already stored.
 	Duplicate bool `json:"duplicate"`
 
-	// Offset Left out for a duplicate so old that its place is no longer remembered.
+	// Offset Omitted for a duplicate whose offset the broker no longer remembers.
 	Offset *int64 `json:"offset,omitempty"`
 
-	// Partition The number of a partition, from 0.
+	// Partition The partition number, starting at 0.
 	Partition int64 `json:"partition"`
 
-	// Timestamp The time that readers see.
+	// Timestamp The timestamp that readers see.
 	Timestamp time.Time `json:"timestamp"`
 
 	// Topic The name of a topic.
@@ -1197,26 +1242,32 @@ type Receipt struct {
 
 // Record A tombstone has none of value, text and base64.
 type Record struct {
-	// Base64 The value, if it is neither.
+	// Base64 The value, if it is binary.
 	Base64 *string `json:"base64,omitempty"`
 
-	// ContentType As the producer named it.
+	// ContentType The content type that the producer sent.
 	ContentType *string `json:"contentType,omitempty"`
 
-	// Headers Names in lower case.
+	// Headers Names keep their case.
 	Headers *map[string]string `json:"headers,omitempty"`
-	Key     *string            `json:"key,omitempty"`
 
-	// Offset The number of a record in its partition, from 0, without gaps.
+	// HeadersBase64 The headers whose values are not UTF-8, in base64.
+	HeadersBase64 *map[string]string `json:"headersBase64,omitempty"`
+	Key           *string            `json:"key,omitempty"`
+
+	// KeyBase64 Replaces `key` if the key is not UTF-8.
+	KeyBase64 *string `json:"keyBase64,omitempty"`
+
+	// Offset The position of a record in its partition. Offsets start at 0 and have no gaps.
 	Offset int64 `json:"offset"`
 
-	// Partition The number of a partition, from 0.
+	// Partition The partition number, starting at 0.
 	Partition int64 `json:"partition"`
 
-	// Text The value, if it is a text.
+	// Text The value, if it is text.
 	Text *string `json:"text,omitempty"`
 
-	// Timestamp The producer’s own time if it gave one, else when the record was appended.
+	// Timestamp The producer’s timestamp, or else the time of the append.
 	Timestamp time.Time `json:"timestamp"`
 
 	// Topic The name of a topic.
@@ -1226,24 +1277,30 @@ type Record struct {
 	Value interface{} `json:"value,omitempty"`
 }
 
-// RecordInput At most one of value, text and base64; with none of them it is a tombstone. A field that is null counts as left out, except for `value` when neither text nor base64 is given.
+// RecordInput Set at most one of `value`, `text` and `base64`. A record with none of them is a tombstone. A null field counts as omitted, except for `value` when neither `text` nor `base64` is set.
 type RecordInput struct {
 	// Base64 Instead of `value`: any bytes, in base64.
 	Base64 *string `json:"base64,omitempty"`
 
-	// Headers Names in lower case.
+	// Headers Names keep their case.
 	Headers *map[string]string `json:"headers,omitempty"`
 
-	// Key Records of one key are in one partition, in order.
+	// HeadersBase64 More headers, with values of any bytes in base64.
+	HeadersBase64 *map[string]string `json:"headersBase64,omitempty"`
+
+	// Key Records with the same key stay in one partition, in order.
 	Key *string `json:"key,omitempty"`
 
-	// Partition The number of a partition, from 0.
+	// KeyBase64 Instead of `key`: any bytes, in base64.
+	KeyBase64 *string `json:"keyBase64,omitempty"`
+
+	// Partition The partition number, starting at 0.
 	Partition *int64 `json:"partition,omitempty"`
 
-	// Text Instead of `value`: a text.
+	// Text Instead of `value`: a string.
 	Text *string `json:"text,omitempty"`
 
-	// Timestamp The producer’s own time; only shown.
+	// Timestamp The producer’s timestamp. Readers see it, but the broker does not use it.
 	Timestamp *time.Time `json:"timestamp,omitempty"`
 
 	// Value Any JSON; kept byte for byte.
@@ -1252,17 +1309,17 @@ type RecordInput struct {
 
 // Replica defines model for Replica.
 type Replica struct {
-	// AcceptedSlot The last slot that it accepted.
+	// AcceptedSlot The last slot that the replica accepted.
 	AcceptedSlot int64 `json:"acceptedSlot"`
 
-	// Broker The broker that holds it.
+	// Broker The broker that holds the replica.
 	Broker string `json:"broker"`
 	InSync bool   `json:"inSync"`
 
-	// LagMs How far it is behind.
+	// LagMs The lag behind the leader, in milliseconds.
 	LagMs int64 `json:"lagMs"`
 
-	// LagSlots The same in entries.
+	// LagSlots The lag behind the leader, in log entries.
 	LagSlots int64        `json:"lagSlots"`
 	State    ReplicaState `json:"state"`
 }
@@ -1272,7 +1329,7 @@ type ReplicaState string
 
 // Replicas defines model for Replicas.
 type Replicas struct {
-	// Brokers The brokers that are to hold the partition, the preferred leader first.
+	// Brokers The brokers that should hold the partition, preferred leader first.
 	Brokers []string `json:"brokers"`
 }
 
@@ -1283,7 +1340,7 @@ type Topic struct {
 	// CreatedAt When the topic was created.
 	CreatedAt time.Time `json:"createdAt"`
 
-	// Id A topic that is deleted and made anew has another id.
+	// Id Changes if the topic is deleted and created again.
 	Id string `json:"id"`
 
 	// Name The name of a topic.
@@ -1293,10 +1350,10 @@ type Topic struct {
 
 // TopicChange defines model for TopicChange.
 type TopicChange struct {
-	// Config The settings to set; what is left out stays as it is, or has its default in a new topic.
+	// Config Omitted settings keep their values, or get their defaults in a new topic.
 	Config *TopicConfigChange `json:"config,omitempty"`
 
-	// Partitions The new number of partitions, never fewer than now. Keys move, and retries from before are not recognised.
+	// Partitions The new number of partitions, which can only grow. Keys then map to different partitions, and retries of earlier requests are not deduplicated.
 	Partitions *int64 `json:"partitions,omitempty"`
 }
 
@@ -1326,6 +1383,9 @@ type TopicConfig struct {
 	// OnFull Whether a partition that has reached retentionBytes trims its oldest records, or rejects new ones with `topic-full`.
 	OnFull TopicConfigOnFull `json:"onFull"`
 
+	// Partitioner The hash that maps a key to a partition. `crc32` matches librdkafka, and `murmur2` matches Kafka’s Java client. Cannot be changed once the topic exists.
+	Partitioner TopicConfigPartitioner `json:"partitioner"`
+
 	// RecordBytesMax The largest record: key, value and headers together.
 	RecordBytesMax int64 `json:"recordBytesMax"`
 
@@ -1342,7 +1402,10 @@ type TopicConfigCleanup string
 // TopicConfigOnFull Whether a partition that has reached retentionBytes trims its oldest records, or rejects new ones with `topic-full`.
 type TopicConfigOnFull string
 
-// TopicConfigChange The settings to set; what is left out stays as it is, or has its default in a new topic.
+// TopicConfigPartitioner The hash that maps a key to a partition. `crc32` matches librdkafka, and `murmur2` matches Kafka’s Java client. Cannot be changed once the topic exists.
+type TopicConfigPartitioner string
+
+// TopicConfigChange Omitted settings keep their values, or get their defaults in a new topic.
 type TopicConfigChange struct {
 	// Cleanup `none` turns retention off: only an explicit trim removes records.
 	Cleanup *TopicConfigChangeCleanup `json:"cleanup,omitempty"`
@@ -1368,6 +1431,9 @@ type TopicConfigChange struct {
 	// OnFull Whether a partition that has reached retentionBytes trims its oldest records, or rejects new ones with `topic-full`.
 	OnFull *TopicConfigChangeOnFull `json:"onFull,omitempty"`
 
+	// Partitioner The hash that maps a key to a partition. `crc32` matches librdkafka, and `murmur2` matches Kafka’s Java client. Cannot be changed once the topic exists.
+	Partitioner *TopicConfigChangePartitioner `json:"partitioner,omitempty"`
+
 	// RecordBytesMax The largest record: key, value and headers together.
 	RecordBytesMax *int64 `json:"recordBytesMax,omitempty"`
 
@@ -1384,17 +1450,20 @@ type TopicConfigChangeCleanup string
 // TopicConfigChangeOnFull Whether a partition that has reached retentionBytes trims its oldest records, or rejects new ones with `topic-full`.
 type TopicConfigChangeOnFull string
 
+// TopicConfigChangePartitioner The hash that maps a key to a partition. `crc32` matches librdkafka, and `murmur2` matches Kafka’s Java client. Cannot be changed once the topic exists.
+type TopicConfigChangePartitioner string
+
 // TopicList defines model for TopicList.
 type TopicList struct {
 	Items []TopicSummary `json:"items"`
 
-	// NextPageToken Send it as pageToken for the next page; left out on the last.
+	// NextPageToken The `pageToken` for the next page. Omitted on the last page.
 	NextPageToken *string `json:"nextPageToken,omitempty"`
 }
 
 // TopicPage defines model for TopicPage.
 type TopicPage struct {
-	// Cursor The place where this read ended: go on with `from=cursor:…`. At most 8 KiB.
+	// Cursor The position after this read. Continue with `from=cursor:…`. At most 8 KiB.
 	Cursor  string   `json:"cursor"`
 	Records []Record `json:"records"`
 
@@ -1404,13 +1473,13 @@ type TopicPage struct {
 
 // TopicSpec defines model for TopicSpec.
 type TopicSpec struct {
-	// Config The settings to set; what is left out stays as it is, or has its default in a new topic.
+	// Config Omitted settings keep their values, or get their defaults in a new topic.
 	Config *TopicConfigChange `json:"config,omitempty"`
 
-	// Partitions How many partitions; 1 if left out.
+	// Partitions The number of partitions. Default: 1.
 	Partitions *int64 `json:"partitions,omitempty"`
 
-	// ReplicationFactor How many brokers hold each partition; 3 if left out, or all brokers if fewer.
+	// ReplicationFactor Replicas per partition. Default: 3, or all brokers if there are fewer.
 	ReplicationFactor *int64 `json:"replicationFactor,omitempty"`
 }
 
@@ -1425,25 +1494,25 @@ type TopicSummary struct {
 	// Name The name of a topic.
 	Name string `json:"name"`
 
-	// PartitionCount How many partitions it has.
+	// PartitionCount The number of partitions.
 	PartitionCount int64 `json:"partitionCount"`
 
-	// ReplicationFactor How many brokers hold each partition.
+	// ReplicationFactor Replicas per partition.
 	ReplicationFactor int64 `json:"replicationFactor"`
 }
 
 // Trim defines model for Trim.
 type Trim struct {
-	// BeforeOffset The first offset that is still to be shown; at most the high watermark.
+	// BeforeOffset The first offset to keep. At most the high watermark.
 	BeforeOffset int64 `json:"beforeOffset"`
 }
 
 // Trimmed defines model for Trimmed.
 type Trimmed struct {
-	// LogStart The first offset that is still there.
+	// LogStart The first retained offset.
 	LogStart int64 `json:"logStart"`
 
-	// Partition The number of a partition, from 0.
+	// Partition The partition number, starting at 0.
 	Partition int64 `json:"partition"`
 
 	// Topic The name of a topic.
@@ -1452,7 +1521,7 @@ type Trimmed struct {
 
 // RemoveBrokerParams defines parameters for RemoveBroker.
 type RemoveBrokerParams struct {
-	// Force The broker is gone for good.
+	// Force Confirms that the broker is permanently lost.
 	Force *RemoveBrokerParamsForce `form:"force,omitempty" json:"force,omitempty"`
 }
 
@@ -1461,31 +1530,31 @@ type RemoveBrokerParamsForce string
 
 // ListOperationsParams defines parameters for ListOperations.
 type ListOperationsParams struct {
-	// Limit How many at most.
+	// Limit The maximum number of items.
 	Limit *int64 `form:"limit,omitempty" json:"limit,omitempty"`
 }
 
 // ListTopicsParams defines parameters for ListTopics.
 type ListTopicsParams struct {
-	// Prefix Only names that begin so.
+	// Prefix List only names with this prefix.
 	Prefix *string `form:"prefix,omitempty" json:"prefix,omitempty"`
 
-	// Limit How many at most.
+	// Limit The maximum number of items.
 	Limit *int64 `form:"limit,omitempty" json:"limit,omitempty"`
 
-	// PageToken The nextPageToken of the page before.
+	// PageToken The `nextPageToken` of the previous page.
 	PageToken *string `form:"pageToken,omitempty" json:"pageToken,omitempty"`
 }
 
 // DeleteTopicParams defines parameters for DeleteTopic.
 type DeleteTopicParams struct {
-	// IfMatch Only if the topic still has this ETag.
+	// IfMatch Apply the request only if the topic still has this ETag.
 	IfMatch *string `json:"if-match,omitempty"`
 }
 
 // GetTopicParams defines parameters for GetTopic.
 type GetTopicParams struct {
-	// Linearizable true: whether the topic exists, and its settings, are not older than any answer that anybody got before this request. A majority is asked first.
+	// Linearizable `true` checks with a majority first, so the result is at least as recent as every earlier response.
 	Linearizable *GetTopicParamsLinearizable `form:"linearizable,omitempty" json:"linearizable,omitempty"`
 }
 
@@ -1494,31 +1563,31 @@ type GetTopicParamsLinearizable string
 
 // AlterTopicParams defines parameters for AlterTopic.
 type AlterTopicParams struct {
-	// IfMatch Only if the topic still has this ETag.
+	// IfMatch Apply the request only if the topic still has this ETag.
 	IfMatch *string `json:"if-match,omitempty"`
 }
 
 // ProduceBatchParams defines parameters for ProduceBatch.
 type ProduceBatchParams struct {
-	// Acks all: wait for every replica that is in sync, too.
+	// Acks `all` waits for every in-sync replica, in addition to a majority.
 	Acks *ProduceBatchParamsAcks `form:"acks,omitempty" json:"acks,omitempty"`
 
-	// Redirect true: answer 307 with the address of the broker that leads all that the request is about, if there is one.
+	// Redirect `true` returns 307 if one other broker leads all partitions of the request.
 	Redirect *ProduceBatchParamsRedirect `form:"redirect,omitempty" json:"redirect,omitempty"`
 
-	// IdempotencyKey Makes sending the same request again safe for 10 minutes (the topic’s dedupWindowMs), unless the topic gets more partitions in between. The key of an ingest has no time limit: a partition remembers its last 10,000 producers and ingest keys.
+	// IdempotencyKey Makes retries of this request safe for 10 minutes (the topic’s `dedupWindowMs`), unless partitions are added in between. The key of an ingest does not expire by time: each partition remembers its last 10,000 producers and ingest keys.
 	IdempotencyKey *string `json:"idempotency-key,omitempty"`
 
-	// ProducerId With Producer-Epoch and Producer-Seq: the same for a sequence of records.
+	// ProducerId Identifies a producer. With Producer-Epoch and Producer-Seq, it makes retries safe.
 	ProducerId *string `json:"producer-id,omitempty"`
 
-	// ProducerEpoch A higher one fences lower ones off.
+	// ProducerEpoch A higher epoch fences producers with the same id and a lower epoch.
 	ProducerEpoch *int64 `json:"producer-epoch,omitempty"`
 
-	// ProducerSeq Counts the producer’s records in one partition, from 0.
+	// ProducerSeq The sequence number of the first record. It starts at 0 in each partition.
 	ProducerSeq *int64 `json:"producer-seq,omitempty"`
 
-	// ExpectedOffset The offset that the first record must get.
+	// ExpectedOffset Append only if the first record gets this offset.
 	ExpectedOffset *int64 `json:"expected-offset,omitempty"`
 }
 
@@ -1530,25 +1599,25 @@ type ProduceBatchParamsRedirect string
 
 // FollowEventsParams defines parameters for FollowEvents.
 type FollowEventsParams struct {
-	// From An offset (one partition only), 0@17,1@12 (partition@next offset; the others from the earliest), earliest, latest, -N (the last N of each partition), time:RFC3339 (the first appended at or after) or cursor:… (where another read of the topic ended).
+	// From The start position: an offset (single partition only), `0@17,1@12` (partition@offset; other partitions start at their earliest record), `earliest`, `latest`, `-N` (the last N records of each partition), `time:RFC3339` (the first record appended at or after that time), or `cursor:…` (where an earlier read ended).
 	From *string `form:"from,omitempty" json:"from,omitempty"`
 
-	// Partition Only this partition.
+	// Partition Read only this partition.
 	Partition *int64 `form:"partition,omitempty" json:"partition,omitempty"`
 
-	// Consistency How fresh the read must be. local: this broker serves its committed records, including every write that it has acknowledged, and asks the leader if it lags by more than MaxLag. leader: the leader of the partition serves the read. linearizable: the leader first confirms its leadership with a majority, so the read includes every earlier acknowledged write. For streams and subscriptions, this applies only to the start position.
+	// Consistency How fresh the read must be. `local`: this broker serves its committed records, including every write that it has acknowledged, and asks the leader if it lags by more than `maxLagMs`. `leader`: the partition leader serves the read. `linearizable`: the leader first confirms its leadership with a majority, so the read includes every earlier acknowledged write. For streams and subscriptions, this applies only to the start position.
 	Consistency *FollowEventsParamsConsistency `form:"consistency,omitempty" json:"consistency,omitempty"`
 
-	// Redirect true: answer 307 with the address of the broker that leads all that the request is about, if there is one.
+	// Redirect `true` returns 307 if one other broker leads all partitions of the request.
 	Redirect *FollowEventsParamsRedirect `form:"redirect,omitempty" json:"redirect,omitempty"`
 
-	// LastEventIdQuery The same as the header Last-Event-ID, as EventSource polyfills send it. The header wins.
+	// LastEventIdQuery Last-Event-ID for EventSource polyfills. The header takes precedence.
 	LastEventIdQuery *string `form:"lastEventId,omitempty" json:"lastEventId,omitempty"`
 
-	// ReadAfter Records that the answer must know of, as receipts tell them: partition@offset, with commas. Whatever was written is so read on any broker.
+	// ReadAfter A comma-separated list of partition@offset from receipts. The read waits for these records, so you can read your own writes on any broker.
 	ReadAfter *string `json:"read-after,omitempty"`
 
-	// LastEventId The id of the last event that was seen; counts instead of `from`.
+	// LastEventId The id of the last event received. Overrides `from`.
 	LastEventId *string `json:"last-event-id,omitempty"`
 }
 
@@ -1560,28 +1629,28 @@ type FollowEventsParamsRedirect string
 
 // IngestRecordsParams defines parameters for IngestRecords.
 type IngestRecordsParams struct {
-	// Acks all: wait for every replica that is in sync, too.
+	// Acks `all` waits for every in-sync replica, in addition to a majority.
 	Acks *IngestRecordsParamsAcks `form:"acks,omitempty" json:"acks,omitempty"`
 
-	// Redirect true: answer 307 with the address of the broker that leads all that the request is about, if there is one.
+	// Redirect `true` returns 307 if one other broker leads all partitions of the request.
 	Redirect *IngestRecordsParamsRedirect `form:"redirect,omitempty" json:"redirect,omitempty"`
 
-	// Receipts false: answer only at the end, with the last line or with a problem and its status. For clients and proxies that cannot read while they send.
+	// Receipts `false` responds only at the end, with the last line or an error response. Use it with clients and proxies that cannot read while they send.
 	Receipts *IngestRecordsParamsReceipts `form:"receipts,omitempty" json:"receipts,omitempty"`
 
-	// IdempotencyKey Makes sending the same request again safe for 10 minutes (the topic’s dedupWindowMs), unless the topic gets more partitions in between. The key of an ingest has no time limit: a partition remembers its last 10,000 producers and ingest keys.
+	// IdempotencyKey Makes retries of this request safe for 10 minutes (the topic’s `dedupWindowMs`), unless partitions are added in between. The key of an ingest does not expire by time: each partition remembers its last 10,000 producers and ingest keys.
 	IdempotencyKey *string `json:"idempotency-key,omitempty"`
 
-	// ProducerId With Producer-Epoch and Producer-Seq: the same for a sequence of records.
+	// ProducerId Identifies a producer. With Producer-Epoch and Producer-Seq, it makes retries safe.
 	ProducerId *string `json:"producer-id,omitempty"`
 
-	// ProducerEpoch A higher one fences lower ones off.
+	// ProducerEpoch A higher epoch fences producers with the same id and a lower epoch.
 	ProducerEpoch *int64 `json:"producer-epoch,omitempty"`
 
-	// ProducerSeq Counts the producer’s records in one partition, from 0.
+	// ProducerSeq The sequence number of the first record. It starts at 0 in each partition.
 	ProducerSeq *int64 `json:"producer-seq,omitempty"`
 
-	// ExpectedOffset The offset that the first record must get.
+	// ExpectedOffset Append only if the first record gets this offset.
 	ExpectedOffset *int64 `json:"expected-offset,omitempty"`
 }
 
@@ -1596,13 +1665,13 @@ type IngestRecordsParamsReceipts string
 
 // GetOffsetsParams defines parameters for GetOffsets.
 type GetOffsetsParams struct {
-	// At earliest, latest, an offset, -N for the last N records, time:RFC3339 for the first appended at or after, or cursor:… for where a read ended.
+	// At The position to resolve: `earliest`, `latest`, an offset, `-N` (the last N records), `time:RFC3339` (the first record appended at or after that time), or `cursor:…`.
 	At *string `form:"at,omitempty" json:"at,omitempty"`
 
-	// Linearizable true: the ends are not older than any answer that anybody got before this request. A majority is asked first.
+	// Linearizable `true` checks with a majority first, so the result is at least as recent as every earlier response.
 	Linearizable *GetOffsetsParamsLinearizable `form:"linearizable,omitempty" json:"linearizable,omitempty"`
 
-	// Redirect true: answer 307 with the address of the broker that leads all that the request is about, if there is one.
+	// Redirect `true` returns 307 if one other broker leads all partitions of the request.
 	Redirect *GetOffsetsParamsRedirect `form:"redirect,omitempty" json:"redirect,omitempty"`
 }
 
@@ -1614,31 +1683,31 @@ type GetOffsetsParamsRedirect string
 
 // ReadPageParams defines parameters for ReadPage.
 type ReadPageParams struct {
-	// From An offset (one partition only), 0@17,1@12 (partition@next offset; the others from the earliest), earliest, latest, -N (the last N of each partition), time:RFC3339 (the first appended at or after) or cursor:… (where another read of the topic ended).
+	// From The start position: an offset (single partition only), `0@17,1@12` (partition@offset; other partitions start at their earliest record), `earliest`, `latest`, `-N` (the last N records of each partition), `time:RFC3339` (the first record appended at or after that time), or `cursor:…` (where an earlier read ended).
 	From *string `form:"from,omitempty" json:"from,omitempty"`
 
-	// Until Where to end, in the forms of `from`: the page stops before that record. If both ends are offsets and the page is whole, it has an ETag and leaves out the high watermark. If one end is a cursor, which names the topic’s id, it is also `immutable`.
+	// Until The end position (exclusive), in any form of `from`. A complete page between two offsets has an ETag and omits the high watermark. If one end is a cursor, which contains the topic id, the page is also `immutable`.
 	Until *string `form:"until,omitempty" json:"until,omitempty"`
 
-	// Consistency How fresh the read must be. local: this broker serves its committed records, including every write that it has acknowledged, and asks the leader if it lags by more than MaxLag. leader: the leader of the partition serves the read. linearizable: the leader first confirms its leadership with a majority, so the read includes every earlier acknowledged write. For streams and subscriptions, this applies only to the start position.
+	// Consistency How fresh the read must be. `local`: this broker serves its committed records, including every write that it has acknowledged, and asks the leader if it lags by more than `maxLagMs`. `leader`: the partition leader serves the read. `linearizable`: the leader first confirms its leadership with a majority, so the read includes every earlier acknowledged write. For streams and subscriptions, this applies only to the start position.
 	Consistency *ReadPageParamsConsistency `form:"consistency,omitempty" json:"consistency,omitempty"`
 
-	// Redirect true: answer 307 with the address of the broker that leads all that the request is about, if there is one.
+	// Redirect `true` returns 307 if one other broker leads all partitions of the request.
 	Redirect *ReadPageParamsRedirect `form:"redirect,omitempty" json:"redirect,omitempty"`
 
-	// Limit How many records at most.
+	// Limit The maximum number of records.
 	Limit *int64 `form:"limit,omitempty" json:"limit,omitempty"`
 
-	// MaxBytes How many bytes of records at most, but at least one record.
+	// MaxBytes The maximum size of the records. The first record is returned even if it is larger.
 	MaxBytes *int64 `form:"maxBytes,omitempty" json:"maxBytes,omitempty"`
 
-	// Wait How long to wait for a record when there is none: 20s or 500ms; a plain number counts seconds. At most 60s.
+	// Wait How long to wait if no record is available: `20s`, `500ms`, or a number of seconds. At most `60s`.
 	Wait *string `form:"wait,omitempty" json:"wait,omitempty"`
 
-	// ReadAfter Records that the answer must know of, as receipts tell them: partition@offset, with commas. Whatever was written is so read on any broker.
+	// ReadAfter A comma-separated list of partition@offset from receipts. The read waits for these records, so you can read your own writes on any broker.
 	ReadAfter *string `json:"read-after,omitempty"`
 
-	// IfNoneMatch The ETag of an answer that is held already.
+	// IfNoneMatch The ETag of a cached response.
 	IfNoneMatch *string `json:"if-none-match,omitempty"`
 }
 
@@ -1650,16 +1719,16 @@ type ReadPageParamsRedirect string
 
 // ReadRecordParams defines parameters for ReadRecord.
 type ReadRecordParams struct {
-	// Consistency How fresh the read must be. local: this broker serves its committed records, including every write that it has acknowledged, and asks the leader if it lags by more than MaxLag. leader: the leader of the partition serves the read. linearizable: the leader first confirms its leadership with a majority, so the read includes every earlier acknowledged write. For streams and subscriptions, this applies only to the start position.
+	// Consistency How fresh the read must be. `local`: this broker serves its committed records, including every write that it has acknowledged, and asks the leader if it lags by more than `maxLagMs`. `leader`: the partition leader serves the read. `linearizable`: the leader first confirms its leadership with a majority, so the read includes every earlier acknowledged write. For streams and subscriptions, this applies only to the start position.
 	Consistency *ReadRecordParamsConsistency `form:"consistency,omitempty" json:"consistency,omitempty"`
 
-	// Redirect true: answer 307 with the address of the broker that leads all that the request is about, if there is one.
+	// Redirect `true` returns 307 if one other broker leads all partitions of the request.
 	Redirect *ReadRecordParamsRedirect `form:"redirect,omitempty" json:"redirect,omitempty"`
 
-	// ReadAfter Records that the answer must know of, as receipts tell them: partition@offset, with commas. Whatever was written is so read on any broker.
+	// ReadAfter A comma-separated list of partition@offset from receipts. The read waits for these records, so you can read your own writes on any broker.
 	ReadAfter *string `json:"read-after,omitempty"`
 
-	// IfNoneMatch The ETag of an answer that is held already.
+	// IfNoneMatch The ETag of a cached response.
 	IfNoneMatch *string `json:"if-none-match,omitempty"`
 }
 
@@ -1671,28 +1740,28 @@ type ReadRecordParamsRedirect string
 
 // ReadTopicParams defines parameters for ReadTopic.
 type ReadTopicParams struct {
-	// From An offset (one partition only), 0@17,1@12 (partition@next offset; the others from the earliest), earliest, latest, -N (the last N of each partition), time:RFC3339 (the first appended at or after) or cursor:… (where another read of the topic ended).
+	// From The start position: an offset (single partition only), `0@17,1@12` (partition@offset; other partitions start at their earliest record), `earliest`, `latest`, `-N` (the last N records of each partition), `time:RFC3339` (the first record appended at or after that time), or `cursor:…` (where an earlier read ended).
 	From *string `form:"from,omitempty" json:"from,omitempty"`
 
-	// Cursor The cursor of the page before, instead of `from`.
+	// Cursor The cursor of the previous page. Use it instead of `from`.
 	Cursor *string `form:"cursor,omitempty" json:"cursor,omitempty"`
 
-	// Consistency How fresh the read must be. local: this broker serves its committed records, including every write that it has acknowledged, and asks the leader if it lags by more than MaxLag. leader: the leader of the partition serves the read. linearizable: the leader first confirms its leadership with a majority, so the read includes every earlier acknowledged write. For streams and subscriptions, this applies only to the start position.
+	// Consistency How fresh the read must be. `local`: this broker serves its committed records, including every write that it has acknowledged, and asks the leader if it lags by more than `maxLagMs`. `leader`: the partition leader serves the read. `linearizable`: the leader first confirms its leadership with a majority, so the read includes every earlier acknowledged write. For streams and subscriptions, this applies only to the start position.
 	Consistency *ReadTopicParamsConsistency `form:"consistency,omitempty" json:"consistency,omitempty"`
 
-	// Redirect true: answer 307 with the address of the broker that leads all that the request is about, if there is one.
+	// Redirect `true` returns 307 if one other broker leads all partitions of the request.
 	Redirect *ReadTopicParamsRedirect `form:"redirect,omitempty" json:"redirect,omitempty"`
 
-	// Limit How many records at most.
+	// Limit The maximum number of records.
 	Limit *int64 `form:"limit,omitempty" json:"limit,omitempty"`
 
-	// MaxBytes How many bytes of records at most, but at least one record.
+	// MaxBytes The maximum size of the records. The first record is returned even if it is larger.
 	MaxBytes *int64 `form:"maxBytes,omitempty" json:"maxBytes,omitempty"`
 
-	// Wait How long to wait for a record when there is none: 20s or 500ms; a plain number counts seconds. At most 60s.
+	// Wait How long to wait if no record is available: `20s`, `500ms`, or a number of seconds. At most `60s`.
 	Wait *string `form:"wait,omitempty" json:"wait,omitempty"`
 
-	// ReadAfter Records that the answer must know of, as receipts tell them: partition@offset, with commas. Whatever was written is so read on any broker.
+	// ReadAfter A comma-separated list of partition@offset from receipts. The read waits for these records, so you can read your own writes on any broker.
 	ReadAfter *string `json:"read-after,omitempty"`
 }
 
@@ -1704,34 +1773,40 @@ type ReadTopicParamsRedirect string
 
 // ProduceRecordParams defines parameters for ProduceRecord.
 type ProduceRecordParams struct {
-	// Key Records of one key are in one partition, in order, as long as the topic has as many partitions.
+	// Key Records with the same key stay in one partition, in order, until partitions are added.
 	Key *string `form:"key,omitempty" json:"key,omitempty"`
 
-	// Partition The partition; if left out, the key or the turn decides.
+	// KeyBase64 Instead of `key`: any bytes, in base64.
+	KeyBase64 *string `form:"keyBase64,omitempty" json:"keyBase64,omitempty"`
+
+	// Partition The target partition. By default it is chosen by key, or round-robin.
 	Partition *int64 `form:"partition,omitempty" json:"partition,omitempty"`
 
-	// Acks all: wait for every replica that is in sync, too.
+	// Acks `all` waits for every in-sync replica, in addition to a majority.
 	Acks *ProduceRecordParamsAcks `form:"acks,omitempty" json:"acks,omitempty"`
 
-	// Redirect true: answer 307 with the address of the broker that leads all that the request is about, if there is one.
+	// Redirect `true` returns 307 if one other broker leads all partitions of the request.
 	Redirect *ProduceRecordParamsRedirect `form:"redirect,omitempty" json:"redirect,omitempty"`
 
-	// IdempotencyKey Makes sending the same request again safe for 10 minutes (the topic’s dedupWindowMs), unless the topic gets more partitions in between. The key of an ingest has no time limit: a partition remembers its last 10,000 producers and ingest keys.
+	// IdempotencyKey Makes retries of this request safe for 10 minutes (the topic’s `dedupWindowMs`), unless partitions are added in between. The key of an ingest does not expire by time: each partition remembers its last 10,000 producers and ingest keys.
 	IdempotencyKey *string `json:"idempotency-key,omitempty"`
 
-	// ProducerId With Producer-Epoch and Producer-Seq: the same for a sequence of records.
+	// ProducerId Identifies a producer. With Producer-Epoch and Producer-Seq, it makes retries safe.
 	ProducerId *string `json:"producer-id,omitempty"`
 
-	// ProducerEpoch A higher one fences lower ones off.
+	// ProducerEpoch A higher epoch fences producers with the same id and a lower epoch.
 	ProducerEpoch *int64 `json:"producer-epoch,omitempty"`
 
-	// ProducerSeq Counts the producer’s records in one partition, from 0.
+	// ProducerSeq The sequence number of the first record. It starts at 0 in each partition.
 	ProducerSeq *int64 `json:"producer-seq,omitempty"`
 
-	// ExpectedOffset The offset that the first record must get.
+	// ExpectedOffset Append only if the first record gets this offset.
 	ExpectedOffset *int64 `json:"expected-offset,omitempty"`
 
-	// RecordTimestamp The producer’s own time; only shown.
+	// RecordHeadersBase64 Record headers with values of any bytes, as `name=base64, name=base64`. Proxies cannot change the case of these names.
+	RecordHeadersBase64 *string `json:"record-headers-base64,omitempty"`
+
+	// RecordTimestamp The producer’s timestamp. Readers see it, but the broker does not use it.
 	RecordTimestamp *time.Time `json:"record-timestamp,omitempty"`
 }
 
@@ -1743,22 +1818,22 @@ type ProduceRecordParamsRedirect string
 
 // StreamTopicParams defines parameters for StreamTopic.
 type StreamTopicParams struct {
-	// From An offset (one partition only), 0@17,1@12 (partition@next offset; the others from the earliest), earliest, latest, -N (the last N of each partition), time:RFC3339 (the first appended at or after) or cursor:… (where another read of the topic ended).
+	// From The start position: an offset (single partition only), `0@17,1@12` (partition@offset; other partitions start at their earliest record), `earliest`, `latest`, `-N` (the last N records of each partition), `time:RFC3339` (the first record appended at or after that time), or `cursor:…` (where an earlier read ended).
 	From *string `form:"from,omitempty" json:"from,omitempty"`
 
-	// Follow false: end at what is readable now, and begin at the earliest record unless `from` says otherwise.
+	// Follow `false` stops at the current end of the topic, and makes `earliest` the default for `from`.
 	Follow *StreamTopicParamsFollow `form:"follow,omitempty" json:"follow,omitempty"`
 
-	// Partition Only this partition.
+	// Partition Read only this partition.
 	Partition *int64 `form:"partition,omitempty" json:"partition,omitempty"`
 
-	// Consistency How fresh the read must be. local: this broker serves its committed records, including every write that it has acknowledged, and asks the leader if it lags by more than MaxLag. leader: the leader of the partition serves the read. linearizable: the leader first confirms its leadership with a majority, so the read includes every earlier acknowledged write. For streams and subscriptions, this applies only to the start position.
+	// Consistency How fresh the read must be. `local`: this broker serves its committed records, including every write that it has acknowledged, and asks the leader if it lags by more than `maxLagMs`. `leader`: the partition leader serves the read. `linearizable`: the leader first confirms its leadership with a majority, so the read includes every earlier acknowledged write. For streams and subscriptions, this applies only to the start position.
 	Consistency *StreamTopicParamsConsistency `form:"consistency,omitempty" json:"consistency,omitempty"`
 
-	// Redirect true: answer 307 with the address of the broker that leads all that the request is about, if there is one.
+	// Redirect `true` returns 307 if one other broker leads all partitions of the request.
 	Redirect *StreamTopicParamsRedirect `form:"redirect,omitempty" json:"redirect,omitempty"`
 
-	// ReadAfter Records that the answer must know of, as receipts tell them: partition@offset, with commas. Whatever was written is so read on any broker.
+	// ReadAfter A comma-separated list of partition@offset from receipts. The read waits for these records, so you can read your own writes on any broker.
 	ReadAfter *string `json:"read-after,omitempty"`
 }
 
@@ -2076,130 +2151,137 @@ func WithRequestEditorFn(fn RequestEditorFn) ClientOption {
 // The interface specification for the client above.
 type ClientInterface interface {
 
-	// GetLive Whether the broker is alive
+	// GetLive Check whether the broker is alive
 	//
-	// For whoever restarts what is dead: a broker that is slow or alone is alive.
+	// The liveness probe. A slow or isolated broker still counts as alive.
 	//
 	// Corresponds with GET /livez (the `GetLive` operationId).
 	GetLive(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// GetMetrics Show metrics in the text format of Prometheus
+	// GetMetrics Show metrics in the Prometheus text format
 	//
-	// Counters, gauges and histograms of this broker alone.
+	// Returns the counters, gauges and histograms of this broker only.
 	//
 	// Corresponds with GET /metrics (the `GetMetrics` operationId).
 	GetMetrics(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// GetReady Whether the broker takes requests
+	// GetReady Check whether the broker accepts requests
 	//
-	// It has recovered and heard from a controller, and it is not about to stop. Losing the majority does not count: reads go on.
+	// The readiness probe. It passes if the broker has recovered, has reached a controller, and is not shutting down. It still passes without a majority, because reads continue.
 	//
 	// Corresponds with GET /readyz (the `GetReady` operationId).
 	GetReady(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// GetStarted Whether the broker has started
+	// GetStarted Check whether the broker has started
 	//
-	// Until then it recovers what is on its disk, which may take a while.
+	// The startup probe. It fails while the broker recovers its data from disk, which can take a while.
 	//
 	// Corresponds with GET /startupz (the `GetStarted` operationId).
 	GetStarted(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// ListBrokers List the brokers
 	//
-	// Every member, in the order of their ids; one that was removed is none any more.
+	// Lists all members, sorted by id. Removed brokers are not included.
 	//
 	// Corresponds with GET /v1/brokers (the `ListBrokers` operationId).
 	ListBrokers(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// RemoveBroker Remove a broker from the cluster
 	//
-	// All that it holds moves to others first; then it stops by itself. One that is gone for good needs `force`: partitions then go on from their other replicas, with fewer of them where no other broker is left, and only while a majority of each is alive.
+	// Moves all replicas to other brokers; then the broker shuts down. A permanently lost broker needs `force`: its partitions recover from their other replicas, which requires a live majority of each. If no spare broker exists, they keep fewer replicas.
 	//
 	// Corresponds with DELETE /v1/brokers/{broker} (the `RemoveBroker` operationId).
 	RemoveBroker(ctx context.Context, broker string, params *RemoveBrokerParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// GetBroker Show a broker
 	//
-	// One of the list of brokers.
+	// Returns one entry of the broker list.
 	//
 	// Corresponds with GET /v1/brokers/{broker} (the `GetBroker` operationId).
 	GetBroker(ctx context.Context, broker string, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// UndrainBroker Take a drained broker back
+	// UndrainBroker Return a drained broker to service
 	//
-	// New replicas may be placed on it again. Does nothing if it is not drained.
+	// Allows new replicas on the broker again. Does nothing if the broker is not drained.
 	//
 	// Corresponds with DELETE /v1/brokers/{broker}/drain (the `UndrainBroker` operationId).
 	UndrainBroker(ctx context.Context, broker string, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// DrainBroker Move everything off a broker
+	// DrainBroker Move all replicas off a broker
 	//
-	// It stays a member, gets no new replicas, and can be stopped for good or taken back. Refused while other brokers could not hold what it holds.
+	// The broker remains a member but receives no new replicas. You can then shut it down permanently or return it to service. The request is rejected if the other brokers cannot take its replicas.
 	//
 	// Corresponds with POST /v1/brokers/{broker}/drain (the `DrainBroker` operationId).
 	DrainBroker(ctx context.Context, broker string, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// GetCluster Show the cluster and who controls it
+	// GetCluster Show the cluster and its controller
 	//
-	// As far as the broker that answers knows.
+	// Returns the view of the responding broker.
 	//
 	// Corresponds with GET /v1/cluster (the `GetCluster` operationId).
 	GetCluster(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// ListOperations List long changes, those that run and the last ones that ended
+	// FinishUpgrade Finish an upgrade
 	//
-	// The newest first, as far as the broker that answers knows.
+	// Raises the feature level to the highest one that all brokers support. Brokers cannot be downgraded afterwards.
+	//
+	// Corresponds with POST /v1/cluster/upgrade (the `FinishUpgrade` operationId).
+	FinishUpgrade(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// ListOperations List running and recent operations
+	//
+	// Operations are long-running changes. Lists those that the responding broker knows, newest first.
 	//
 	// Corresponds with GET /v1/operations (the `ListOperations` operationId).
 	ListOperations(ctx context.Context, params *ListOperationsParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// GetOperation Show how far a long change is
+	// GetOperation Show the progress of an operation
 	//
-	// The last thousand that ended are remembered.
+	// The cluster keeps the last 1,000 finished operations.
 	//
 	// Corresponds with GET /v1/operations/{operation} (the `GetOperation` operationId).
 	GetOperation(ctx context.Context, operation string, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// CancelOperation Call a long change off
+	// CancelOperation Cancel an operation
 	//
-	// What has moved stays where it is. The move of a partition whose new replicas are about to vote is turned round: it is cancelled when the replicas of before vote again. A broker that was drained or removed may get replicas again.
+	// Replicas that have already moved stay where they are. A move whose new replicas are about to vote is reverted, and counts as cancelled once the previous replicas vote again. A broker that was being drained or removed can receive replicas again.
 	//
 	// Corresponds with POST /v1/operations/{operation}/cancel (the `CancelOperation` operationId).
 	CancelOperation(ctx context.Context, operation string, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// ListTopics List topics in the order of their names
+	// ListTopics List topics, sorted by name
 	//
-	// Without the live state of their partitions.
+	// Does not include the live state of the partitions.
 	//
 	// Corresponds with GET /v1/topics (the `ListTopics` operationId).
 	ListTopics(ctx context.Context, params *ListTopicsParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// DeleteTopic Delete a topic and its records
 	//
-	// There is no way back. A topic of the same name that is created later is another one.
+	// This cannot be undone. A later topic with the same name is a different topic.
 	//
 	// Corresponds with DELETE /v1/topics/{topic} (the `DeleteTopic` operationId).
 	DeleteTopic(ctx context.Context, topic string, params *DeleteTopicParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// GetTopic Show a topic with the live state of its partitions
 	//
-	// Leaders, high watermarks and sizes are asked of the leaders; what nobody told in time is left out. That the topic exists is what this broker knows, unless `linearizable` asks for more.
+	// The partition leaders report the live state; values that do not arrive in time are omitted. The topic and its settings come from this broker’s metadata, unless `linearizable` is set.
 	//
 	// Corresponds with GET /v1/topics/{topic} (the `GetTopic` operationId).
 	GetTopic(ctx context.Context, topic string, params *GetTopicParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// AlterTopicWithBody Change a topic’s settings or give it more partitions
+	// AlterTopicWithBody Change a topic’s settings or add partitions
 	//
-	// A merge patch: what is left out stays. `null` is a value of those settings that allow it.
+	// A JSON merge patch: omitted fields are unchanged. `null` is a value for settings that allow it.
 	//
 	// Takes any type of body and a specified content type.
 	//
 	// Corresponds with PATCH /v1/topics/{topic} (the `AlterTopic` operationId).
 	AlterTopicWithBody(ctx context.Context, topic string, params *AlterTopicParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// AlterTopicWithApplicationMergePatchPlusJSONBody Change a topic’s settings or give it more partitions
+	// AlterTopicWithApplicationMergePatchPlusJSONBody Change a topic’s settings or add partitions
 	//
-	// A merge patch: what is left out stays. `null` is a value of those settings that allow it.
+	// A JSON merge patch: omitted fields are unchanged. `null` is a value for settings that allow it.
 	//
 	// Takes a body of the `application/merge-patch+json` content type.
 	//
@@ -2208,7 +2290,7 @@ type ClientInterface interface {
 
 	// CreateTopicWithBody Create a topic
 	//
-	// Does nothing if the topic exists and is as the body says; what the body leaves out is not compared.
+	// Does nothing if the topic exists and matches the body. Omitted fields are not compared.
 	//
 	// Takes any type of body and a specified content type.
 	//
@@ -2217,7 +2299,7 @@ type ClientInterface interface {
 
 	// CreateTopic Create a topic
 	//
-	// Does nothing if the topic exists and is as the body says; what the body leaves out is not compared.
+	// Does nothing if the topic exists and matches the body. Omitted fields are not compared.
 	//
 	// Takes a body of the `application/json` content type.
 	//
@@ -2226,7 +2308,7 @@ type ClientInterface interface {
 
 	// ProduceBatchWithBody Append up to 1,000 records
 	//
-	// Records for one partition are stored together or not at all. If some partitions stored their part and others did not, the answer is a problem `partial-append` with `results`: a receipt or a problem for each record.
+	// The records for each partition are stored atomically. If only some partitions succeed, the response is the problem `partial-append`, whose `results` hold a receipt or a problem for each record.
 	//
 	// Takes any type of body and a specified content type.
 	//
@@ -2235,7 +2317,7 @@ type ClientInterface interface {
 
 	// ProduceBatch Append up to 1,000 records
 	//
-	// Records for one partition are stored together or not at all. If some partitions stored their part and others did not, the answer is a problem `partial-append` with `results`: a receipt or a problem for each record.
+	// The records for each partition are stored atomically. If only some partitions succeed, the response is the problem `partial-append`, whose `results` hold a receipt or a problem for each record.
 	//
 	// Takes a body of the `application/json` content type.
 	//
@@ -2244,69 +2326,69 @@ type ClientInterface interface {
 
 	// FollowEvents Read records as they arrive, as server-sent events
 	//
-	// For EventSource: each event is one `Record` as JSON, its id the cursor after it. Nothing is skipped or repeated when the browser connects again. A comment comes every 15 seconds. If the records at the cursor are gone, an event `reset` gives the `reason` and, after a trim, how many were `lost`; the first record that is left follows. A failure ends the stream with an event `problem`. If `Accept` names `text/event-stream`, a transient failure or a missing topic is reported that way from the start, with status 200: any other status would stop an EventSource for good.
+	// For EventSource. Each event is a `Record`, and its id is the cursor after that record, so a browser that reconnects neither skips nor repeats records. The broker sends a comment after every 15 idle seconds. If the records at the cursor are gone, a `reset` event gives the `reason` (and after a trim, the number `lost`), and the stream continues at the earliest record. A failure ends the stream with a `problem` event. If `Accept` includes `text/event-stream`, a transient failure or a missing topic is always reported that way, with status 200, because any other status stops an EventSource permanently.
 	//
 	// Corresponds with GET /v1/topics/{topic}/events (the `FollowEvents` operationId).
 	FollowEvents(ctx context.Context, topic string, params *FollowEventsParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// IngestRecordsWithBody Append records without an end, one a line
+	// IngestRecordsWithBody Append a stream of records, one per line
 	//
-	// Each line of the body is a record as in a batch; blank lines are skipped. Each line of the answer is the receipt of the record whose turn it is, sent when a majority has it on disk. The last line is `{"end":true,"accepted":n}` or `{"problem":{…}}` with `accepted`, the number of receipts, and `line`, the first line without one; after a problem the connection breaks. A problem before the first receipt is the whole response, with its own status. Read the receipts while you send: when neither side takes what the other has to say, the broker stops reading. Producer-Seq and Expected-Offset count on over the lines, which then go to one partition. With an Idempotency-Key the whole may be sent again from its first line: lines that are stored are answered with their receipts, further ones are stored, and a line that is another one than before ends it with `idempotency-key-reused`.
+	// Each request line is a record, as in a batch. Blank lines are skipped. The response has one receipt per record, in order, sent once a majority has the record on disk. The last line is `{"end":true,"accepted":n}` or `{"problem":{…}}`. A problem includes `accepted` (the number of receipts) and `line` (the first line without a receipt), and the broker then aborts the connection. A problem before the first receipt is a normal error response. Read the receipts while you send, or the broker stops reading. Producer-Seq and Expected-Offset increase with each line and require all lines to go to one partition. With an Idempotency-Key you can retry from the first line: stored lines return their receipts, new lines are stored, and a changed line ends the ingest with `idempotency-key-reused`.
 	//
 	// Takes any type of body and a specified content type.
 	//
 	// Corresponds with POST /v1/topics/{topic}/ingest (the `IngestRecords` operationId).
 	IngestRecordsWithBody(ctx context.Context, topic string, params *IngestRecordsParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// MoveLeaderWithBody Let another replica of a partition lead
+	// MoveLeaderWithBody Transfer the leadership of a partition
 	//
-	// Answered when the leader has begun to hand over, which takes some milliseconds; requests wait meanwhile and do not fail. Does nothing if the broker leads already. It is a 503 while the broker is not in sync or about to stop.
+	// Responds once the transfer has started. The transfer takes milliseconds, and requests wait for it instead of failing. Does nothing if the target already leads. Returns 503 if the target is out of sync or shutting down.
 	//
 	// Takes any type of body and a specified content type.
 	//
 	// Corresponds with POST /v1/topics/{topic}/partitions/{partition}/leader (the `MoveLeader` operationId).
 	MoveLeaderWithBody(ctx context.Context, topic string, partition int32, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// MoveLeader Let another replica of a partition lead
+	// MoveLeader Transfer the leadership of a partition
 	//
-	// Answered when the leader has begun to hand over, which takes some milliseconds; requests wait meanwhile and do not fail. Does nothing if the broker leads already. It is a 503 while the broker is not in sync or about to stop.
+	// Responds once the transfer has started. The transfer takes milliseconds, and requests wait for it instead of failing. Does nothing if the target already leads. Returns 503 if the target is out of sync or shutting down.
 	//
 	// Takes a body of the `application/json` content type.
 	//
 	// Corresponds with POST /v1/topics/{topic}/partitions/{partition}/leader (the `MoveLeader` operationId).
 	MoveLeader(ctx context.Context, topic string, partition int32, body MoveLeaderJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// GetOffsets Show the first and the next offset of a partition, and what a position means
+	// GetOffsets Show the offset range of a partition, and resolve a position
 	//
-	// Both ends move: what is true now may not be a moment later. Any replica answers with what it knows to be committed, unless `linearizable` asks for more.
+	// Both ends can change at any time. A replica responds with the offsets that it knows are committed, unless `linearizable` is set.
 	//
 	// Corresponds with GET /v1/topics/{topic}/partitions/{partition}/offsets (the `GetOffsets` operationId).
 	GetOffsets(ctx context.Context, topic string, partition int32, params *GetOffsetsParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// GetPaxos Show how a partition decides, live
+	// GetPaxos Show the live Paxos state of a partition
 	//
-	// As its leader sees it, or as the broker that answers does when the leader cannot be asked.
+	// Returns the leader’s view, or the responding broker’s view if the leader is unreachable.
 	//
 	// Corresponds with GET /v1/topics/{topic}/partitions/{partition}/paxos (the `GetPaxos` operationId).
 	GetPaxos(ctx context.Context, topic string, partition int32, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// ReadPage Read a page of records
 	//
-	// Only records that a majority has are shown. Reading begins where you say and nowhere else: a place that was trimmed or is not there yet is an error.
+	// Returns only committed records. A start position that was trimmed or does not exist yet is an error: the broker never starts somewhere else.
 	//
 	// Corresponds with GET /v1/topics/{topic}/partitions/{partition}/records (the `ReadPage` operationId).
 	ReadPage(ctx context.Context, topic string, partition int32, params *ReadPageParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// ReadRecord Read the value of one record as it was produced
 	//
-	// With the content type that the producer named. The record’s headers come as `Record-Header-<name>`.
+	// The response has the producer’s content type. Record headers are returned as `Record-Header-<name>`.
 	//
 	// Corresponds with GET /v1/topics/{topic}/partitions/{partition}/records/{offset} (the `ReadRecord` operationId).
 	ReadRecord(ctx context.Context, topic string, partition int32, offset int64, params *ReadRecordParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// MoveReplicasWithBody Move a partition to other brokers
 	//
-	// The new ones copy it first, without a vote; then they take over at once, and the old ones free their data. Reading and producing go on. The same brokers in another order only change who leads by preference.
+	// The new replicas first copy the partition as learners. Then they all become voters in one step, and the old replicas delete their data. Reads and writes continue meanwhile. Listing the same brokers in a different order only changes the preferred leader.
 	//
 	// Takes any type of body and a specified content type.
 	//
@@ -2315,58 +2397,58 @@ type ClientInterface interface {
 
 	// MoveReplicas Move a partition to other brokers
 	//
-	// The new ones copy it first, without a vote; then they take over at once, and the old ones free their data. Reading and producing go on. The same brokers in another order only change who leads by preference.
+	// The new replicas first copy the partition as learners. Then they all become voters in one step, and the old replicas delete their data. Reads and writes continue meanwhile. Listing the same brokers in a different order only changes the preferred leader.
 	//
 	// Takes a body of the `application/json` content type.
 	//
 	// Corresponds with PUT /v1/topics/{topic}/partitions/{partition}/replicas (the `MoveReplicas` operationId).
 	MoveReplicas(ctx context.Context, topic string, partition int32, body MoveReplicasJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// TrimPartitionWithBody Let the oldest records of a partition go
+	// TrimPartitionWithBody Delete the oldest records of a partition
 	//
-	// No reader is shown a record below the offset any more, on any broker; offsets keep their meaning. The offset is rounded down to where a batch begins. The space comes back in the background, as far as the log has been marked: each trim marks its end.
+	// Makes the records below the offset unreadable on all brokers. The remaining records keep their offsets. The offset is rounded down to the start of a batch. Disk space is reclaimed in the background, up to the last checkpoint below the offset; each trim adds a checkpoint at the end of the log.
 	//
 	// Takes any type of body and a specified content type.
 	//
 	// Corresponds with POST /v1/topics/{topic}/partitions/{partition}/trim (the `TrimPartition` operationId).
 	TrimPartitionWithBody(ctx context.Context, topic string, partition int32, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// TrimPartition Let the oldest records of a partition go
+	// TrimPartition Delete the oldest records of a partition
 	//
-	// No reader is shown a record below the offset any more, on any broker; offsets keep their meaning. The offset is rounded down to where a batch begins. The space comes back in the background, as far as the log has been marked: each trim marks its end.
+	// Makes the records below the offset unreadable on all brokers. The remaining records keep their offsets. The offset is rounded down to the start of a batch. Disk space is reclaimed in the background, up to the last checkpoint below the offset; each trim adds a checkpoint at the end of the log.
 	//
 	// Takes a body of the `application/json` content type.
 	//
 	// Corresponds with POST /v1/topics/{topic}/partitions/{partition}/trim (the `TrimPartition` operationId).
 	TrimPartition(ctx context.Context, topic string, partition int32, body TrimPartitionJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// ReadTopic Read a page of records of all partitions
+	// ReadTopic Read a page of records from all partitions
 	//
-	// Partitions take turns from page to page, with no order between them. The next page begins at the cursor of this one.
+	// Pages visit the partitions round-robin. Records of different partitions have no defined order. Pass the returned cursor to get the next page.
 	//
 	// Corresponds with GET /v1/topics/{topic}/records (the `ReadTopic` operationId).
 	ReadTopic(ctx context.Context, topic string, params *ReadTopicParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// ProduceRecordWithBody Append one record: the body is the value
 	//
-	// Any bytes of any content type; the type is kept with the record. A body with a JSON type must be valid JSON. A JSON object or array without a type is stored as JSON too. Further headers `Record-Header-<name>` are kept as the record’s headers. Answered when a majority has the record on disk.
+	// Accepts any bytes and stores the content type with the record. A body with a JSON content type must be valid JSON. A JSON object or array without a content type is also stored as JSON. Request headers named `Record-Header-<name>` become record headers. The broker responds once a majority has the record on disk.
 	//
 	// Takes any type of body and a specified content type.
 	//
 	// Corresponds with POST /v1/topics/{topic}/records (the `ProduceRecord` operationId).
 	ProduceRecordWithBody(ctx context.Context, topic string, params *ProduceRecordParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// StreamTopic Read records as they arrive, one JSON object a line
+	// StreamTopic Read records as they arrive, one JSON object per line
 	//
-	// NDJSON of `Record`. A blank line comes every 15 seconds in which no record did: skip it. A stream that fails after it began sends a line `{"problem": …}` and breaks the connection.
+	// Each line is a `Record`. Skip blank lines: the broker sends one after every 15 idle seconds. If the stream fails after it has started, the broker sends `{"problem": …}` and aborts the connection.
 	//
 	// Corresponds with GET /v1/topics/{topic}/stream (the `StreamTopic` operationId).
 	StreamTopic(ctx context.Context, topic string, params *StreamTopicParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 }
 
-// GetLive Whether the broker is alive
+// GetLive Check whether the broker is alive
 //
-// For whoever restarts what is dead: a broker that is slow or alone is alive.
+// The liveness probe. A slow or isolated broker still counts as alive.
 //
 // Corresponds with GET /livez (the `GetLive` operationId).
 func (c *Client) GetLive(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -2381,9 +2463,9 @@ func (c *Client) GetLive(ctx context.Context, reqEditors ...RequestEditorFn) (*h
 	return c.Client.Do(req)
 }
 
-// GetMetrics Show metrics in the text format of Prometheus
+// GetMetrics Show metrics in the Prometheus text format
 //
-// Counters, gauges and histograms of this broker alone.
+// Returns the counters, gauges and histograms of this broker only.
 //
 // Corresponds with GET /metrics (the `GetMetrics` operationId).
 func (c *Client) GetMetrics(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -2398,9 +2480,9 @@ func (c *Client) GetMetrics(ctx context.Context, reqEditors ...RequestEditorFn) 
 	return c.Client.Do(req)
 }
 
-// GetReady Whether the broker takes requests
+// GetReady Check whether the broker accepts requests
 //
-// It has recovered and heard from a controller, and it is not about to stop. Losing the majority does not count: reads go on.
+// The readiness probe. It passes if the broker has recovered, has reached a controller, and is not shutting down. It still passes without a majority, because reads continue.
 //
 // Corresponds with GET /readyz (the `GetReady` operationId).
 func (c *Client) GetReady(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -2415,9 +2497,9 @@ func (c *Client) GetReady(ctx context.Context, reqEditors ...RequestEditorFn) (*
 	return c.Client.Do(req)
 }
 
-// GetStarted Whether the broker has started
+// GetStarted Check whether the broker has started
 //
-// Until then it recovers what is on its disk, which may take a while.
+// The startup probe. It fails while the broker recovers its data from disk, which can take a while.
 //
 // Corresponds with GET /startupz (the `GetStarted` operationId).
 func (c *Client) GetStarted(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -2434,7 +2516,7 @@ func (c *Client) GetStarted(ctx context.Context, reqEditors ...RequestEditorFn) 
 
 // ListBrokers List the brokers
 //
-// Every member, in the order of their ids; one that was removed is none any more.
+// Lists all members, sorted by id. Removed brokers are not included.
 //
 // Corresponds with GET /v1/brokers (the `ListBrokers` operationId).
 func (c *Client) ListBrokers(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -2451,7 +2533,7 @@ func (c *Client) ListBrokers(ctx context.Context, reqEditors ...RequestEditorFn)
 
 // RemoveBroker Remove a broker from the cluster
 //
-// All that it holds moves to others first; then it stops by itself. One that is gone for good needs `force`: partitions then go on from their other replicas, with fewer of them where no other broker is left, and only while a majority of each is alive.
+// Moves all replicas to other brokers; then the broker shuts down. A permanently lost broker needs `force`: its partitions recover from their other replicas, which requires a live majority of each. If no spare broker exists, they keep fewer replicas.
 //
 // Corresponds with DELETE /v1/brokers/{broker} (the `RemoveBroker` operationId).
 func (c *Client) RemoveBroker(ctx context.Context, broker string, params *RemoveBrokerParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -2468,7 +2550,7 @@ func (c *Client) RemoveBroker(ctx context.Context, broker string, params *Remove
 
 // GetBroker Show a broker
 //
-// One of the list of brokers.
+// Returns one entry of the broker list.
 //
 // Corresponds with GET /v1/brokers/{broker} (the `GetBroker` operationId).
 func (c *Client) GetBroker(ctx context.Context, broker string, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -2483,9 +2565,9 @@ func (c *Client) GetBroker(ctx context.Context, broker string, reqEditors ...Req
 	return c.Client.Do(req)
 }
 
-// UndrainBroker Take a drained broker back
+// UndrainBroker Return a drained broker to service
 //
-// New replicas may be placed on it again. Does nothing if it is not drained.
+// Allows new replicas on the broker again. Does nothing if the broker is not drained.
 //
 // Corresponds with DELETE /v1/brokers/{broker}/drain (the `UndrainBroker` operationId).
 func (c *Client) UndrainBroker(ctx context.Context, broker string, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -2500,9 +2582,9 @@ func (c *Client) UndrainBroker(ctx context.Context, broker string, reqEditors ..
 	return c.Client.Do(req)
 }
 
-// DrainBroker Move everything off a broker
+// DrainBroker Move all replicas off a broker
 //
-// It stays a member, gets no new replicas, and can be stopped for good or taken back. Refused while other brokers could not hold what it holds.
+// The broker remains a member but receives no new replicas. You can then shut it down permanently or return it to service. The request is rejected if the other brokers cannot take its replicas.
 //
 // Corresponds with POST /v1/brokers/{broker}/drain (the `DrainBroker` operationId).
 func (c *Client) DrainBroker(ctx context.Context, broker string, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -2517,9 +2599,9 @@ func (c *Client) DrainBroker(ctx context.Context, broker string, reqEditors ...R
 	return c.Client.Do(req)
 }
 
-// GetCluster Show the cluster and who controls it
+// GetCluster Show the cluster and its controller
 //
-// As far as the broker that answers knows.
+// Returns the view of the responding broker.
 //
 // Corresponds with GET /v1/cluster (the `GetCluster` operationId).
 func (c *Client) GetCluster(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -2534,9 +2616,26 @@ func (c *Client) GetCluster(ctx context.Context, reqEditors ...RequestEditorFn) 
 	return c.Client.Do(req)
 }
 
-// ListOperations List long changes, those that run and the last ones that ended
+// FinishUpgrade Finish an upgrade
 //
-// The newest first, as far as the broker that answers knows.
+// Raises the feature level to the highest one that all brokers support. Brokers cannot be downgraded afterwards.
+//
+// Corresponds with POST /v1/cluster/upgrade (the `FinishUpgrade` operationId).
+func (c *Client) FinishUpgrade(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewFinishUpgradeRequest(c.Server)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// ListOperations List running and recent operations
+//
+// Operations are long-running changes. Lists those that the responding broker knows, newest first.
 //
 // Corresponds with GET /v1/operations (the `ListOperations` operationId).
 func (c *Client) ListOperations(ctx context.Context, params *ListOperationsParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -2551,9 +2650,9 @@ func (c *Client) ListOperations(ctx context.Context, params *ListOperationsParam
 	return c.Client.Do(req)
 }
 
-// GetOperation Show how far a long change is
+// GetOperation Show the progress of an operation
 //
-// The last thousand that ended are remembered.
+// The cluster keeps the last 1,000 finished operations.
 //
 // Corresponds with GET /v1/operations/{operation} (the `GetOperation` operationId).
 func (c *Client) GetOperation(ctx context.Context, operation string, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -2568,9 +2667,9 @@ func (c *Client) GetOperation(ctx context.Context, operation string, reqEditors 
 	return c.Client.Do(req)
 }
 
-// CancelOperation Call a long change off
+// CancelOperation Cancel an operation
 //
-// What has moved stays where it is. The move of a partition whose new replicas are about to vote is turned round: it is cancelled when the replicas of before vote again. A broker that was drained or removed may get replicas again.
+// Replicas that have already moved stay where they are. A move whose new replicas are about to vote is reverted, and counts as cancelled once the previous replicas vote again. A broker that was being drained or removed can receive replicas again.
 //
 // Corresponds with POST /v1/operations/{operation}/cancel (the `CancelOperation` operationId).
 func (c *Client) CancelOperation(ctx context.Context, operation string, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -2585,9 +2684,9 @@ func (c *Client) CancelOperation(ctx context.Context, operation string, reqEdito
 	return c.Client.Do(req)
 }
 
-// ListTopics List topics in the order of their names
+// ListTopics List topics, sorted by name
 //
-// Without the live state of their partitions.
+// Does not include the live state of the partitions.
 //
 // Corresponds with GET /v1/topics (the `ListTopics` operationId).
 func (c *Client) ListTopics(ctx context.Context, params *ListTopicsParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -2604,7 +2703,7 @@ func (c *Client) ListTopics(ctx context.Context, params *ListTopicsParams, reqEd
 
 // DeleteTopic Delete a topic and its records
 //
-// There is no way back. A topic of the same name that is created later is another one.
+// This cannot be undone. A later topic with the same name is a different topic.
 //
 // Corresponds with DELETE /v1/topics/{topic} (the `DeleteTopic` operationId).
 func (c *Client) DeleteTopic(ctx context.Context, topic string, params *DeleteTopicParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -2621,7 +2720,7 @@ func (c *Client) DeleteTopic(ctx context.Context, topic string, params *DeleteTo
 
 // GetTopic Show a topic with the live state of its partitions
 //
-// Leaders, high watermarks and sizes are asked of the leaders; what nobody told in time is left out. That the topic exists is what this broker knows, unless `linearizable` asks for more.
+// The partition leaders report the live state; values that do not arrive in time are omitted. The topic and its settings come from this broker’s metadata, unless `linearizable` is set.
 //
 // Corresponds with GET /v1/topics/{topic} (the `GetTopic` operationId).
 func (c *Client) GetTopic(ctx context.Context, topic string, params *GetTopicParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -2636,9 +2735,9 @@ func (c *Client) GetTopic(ctx context.Context, topic string, params *GetTopicPar
 	return c.Client.Do(req)
 }
 
-// AlterTopicWithBody Change a topic’s settings or give it more partitions
+// AlterTopicWithBody Change a topic’s settings or add partitions
 //
-// A merge patch: what is left out stays. `null` is a value of those settings that allow it.
+// A JSON merge patch: omitted fields are unchanged. `null` is a value for settings that allow it.
 //
 // Takes any type of body and a specified content type.
 //
@@ -2655,9 +2754,9 @@ func (c *Client) AlterTopicWithBody(ctx context.Context, topic string, params *A
 	return c.Client.Do(req)
 }
 
-// AlterTopicWithApplicationMergePatchPlusJSONBody Change a topic’s settings or give it more partitions
+// AlterTopicWithApplicationMergePatchPlusJSONBody Change a topic’s settings or add partitions
 //
-// A merge patch: what is left out stays. `null` is a value of those settings that allow it.
+// A JSON merge patch: omitted fields are unchanged. `null` is a value for settings that allow it.
 //
 // Takes a body of the `application/merge-patch+json` content type.
 //
@@ -2676,7 +2775,7 @@ func (c *Client) AlterTopicWithApplicationMergePatchPlusJSONBody(ctx context.Con
 
 // CreateTopicWithBody Create a topic
 //
-// Does nothing if the topic exists and is as the body says; what the body leaves out is not compared.
+// Does nothing if the topic exists and matches the body. Omitted fields are not compared.
 //
 // Takes any type of body and a specified content type.
 //
@@ -2695,7 +2794,7 @@ func (c *Client) CreateTopicWithBody(ctx context.Context, topic string, contentT
 
 // CreateTopic Create a topic
 //
-// Does nothing if the topic exists and is as the body says; what the body leaves out is not compared.
+// Does nothing if the topic exists and matches the body. Omitted fields are not compared.
 //
 // Takes a body of the `application/json` content type.
 //
@@ -2714,7 +2813,7 @@ func (c *Client) CreateTopic(ctx context.Context, topic string, body CreateTopic
 
 // ProduceBatchWithBody Append up to 1,000 records
 //
-// Records for one partition are stored together or not at all. If some partitions stored their part and others did not, the answer is a problem `partial-append` with `results`: a receipt or a problem for each record.
+// The records for each partition are stored atomically. If only some partitions succeed, the response is the problem `partial-append`, whose `results` hold a receipt or a problem for each record.
 //
 // Takes any type of body and a specified content type.
 //
@@ -2733,7 +2832,7 @@ func (c *Client) ProduceBatchWithBody(ctx context.Context, topic string, params 
 
 // ProduceBatch Append up to 1,000 records
 //
-// Records for one partition are stored together or not at all. If some partitions stored their part and others did not, the answer is a problem `partial-append` with `results`: a receipt or a problem for each record.
+// The records for each partition are stored atomically. If only some partitions succeed, the response is the problem `partial-append`, whose `results` hold a receipt or a problem for each record.
 //
 // Takes a body of the `application/json` content type.
 //
@@ -2752,7 +2851,7 @@ func (c *Client) ProduceBatch(ctx context.Context, topic string, params *Produce
 
 // FollowEvents Read records as they arrive, as server-sent events
 //
-// For EventSource: each event is one `Record` as JSON, its id the cursor after it. Nothing is skipped or repeated when the browser connects again. A comment comes every 15 seconds. If the records at the cursor are gone, an event `reset` gives the `reason` and, after a trim, how many were `lost`; the first record that is left follows. A failure ends the stream with an event `problem`. If `Accept` names `text/event-stream`, a transient failure or a missing topic is reported that way from the start, with status 200: any other status would stop an EventSource for good.
+// For EventSource. Each event is a `Record`, and its id is the cursor after that record, so a browser that reconnects neither skips nor repeats records. The broker sends a comment after every 15 idle seconds. If the records at the cursor are gone, a `reset` event gives the `reason` (and after a trim, the number `lost`), and the stream continues at the earliest record. A failure ends the stream with a `problem` event. If `Accept` includes `text/event-stream`, a transient failure or a missing topic is always reported that way, with status 200, because any other status stops an EventSource permanently.
 //
 // Corresponds with GET /v1/topics/{topic}/events (the `FollowEvents` operationId).
 func (c *Client) FollowEvents(ctx context.Context, topic string, params *FollowEventsParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -2767,9 +2866,9 @@ func (c *Client) FollowEvents(ctx context.Context, topic string, params *FollowE
 	return c.Client.Do(req)
 }
 
-// IngestRecordsWithBody Append records without an end, one a line
+// IngestRecordsWithBody Append a stream of records, one per line
 //
-// Each line of the body is a record as in a batch; blank lines are skipped. Each line of the answer is the receipt of the record whose turn it is, sent when a majority has it on disk. The last line is `{"end":true,"accepted":n}` or `{"problem":{…}}` with `accepted`, the number of receipts, and `line`, the first line without one; after a problem the connection breaks. A problem before the first receipt is the whole response, with its own status. Read the receipts while you send: when neither side takes what the other has to say, the broker stops reading. Producer-Seq and Expected-Offset count on over the lines, which then go to one partition. With an Idempotency-Key the whole may be sent again from its first line: lines that are stored are answered with their receipts, further ones are stored, and a line that is another one than before ends it with `idempotency-key-reused`.
+// Each request line is a record, as in a batch. Blank lines are skipped. The response has one receipt per record, in order, sent once a majority has the record on disk. The last line is `{"end":true,"accepted":n}` or `{"problem":{…}}`. A problem includes `accepted` (the number of receipts) and `line` (the first line without a receipt), and the broker then aborts the connection. A problem before the first receipt is a normal error response. Read the receipts while you send, or the broker stops reading. Producer-Seq and Expected-Offset increase with each line and require all lines to go to one partition. With an Idempotency-Key you can retry from the first line: stored lines return their receipts, new lines are stored, and a changed line ends the ingest with `idempotency-key-reused`.
 //
 // Takes any type of body and a specified content type.
 //
@@ -2786,9 +2885,9 @@ func (c *Client) IngestRecordsWithBody(ctx context.Context, topic string, params
 	return c.Client.Do(req)
 }
 
-// MoveLeaderWithBody Let another replica of a partition lead
+// MoveLeaderWithBody Transfer the leadership of a partition
 //
-// Answered when the leader has begun to hand over, which takes some milliseconds; requests wait meanwhile and do not fail. Does nothing if the broker leads already. It is a 503 while the broker is not in sync or about to stop.
+// Responds once the transfer has started. The transfer takes milliseconds, and requests wait for it instead of failing. Does nothing if the target already leads. Returns 503 if the target is out of sync or shutting down.
 //
 // Takes any type of body and a specified content type.
 //
@@ -2805,9 +2904,9 @@ func (c *Client) MoveLeaderWithBody(ctx context.Context, topic string, partition
 	return c.Client.Do(req)
 }
 
-// MoveLeader Let another replica of a partition lead
+// MoveLeader Transfer the leadership of a partition
 //
-// Answered when the leader has begun to hand over, which takes some milliseconds; requests wait meanwhile and do not fail. Does nothing if the broker leads already. It is a 503 while the broker is not in sync or about to stop.
+// Responds once the transfer has started. The transfer takes milliseconds, and requests wait for it instead of failing. Does nothing if the target already leads. Returns 503 if the target is out of sync or shutting down.
 //
 // Takes a body of the `application/json` content type.
 //
@@ -2824,9 +2923,9 @@ func (c *Client) MoveLeader(ctx context.Context, topic string, partition int32, 
 	return c.Client.Do(req)
 }
 
-// GetOffsets Show the first and the next offset of a partition, and what a position means
+// GetOffsets Show the offset range of a partition, and resolve a position
 //
-// Both ends move: what is true now may not be a moment later. Any replica answers with what it knows to be committed, unless `linearizable` asks for more.
+// Both ends can change at any time. A replica responds with the offsets that it knows are committed, unless `linearizable` is set.
 //
 // Corresponds with GET /v1/topics/{topic}/partitions/{partition}/offsets (the `GetOffsets` operationId).
 func (c *Client) GetOffsets(ctx context.Context, topic string, partition int32, params *GetOffsetsParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -2841,9 +2940,9 @@ func (c *Client) GetOffsets(ctx context.Context, topic string, partition int32, 
 	return c.Client.Do(req)
 }
 
-// GetPaxos Show how a partition decides, live
+// GetPaxos Show the live Paxos state of a partition
 //
-// As its leader sees it, or as the broker that answers does when the leader cannot be asked.
+// Returns the leader’s view, or the responding broker’s view if the leader is unreachable.
 //
 // Corresponds with GET /v1/topics/{topic}/partitions/{partition}/paxos (the `GetPaxos` operationId).
 func (c *Client) GetPaxos(ctx context.Context, topic string, partition int32, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -2860,7 +2959,7 @@ func (c *Client) GetPaxos(ctx context.Context, topic string, partition int32, re
 
 // ReadPage Read a page of records
 //
-// Only records that a majority has are shown. Reading begins where you say and nowhere else: a place that was trimmed or is not there yet is an error.
+// Returns only committed records. A start position that was trimmed or does not exist yet is an error: the broker never starts somewhere else.
 //
 // Corresponds with GET /v1/topics/{topic}/partitions/{partition}/records (the `ReadPage` operationId).
 func (c *Client) ReadPage(ctx context.Context, topic string, partition int32, params *ReadPageParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -2877,7 +2976,7 @@ func (c *Client) ReadPage(ctx context.Context, topic string, partition int32, pa
 
 // ReadRecord Read the value of one record as it was produced
 //
-// With the content type that the producer named. The record’s headers come as `Record-Header-<name>`.
+// The response has the producer’s content type. Record headers are returned as `Record-Header-<name>`.
 //
 // Corresponds with GET /v1/topics/{topic}/partitions/{partition}/records/{offset} (the `ReadRecord` operationId).
 func (c *Client) ReadRecord(ctx context.Context, topic string, partition int32, offset int64, params *ReadRecordParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -2894,7 +2993,7 @@ func (c *Client) ReadRecord(ctx context.Context, topic string, partition int32, 
 
 // MoveReplicasWithBody Move a partition to other brokers
 //
-// The new ones copy it first, without a vote; then they take over at once, and the old ones free their data. Reading and producing go on. The same brokers in another order only change who leads by preference.
+// The new replicas first copy the partition as learners. Then they all become voters in one step, and the old replicas delete their data. Reads and writes continue meanwhile. Listing the same brokers in a different order only changes the preferred leader.
 //
 // Takes any type of body and a specified content type.
 //
@@ -2913,7 +3012,7 @@ func (c *Client) MoveReplicasWithBody(ctx context.Context, topic string, partiti
 
 // MoveReplicas Move a partition to other brokers
 //
-// The new ones copy it first, without a vote; then they take over at once, and the old ones free their data. Reading and producing go on. The same brokers in another order only change who leads by preference.
+// The new replicas first copy the partition as learners. Then they all become voters in one step, and the old replicas delete their data. Reads and writes continue meanwhile. Listing the same brokers in a different order only changes the preferred leader.
 //
 // Takes a body of the `application/json` content type.
 //
@@ -2930,9 +3029,9 @@ func (c *Client) MoveReplicas(ctx context.Context, topic string, partition int32
 	return c.Client.Do(req)
 }
 
-// TrimPartitionWithBody Let the oldest records of a partition go
+// TrimPartitionWithBody Delete the oldest records of a partition
 //
-// No reader is shown a record below the offset any more, on any broker; offsets keep their meaning. The offset is rounded down to where a batch begins. The space comes back in the background, as far as the log has been marked: each trim marks its end.
+// Makes the records below the offset unreadable on all brokers. The remaining records keep their offsets. The offset is rounded down to the start of a batch. Disk space is reclaimed in the background, up to the last checkpoint below the offset; each trim adds a checkpoint at the end of the log.
 //
 // Takes any type of body and a specified content type.
 //
@@ -2949,9 +3048,9 @@ func (c *Client) TrimPartitionWithBody(ctx context.Context, topic string, partit
 	return c.Client.Do(req)
 }
 
-// TrimPartition Let the oldest records of a partition go
+// TrimPartition Delete the oldest records of a partition
 //
-// No reader is shown a record below the offset any more, on any broker; offsets keep their meaning. The offset is rounded down to where a batch begins. The space comes back in the background, as far as the log has been marked: each trim marks its end.
+// Makes the records below the offset unreadable on all brokers. The remaining records keep their offsets. The offset is rounded down to the start of a batch. Disk space is reclaimed in the background, up to the last checkpoint below the offset; each trim adds a checkpoint at the end of the log.
 //
 // Takes a body of the `application/json` content type.
 //
@@ -2968,9 +3067,9 @@ func (c *Client) TrimPartition(ctx context.Context, topic string, partition int3
 	return c.Client.Do(req)
 }
 
-// ReadTopic Read a page of records of all partitions
+// ReadTopic Read a page of records from all partitions
 //
-// Partitions take turns from page to page, with no order between them. The next page begins at the cursor of this one.
+// Pages visit the partitions round-robin. Records of different partitions have no defined order. Pass the returned cursor to get the next page.
 //
 // Corresponds with GET /v1/topics/{topic}/records (the `ReadTopic` operationId).
 func (c *Client) ReadTopic(ctx context.Context, topic string, params *ReadTopicParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -2987,7 +3086,7 @@ func (c *Client) ReadTopic(ctx context.Context, topic string, params *ReadTopicP
 
 // ProduceRecordWithBody Append one record: the body is the value
 //
-// Any bytes of any content type; the type is kept with the record. A body with a JSON type must be valid JSON. A JSON object or array without a type is stored as JSON too. Further headers `Record-Header-<name>` are kept as the record’s headers. Answered when a majority has the record on disk.
+// Accepts any bytes and stores the content type with the record. A body with a JSON content type must be valid JSON. A JSON object or array without a content type is also stored as JSON. Request headers named `Record-Header-<name>` become record headers. The broker responds once a majority has the record on disk.
 //
 // Takes any type of body and a specified content type.
 //
@@ -3004,9 +3103,9 @@ func (c *Client) ProduceRecordWithBody(ctx context.Context, topic string, params
 	return c.Client.Do(req)
 }
 
-// StreamTopic Read records as they arrive, one JSON object a line
+// StreamTopic Read records as they arrive, one JSON object per line
 //
-// NDJSON of `Record`. A blank line comes every 15 seconds in which no record did: skip it. A stream that fails after it began sends a line `{"problem": …}` and breaks the connection.
+// Each line is a `Record`. Skip blank lines: the broker sends one after every 15 idle seconds. If the stream fails after it has started, the broker sends `{"problem": …}` and aborts the connection.
 //
 // Corresponds with GET /v1/topics/{topic}/stream (the `StreamTopic` operationId).
 func (c *Client) StreamTopic(ctx context.Context, topic string, params *StreamTopicParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -3339,6 +3438,33 @@ func NewGetClusterRequest(server string) (*http.Request, error) {
 	}
 
 	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	return req, nil
+}
+
+// NewFinishUpgradeRequest constructs an http.Request for the FinishUpgrade method
+func NewFinishUpgradeRequest(server string) (*http.Request, error) {
+	var err error
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/v1/cluster/upgrade")
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodPost, queryURL.String(), nil)
 	if err != nil {
 		return nil, err
 	}
@@ -4960,6 +5086,18 @@ func NewProduceRecordRequestWithBody(server string, topic string, params *Produc
 
 		}
 
+		if params.KeyBase64 != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "keyBase64", *params.KeyBase64, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
 		if params.Partition != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "partition", *params.Partition, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "integer", Format: "int64"}); err != nil {
@@ -5066,15 +5204,26 @@ func NewProduceRecordRequestWithBody(server string, topic string, params *Produc
 			req.Header.Set("expected-offset", headerParam4)
 		}
 
-		if params.RecordTimestamp != nil {
+		if params.RecordHeadersBase64 != nil {
 			var headerParam5 string
 
-			headerParam5, err = runtime.StyleParamWithOptions("simple", false, "record-timestamp", *params.RecordTimestamp, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: "date-time"})
+			headerParam5, err = runtime.StyleParamWithOptions("simple", false, "record-headers-base64", *params.RecordHeadersBase64, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
 			if err != nil {
 				return nil, err
 			}
 
-			req.Header.Set("record-timestamp", headerParam5)
+			req.Header.Set("record-headers-base64", headerParam5)
+		}
+
+		if params.RecordTimestamp != nil {
+			var headerParam6 string
+
+			headerParam6, err = runtime.StyleParamWithOptions("simple", false, "record-timestamp", *params.RecordTimestamp, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: "date-time"})
+			if err != nil {
+				return nil, err
+			}
+
+			req.Header.Set("record-timestamp", headerParam6)
 		}
 
 	}
@@ -5250,36 +5399,36 @@ func WithBaseURL(baseURL string) ClientOption {
 // ClientWithResponsesInterface is the interface specification for the client with responses above.
 type ClientWithResponsesInterface interface {
 
-	// GetLiveWithResponse Whether the broker is alive
+	// GetLiveWithResponse Check whether the broker is alive
 	//
-	// For whoever restarts what is dead: a broker that is slow or alone is alive.
+	// The liveness probe. A slow or isolated broker still counts as alive.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /livez (the `GetLive` operationId).
 	GetLiveWithResponse(ctx context.Context, reqEditors ...RequestEditorFn) (*GetLiveResponse, error)
 
-	// GetMetricsWithResponse Show metrics in the text format of Prometheus
+	// GetMetricsWithResponse Show metrics in the Prometheus text format
 	//
-	// Counters, gauges and histograms of this broker alone.
+	// Returns the counters, gauges and histograms of this broker only.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /metrics (the `GetMetrics` operationId).
 	GetMetricsWithResponse(ctx context.Context, reqEditors ...RequestEditorFn) (*GetMetricsResponse, error)
 
-	// GetReadyWithResponse Whether the broker takes requests
+	// GetReadyWithResponse Check whether the broker accepts requests
 	//
-	// It has recovered and heard from a controller, and it is not about to stop. Losing the majority does not count: reads go on.
+	// The readiness probe. It passes if the broker has recovered, has reached a controller, and is not shutting down. It still passes without a majority, because reads continue.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /readyz (the `GetReady` operationId).
 	GetReadyWithResponse(ctx context.Context, reqEditors ...RequestEditorFn) (*GetReadyResponse, error)
 
-	// GetStartedWithResponse Whether the broker has started
+	// GetStartedWithResponse Check whether the broker has started
 	//
-	// Until then it recovers what is on its disk, which may take a while.
+	// The startup probe. It fails while the broker recovers its data from disk, which can take a while.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -5288,7 +5437,7 @@ type ClientWithResponsesInterface interface {
 
 	// ListBrokersWithResponse List the brokers
 	//
-	// Every member, in the order of their ids; one that was removed is none any more.
+	// Lists all members, sorted by id. Removed brokers are not included.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -5297,7 +5446,7 @@ type ClientWithResponsesInterface interface {
 
 	// RemoveBrokerWithResponse Remove a broker from the cluster
 	//
-	// All that it holds moves to others first; then it stops by itself. One that is gone for good needs `force`: partitions then go on from their other replicas, with fewer of them where no other broker is left, and only while a majority of each is alive.
+	// Moves all replicas to other brokers; then the broker shuts down. A permanently lost broker needs `force`: its partitions recover from their other replicas, which requires a live majority of each. If no spare broker exists, they keep fewer replicas.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -5306,70 +5455,79 @@ type ClientWithResponsesInterface interface {
 
 	// GetBrokerWithResponse Show a broker
 	//
-	// One of the list of brokers.
+	// Returns one entry of the broker list.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /v1/brokers/{broker} (the `GetBroker` operationId).
 	GetBrokerWithResponse(ctx context.Context, broker string, reqEditors ...RequestEditorFn) (*GetBrokerResponse, error)
 
-	// UndrainBrokerWithResponse Take a drained broker back
+	// UndrainBrokerWithResponse Return a drained broker to service
 	//
-	// New replicas may be placed on it again. Does nothing if it is not drained.
+	// Allows new replicas on the broker again. Does nothing if the broker is not drained.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with DELETE /v1/brokers/{broker}/drain (the `UndrainBroker` operationId).
 	UndrainBrokerWithResponse(ctx context.Context, broker string, reqEditors ...RequestEditorFn) (*UndrainBrokerResponse, error)
 
-	// DrainBrokerWithResponse Move everything off a broker
+	// DrainBrokerWithResponse Move all replicas off a broker
 	//
-	// It stays a member, gets no new replicas, and can be stopped for good or taken back. Refused while other brokers could not hold what it holds.
+	// The broker remains a member but receives no new replicas. You can then shut it down permanently or return it to service. The request is rejected if the other brokers cannot take its replicas.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /v1/brokers/{broker}/drain (the `DrainBroker` operationId).
 	DrainBrokerWithResponse(ctx context.Context, broker string, reqEditors ...RequestEditorFn) (*DrainBrokerResponse, error)
 
-	// GetClusterWithResponse Show the cluster and who controls it
+	// GetClusterWithResponse Show the cluster and its controller
 	//
-	// As far as the broker that answers knows.
+	// Returns the view of the responding broker.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /v1/cluster (the `GetCluster` operationId).
 	GetClusterWithResponse(ctx context.Context, reqEditors ...RequestEditorFn) (*GetClusterResponse, error)
 
-	// ListOperationsWithResponse List long changes, those that run and the last ones that ended
+	// FinishUpgradeWithResponse Finish an upgrade
 	//
-	// The newest first, as far as the broker that answers knows.
+	// Raises the feature level to the highest one that all brokers support. Brokers cannot be downgraded afterwards.
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /v1/cluster/upgrade (the `FinishUpgrade` operationId).
+	FinishUpgradeWithResponse(ctx context.Context, reqEditors ...RequestEditorFn) (*FinishUpgradeResponse, error)
+
+	// ListOperationsWithResponse List running and recent operations
+	//
+	// Operations are long-running changes. Lists those that the responding broker knows, newest first.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /v1/operations (the `ListOperations` operationId).
 	ListOperationsWithResponse(ctx context.Context, params *ListOperationsParams, reqEditors ...RequestEditorFn) (*ListOperationsResponse, error)
 
-	// GetOperationWithResponse Show how far a long change is
+	// GetOperationWithResponse Show the progress of an operation
 	//
-	// The last thousand that ended are remembered.
+	// The cluster keeps the last 1,000 finished operations.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /v1/operations/{operation} (the `GetOperation` operationId).
 	GetOperationWithResponse(ctx context.Context, operation string, reqEditors ...RequestEditorFn) (*GetOperationResponse, error)
 
-	// CancelOperationWithResponse Call a long change off
+	// CancelOperationWithResponse Cancel an operation
 	//
-	// What has moved stays where it is. The move of a partition whose new replicas are about to vote is turned round: it is cancelled when the replicas of before vote again. A broker that was drained or removed may get replicas again.
+	// Replicas that have already moved stay where they are. A move whose new replicas are about to vote is reverted, and counts as cancelled once the previous replicas vote again. A broker that was being drained or removed can receive replicas again.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /v1/operations/{operation}/cancel (the `CancelOperation` operationId).
 	CancelOperationWithResponse(ctx context.Context, operation string, reqEditors ...RequestEditorFn) (*CancelOperationResponse, error)
 
-	// ListTopicsWithResponse List topics in the order of their names
+	// ListTopicsWithResponse List topics, sorted by name
 	//
-	// Without the live state of their partitions.
+	// Does not include the live state of the partitions.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -5378,7 +5536,7 @@ type ClientWithResponsesInterface interface {
 
 	// DeleteTopicWithResponse Delete a topic and its records
 	//
-	// There is no way back. A topic of the same name that is created later is another one.
+	// This cannot be undone. A later topic with the same name is a different topic.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -5387,25 +5545,25 @@ type ClientWithResponsesInterface interface {
 
 	// GetTopicWithResponse Show a topic with the live state of its partitions
 	//
-	// Leaders, high watermarks and sizes are asked of the leaders; what nobody told in time is left out. That the topic exists is what this broker knows, unless `linearizable` asks for more.
+	// The partition leaders report the live state; values that do not arrive in time are omitted. The topic and its settings come from this broker’s metadata, unless `linearizable` is set.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /v1/topics/{topic} (the `GetTopic` operationId).
 	GetTopicWithResponse(ctx context.Context, topic string, params *GetTopicParams, reqEditors ...RequestEditorFn) (*GetTopicResponse, error)
 
-	// AlterTopicWithBodyWithResponse Change a topic’s settings or give it more partitions
+	// AlterTopicWithBodyWithResponse Change a topic’s settings or add partitions
 	//
-	// A merge patch: what is left out stays. `null` is a value of those settings that allow it.
+	// A JSON merge patch: omitted fields are unchanged. `null` is a value for settings that allow it.
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with PATCH /v1/topics/{topic} (the `AlterTopic` operationId).
 	AlterTopicWithBodyWithResponse(ctx context.Context, topic string, params *AlterTopicParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*AlterTopicResponse, error)
 
-	// AlterTopicWithApplicationMergePatchPlusJSONBodyWithResponse Change a topic’s settings or give it more partitions
+	// AlterTopicWithApplicationMergePatchPlusJSONBodyWithResponse Change a topic’s settings or add partitions
 	//
-	// A merge patch: what is left out stays. `null` is a value of those settings that allow it.
+	// A JSON merge patch: omitted fields are unchanged. `null` is a value for settings that allow it.
 	//
 	// Takes a body of the `application/merge-patch+json` content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -5414,7 +5572,7 @@ type ClientWithResponsesInterface interface {
 
 	// CreateTopicWithBodyWithResponse Create a topic
 	//
-	// Does nothing if the topic exists and is as the body says; what the body leaves out is not compared.
+	// Does nothing if the topic exists and matches the body. Omitted fields are not compared.
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -5423,7 +5581,7 @@ type ClientWithResponsesInterface interface {
 
 	// CreateTopicWithResponse Create a topic
 	//
-	// Does nothing if the topic exists and is as the body says; what the body leaves out is not compared.
+	// Does nothing if the topic exists and matches the body. Omitted fields are not compared.
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -5432,7 +5590,7 @@ type ClientWithResponsesInterface interface {
 
 	// ProduceBatchWithBodyWithResponse Append up to 1,000 records
 	//
-	// Records for one partition are stored together or not at all. If some partitions stored their part and others did not, the answer is a problem `partial-append` with `results`: a receipt or a problem for each record.
+	// The records for each partition are stored atomically. If only some partitions succeed, the response is the problem `partial-append`, whose `results` hold a receipt or a problem for each record.
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -5441,7 +5599,7 @@ type ClientWithResponsesInterface interface {
 
 	// ProduceBatchWithResponse Append up to 1,000 records
 	//
-	// Records for one partition are stored together or not at all. If some partitions stored their part and others did not, the answer is a problem `partial-append` with `results`: a receipt or a problem for each record.
+	// The records for each partition are stored atomically. If only some partitions succeed, the response is the problem `partial-append`, whose `results` hold a receipt or a problem for each record.
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -5450,52 +5608,52 @@ type ClientWithResponsesInterface interface {
 
 	// FollowEventsWithResponse Read records as they arrive, as server-sent events
 	//
-	// For EventSource: each event is one `Record` as JSON, its id the cursor after it. Nothing is skipped or repeated when the browser connects again. A comment comes every 15 seconds. If the records at the cursor are gone, an event `reset` gives the `reason` and, after a trim, how many were `lost`; the first record that is left follows. A failure ends the stream with an event `problem`. If `Accept` names `text/event-stream`, a transient failure or a missing topic is reported that way from the start, with status 200: any other status would stop an EventSource for good.
+	// For EventSource. Each event is a `Record`, and its id is the cursor after that record, so a browser that reconnects neither skips nor repeats records. The broker sends a comment after every 15 idle seconds. If the records at the cursor are gone, a `reset` event gives the `reason` (and after a trim, the number `lost`), and the stream continues at the earliest record. A failure ends the stream with a `problem` event. If `Accept` includes `text/event-stream`, a transient failure or a missing topic is always reported that way, with status 200, because any other status stops an EventSource permanently.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /v1/topics/{topic}/events (the `FollowEvents` operationId).
 	FollowEventsWithResponse(ctx context.Context, topic string, params *FollowEventsParams, reqEditors ...RequestEditorFn) (*FollowEventsResponse, error)
 
-	// IngestRecordsWithBodyWithResponse Append records without an end, one a line
+	// IngestRecordsWithBodyWithResponse Append a stream of records, one per line
 	//
-	// Each line of the body is a record as in a batch; blank lines are skipped. Each line of the answer is the receipt of the record whose turn it is, sent when a majority has it on disk. The last line is `{"end":true,"accepted":n}` or `{"problem":{…}}` with `accepted`, the number of receipts, and `line`, the first line without one; after a problem the connection breaks. A problem before the first receipt is the whole response, with its own status. Read the receipts while you send: when neither side takes what the other has to say, the broker stops reading. Producer-Seq and Expected-Offset count on over the lines, which then go to one partition. With an Idempotency-Key the whole may be sent again from its first line: lines that are stored are answered with their receipts, further ones are stored, and a line that is another one than before ends it with `idempotency-key-reused`.
+	// Each request line is a record, as in a batch. Blank lines are skipped. The response has one receipt per record, in order, sent once a majority has the record on disk. The last line is `{"end":true,"accepted":n}` or `{"problem":{…}}`. A problem includes `accepted` (the number of receipts) and `line` (the first line without a receipt), and the broker then aborts the connection. A problem before the first receipt is a normal error response. Read the receipts while you send, or the broker stops reading. Producer-Seq and Expected-Offset increase with each line and require all lines to go to one partition. With an Idempotency-Key you can retry from the first line: stored lines return their receipts, new lines are stored, and a changed line ends the ingest with `idempotency-key-reused`.
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /v1/topics/{topic}/ingest (the `IngestRecords` operationId).
 	IngestRecordsWithBodyWithResponse(ctx context.Context, topic string, params *IngestRecordsParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*IngestRecordsResponse, error)
 
-	// MoveLeaderWithBodyWithResponse Let another replica of a partition lead
+	// MoveLeaderWithBodyWithResponse Transfer the leadership of a partition
 	//
-	// Answered when the leader has begun to hand over, which takes some milliseconds; requests wait meanwhile and do not fail. Does nothing if the broker leads already. It is a 503 while the broker is not in sync or about to stop.
+	// Responds once the transfer has started. The transfer takes milliseconds, and requests wait for it instead of failing. Does nothing if the target already leads. Returns 503 if the target is out of sync or shutting down.
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /v1/topics/{topic}/partitions/{partition}/leader (the `MoveLeader` operationId).
 	MoveLeaderWithBodyWithResponse(ctx context.Context, topic string, partition int32, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*MoveLeaderResponse, error)
 
-	// MoveLeaderWithResponse Let another replica of a partition lead
+	// MoveLeaderWithResponse Transfer the leadership of a partition
 	//
-	// Answered when the leader has begun to hand over, which takes some milliseconds; requests wait meanwhile and do not fail. Does nothing if the broker leads already. It is a 503 while the broker is not in sync or about to stop.
+	// Responds once the transfer has started. The transfer takes milliseconds, and requests wait for it instead of failing. Does nothing if the target already leads. Returns 503 if the target is out of sync or shutting down.
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /v1/topics/{topic}/partitions/{partition}/leader (the `MoveLeader` operationId).
 	MoveLeaderWithResponse(ctx context.Context, topic string, partition int32, body MoveLeaderJSONRequestBody, reqEditors ...RequestEditorFn) (*MoveLeaderResponse, error)
 
-	// GetOffsetsWithResponse Show the first and the next offset of a partition, and what a position means
+	// GetOffsetsWithResponse Show the offset range of a partition, and resolve a position
 	//
-	// Both ends move: what is true now may not be a moment later. Any replica answers with what it knows to be committed, unless `linearizable` asks for more.
+	// Both ends can change at any time. A replica responds with the offsets that it knows are committed, unless `linearizable` is set.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with GET /v1/topics/{topic}/partitions/{partition}/offsets (the `GetOffsets` operationId).
 	GetOffsetsWithResponse(ctx context.Context, topic string, partition int32, params *GetOffsetsParams, reqEditors ...RequestEditorFn) (*GetOffsetsResponse, error)
 
-	// GetPaxosWithResponse Show how a partition decides, live
+	// GetPaxosWithResponse Show the live Paxos state of a partition
 	//
-	// As its leader sees it, or as the broker that answers does when the leader cannot be asked.
+	// Returns the leader’s view, or the responding broker’s view if the leader is unreachable.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -5504,7 +5662,7 @@ type ClientWithResponsesInterface interface {
 
 	// ReadPageWithResponse Read a page of records
 	//
-	// Only records that a majority has are shown. Reading begins where you say and nowhere else: a place that was trimmed or is not there yet is an error.
+	// Returns only committed records. A start position that was trimmed or does not exist yet is an error: the broker never starts somewhere else.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -5513,7 +5671,7 @@ type ClientWithResponsesInterface interface {
 
 	// ReadRecordWithResponse Read the value of one record as it was produced
 	//
-	// With the content type that the producer named. The record’s headers come as `Record-Header-<name>`.
+	// The response has the producer’s content type. Record headers are returned as `Record-Header-<name>`.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -5522,7 +5680,7 @@ type ClientWithResponsesInterface interface {
 
 	// MoveReplicasWithBodyWithResponse Move a partition to other brokers
 	//
-	// The new ones copy it first, without a vote; then they take over at once, and the old ones free their data. Reading and producing go on. The same brokers in another order only change who leads by preference.
+	// The new replicas first copy the partition as learners. Then they all become voters in one step, and the old replicas delete their data. Reads and writes continue meanwhile. Listing the same brokers in a different order only changes the preferred leader.
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -5531,34 +5689,34 @@ type ClientWithResponsesInterface interface {
 
 	// MoveReplicasWithResponse Move a partition to other brokers
 	//
-	// The new ones copy it first, without a vote; then they take over at once, and the old ones free their data. Reading and producing go on. The same brokers in another order only change who leads by preference.
+	// The new replicas first copy the partition as learners. Then they all become voters in one step, and the old replicas delete their data. Reads and writes continue meanwhile. Listing the same brokers in a different order only changes the preferred leader.
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with PUT /v1/topics/{topic}/partitions/{partition}/replicas (the `MoveReplicas` operationId).
 	MoveReplicasWithResponse(ctx context.Context, topic string, partition int32, body MoveReplicasJSONRequestBody, reqEditors ...RequestEditorFn) (*MoveReplicasResponse, error)
 
-	// TrimPartitionWithBodyWithResponse Let the oldest records of a partition go
+	// TrimPartitionWithBodyWithResponse Delete the oldest records of a partition
 	//
-	// No reader is shown a record below the offset any more, on any broker; offsets keep their meaning. The offset is rounded down to where a batch begins. The space comes back in the background, as far as the log has been marked: each trim marks its end.
+	// Makes the records below the offset unreadable on all brokers. The remaining records keep their offsets. The offset is rounded down to the start of a batch. Disk space is reclaimed in the background, up to the last checkpoint below the offset; each trim adds a checkpoint at the end of the log.
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /v1/topics/{topic}/partitions/{partition}/trim (the `TrimPartition` operationId).
 	TrimPartitionWithBodyWithResponse(ctx context.Context, topic string, partition int32, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*TrimPartitionResponse, error)
 
-	// TrimPartitionWithResponse Let the oldest records of a partition go
+	// TrimPartitionWithResponse Delete the oldest records of a partition
 	//
-	// No reader is shown a record below the offset any more, on any broker; offsets keep their meaning. The offset is rounded down to where a batch begins. The space comes back in the background, as far as the log has been marked: each trim marks its end.
+	// Makes the records below the offset unreadable on all brokers. The remaining records keep their offsets. The offset is rounded down to the start of a batch. Disk space is reclaimed in the background, up to the last checkpoint below the offset; each trim adds a checkpoint at the end of the log.
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /v1/topics/{topic}/partitions/{partition}/trim (the `TrimPartition` operationId).
 	TrimPartitionWithResponse(ctx context.Context, topic string, partition int32, body TrimPartitionJSONRequestBody, reqEditors ...RequestEditorFn) (*TrimPartitionResponse, error)
 
-	// ReadTopicWithResponse Read a page of records of all partitions
+	// ReadTopicWithResponse Read a page of records from all partitions
 	//
-	// Partitions take turns from page to page, with no order between them. The next page begins at the cursor of this one.
+	// Pages visit the partitions round-robin. Records of different partitions have no defined order. Pass the returned cursor to get the next page.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -5567,16 +5725,16 @@ type ClientWithResponsesInterface interface {
 
 	// ProduceRecordWithBodyWithResponse Append one record: the body is the value
 	//
-	// Any bytes of any content type; the type is kept with the record. A body with a JSON type must be valid JSON. A JSON object or array without a type is stored as JSON too. Further headers `Record-Header-<name>` are kept as the record’s headers. Answered when a majority has the record on disk.
+	// Accepts any bytes and stores the content type with the record. A body with a JSON content type must be valid JSON. A JSON object or array without a content type is also stored as JSON. Request headers named `Record-Header-<name>` become record headers. The broker responds once a majority has the record on disk.
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /v1/topics/{topic}/records (the `ProduceRecord` operationId).
 	ProduceRecordWithBodyWithResponse(ctx context.Context, topic string, params *ProduceRecordParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*ProduceRecordResponse, error)
 
-	// StreamTopicWithResponse Read records as they arrive, one JSON object a line
+	// StreamTopicWithResponse Read records as they arrive, one JSON object per line
 	//
-	// NDJSON of `Record`. A blank line comes every 15 seconds in which no record did: skip it. A stream that fails after it began sends a line `{"problem": …}` and breaks the connection.
+	// Each line is a `Record`. Skip blank lines: the broker sends one after every 15 idle seconds. If the stream fails after it has started, the broker sends `{"problem": …}` and aborts the connection.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -6422,6 +6580,90 @@ func (r GetClusterResponse) ContentType() string {
 	return ""
 }
 
+// FinishUpgradeResponse204Headers the declared response headers of an HTTP 204 response for FinishUpgrade
+type FinishUpgradeResponse204Headers struct {
+	RequestId   string
+	SynodBroker string
+}
+
+type FinishUpgradeResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// ApplicationproblemJSON400 the response for an HTTP 400 `application/problem+json` response
+	ApplicationproblemJSON400 *Problem
+	// ApplicationproblemJSON403 the response for an HTTP 403 `application/problem+json` response
+	ApplicationproblemJSON403 *Problem
+	// ApplicationproblemJSON409 the response for an HTTP 409 `application/problem+json` response
+	ApplicationproblemJSON409 *Problem
+	// ApplicationproblemJSON503 the response for an HTTP 503 `application/problem+json` response
+	ApplicationproblemJSON503 *Problem
+	// ApplicationproblemJSON504 the response for an HTTP 504 `application/problem+json` response
+	ApplicationproblemJSON504 *Problem
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Problem
+	// Headers204 the parsed response headers for an HTTP 204 response
+	Headers204 *FinishUpgradeResponse204Headers
+}
+
+// GetApplicationproblemJSON400 returns the response for an HTTP 400 `application/problem+json` response
+func (r FinishUpgradeResponse) GetApplicationproblemJSON400() *Problem {
+	return r.ApplicationproblemJSON400
+}
+
+// GetApplicationproblemJSON403 returns the response for an HTTP 403 `application/problem+json` response
+func (r FinishUpgradeResponse) GetApplicationproblemJSON403() *Problem {
+	return r.ApplicationproblemJSON403
+}
+
+// GetApplicationproblemJSON409 returns the response for an HTTP 409 `application/problem+json` response
+func (r FinishUpgradeResponse) GetApplicationproblemJSON409() *Problem {
+	return r.ApplicationproblemJSON409
+}
+
+// GetApplicationproblemJSON503 returns the response for an HTTP 503 `application/problem+json` response
+func (r FinishUpgradeResponse) GetApplicationproblemJSON503() *Problem {
+	return r.ApplicationproblemJSON503
+}
+
+// GetApplicationproblemJSON504 returns the response for an HTTP 504 `application/problem+json` response
+func (r FinishUpgradeResponse) GetApplicationproblemJSON504() *Problem {
+	return r.ApplicationproblemJSON504
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r FinishUpgradeResponse) GetApplicationproblemJSONDefault() *Problem {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r FinishUpgradeResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r FinishUpgradeResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r FinishUpgradeResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r FinishUpgradeResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
 // ListOperationsResponse200Headers the declared response headers of an HTTP 200 response for ListOperations
 type ListOperationsResponse200Headers struct {
 	RequestId   string
@@ -6959,6 +7201,8 @@ type AlterTopicResponse struct {
 	ApplicationproblemJSON403 *Problem
 	// ApplicationproblemJSON404 the response for an HTTP 404 `application/problem+json` response
 	ApplicationproblemJSON404 *Problem
+	// ApplicationproblemJSON409 the response for an HTTP 409 `application/problem+json` response
+	ApplicationproblemJSON409 *Problem
 	// ApplicationproblemJSON410 the response for an HTTP 410 `application/problem+json` response
 	ApplicationproblemJSON410 *Problem
 	// ApplicationproblemJSON412 the response for an HTTP 412 `application/problem+json` response
@@ -6997,6 +7241,11 @@ func (r AlterTopicResponse) GetApplicationproblemJSON403() *Problem {
 // GetApplicationproblemJSON404 returns the response for an HTTP 404 `application/problem+json` response
 func (r AlterTopicResponse) GetApplicationproblemJSON404() *Problem {
 	return r.ApplicationproblemJSON404
+}
+
+// GetApplicationproblemJSON409 returns the response for an HTTP 409 `application/problem+json` response
+func (r AlterTopicResponse) GetApplicationproblemJSON409() *Problem {
+	return r.ApplicationproblemJSON409
 }
 
 // GetApplicationproblemJSON410 returns the response for an HTTP 410 `application/problem+json` response
@@ -8058,14 +8307,16 @@ func (r ReadPageResponse) ContentType() string {
 
 // ReadRecordResponse200Headers the declared response headers of an HTTP 200 response for ReadRecord
 type ReadRecordResponse200Headers struct {
-	CacheControl    *string
-	ETag            *string
-	RecordKey       *string
-	RecordOffset    string
-	RecordPartition string
-	RecordTimestamp string
-	RequestId       string
-	SynodBroker     string
+	CacheControl        *string
+	ETag                *string
+	RecordHeadersBase64 *string
+	RecordKey           *string
+	RecordKeyBase64     *string
+	RecordOffset        string
+	RecordPartition     string
+	RecordTimestamp     string
+	RequestId           string
+	SynodBroker         string
 }
 
 // ReadRecordResponse204Headers the declared response headers of an HTTP 204 response for ReadRecord
@@ -8821,9 +9072,9 @@ func (r StreamTopicResponse) ContentType() string {
 	return ""
 }
 
-// GetLiveWithResponse Whether the broker is alive
+// GetLiveWithResponse Check whether the broker is alive
 //
-// For whoever restarts what is dead: a broker that is slow or alone is alive.
+// The liveness probe. A slow or isolated broker still counts as alive.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -8836,9 +9087,9 @@ func (c *ClientWithResponses) GetLiveWithResponse(ctx context.Context, reqEditor
 	return ParseGetLiveResponse(rsp)
 }
 
-// GetMetricsWithResponse Show metrics in the text format of Prometheus
+// GetMetricsWithResponse Show metrics in the Prometheus text format
 //
-// Counters, gauges and histograms of this broker alone.
+// Returns the counters, gauges and histograms of this broker only.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -8851,9 +9102,9 @@ func (c *ClientWithResponses) GetMetricsWithResponse(ctx context.Context, reqEdi
 	return ParseGetMetricsResponse(rsp)
 }
 
-// GetReadyWithResponse Whether the broker takes requests
+// GetReadyWithResponse Check whether the broker accepts requests
 //
-// It has recovered and heard from a controller, and it is not about to stop. Losing the majority does not count: reads go on.
+// The readiness probe. It passes if the broker has recovered, has reached a controller, and is not shutting down. It still passes without a majority, because reads continue.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -8866,9 +9117,9 @@ func (c *ClientWithResponses) GetReadyWithResponse(ctx context.Context, reqEdito
 	return ParseGetReadyResponse(rsp)
 }
 
-// GetStartedWithResponse Whether the broker has started
+// GetStartedWithResponse Check whether the broker has started
 //
-// Until then it recovers what is on its disk, which may take a while.
+// The startup probe. It fails while the broker recovers its data from disk, which can take a while.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -8883,7 +9134,7 @@ func (c *ClientWithResponses) GetStartedWithResponse(ctx context.Context, reqEdi
 
 // ListBrokersWithResponse List the brokers
 //
-// Every member, in the order of their ids; one that was removed is none any more.
+// Lists all members, sorted by id. Removed brokers are not included.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -8898,7 +9149,7 @@ func (c *ClientWithResponses) ListBrokersWithResponse(ctx context.Context, reqEd
 
 // RemoveBrokerWithResponse Remove a broker from the cluster
 //
-// All that it holds moves to others first; then it stops by itself. One that is gone for good needs `force`: partitions then go on from their other replicas, with fewer of them where no other broker is left, and only while a majority of each is alive.
+// Moves all replicas to other brokers; then the broker shuts down. A permanently lost broker needs `force`: its partitions recover from their other replicas, which requires a live majority of each. If no spare broker exists, they keep fewer replicas.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -8913,7 +9164,7 @@ func (c *ClientWithResponses) RemoveBrokerWithResponse(ctx context.Context, brok
 
 // GetBrokerWithResponse Show a broker
 //
-// One of the list of brokers.
+// Returns one entry of the broker list.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -8926,9 +9177,9 @@ func (c *ClientWithResponses) GetBrokerWithResponse(ctx context.Context, broker 
 	return ParseGetBrokerResponse(rsp)
 }
 
-// UndrainBrokerWithResponse Take a drained broker back
+// UndrainBrokerWithResponse Return a drained broker to service
 //
-// New replicas may be placed on it again. Does nothing if it is not drained.
+// Allows new replicas on the broker again. Does nothing if the broker is not drained.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -8941,9 +9192,9 @@ func (c *ClientWithResponses) UndrainBrokerWithResponse(ctx context.Context, bro
 	return ParseUndrainBrokerResponse(rsp)
 }
 
-// DrainBrokerWithResponse Move everything off a broker
+// DrainBrokerWithResponse Move all replicas off a broker
 //
-// It stays a member, gets no new replicas, and can be stopped for good or taken back. Refused while other brokers could not hold what it holds.
+// The broker remains a member but receives no new replicas. You can then shut it down permanently or return it to service. The request is rejected if the other brokers cannot take its replicas.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -8956,9 +9207,9 @@ func (c *ClientWithResponses) DrainBrokerWithResponse(ctx context.Context, broke
 	return ParseDrainBrokerResponse(rsp)
 }
 
-// GetClusterWithResponse Show the cluster and who controls it
+// GetClusterWithResponse Show the cluster and its controller
 //
-// As far as the broker that answers knows.
+// Returns the view of the responding broker.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -8971,9 +9222,24 @@ func (c *ClientWithResponses) GetClusterWithResponse(ctx context.Context, reqEdi
 	return ParseGetClusterResponse(rsp)
 }
 
-// ListOperationsWithResponse List long changes, those that run and the last ones that ended
+// FinishUpgradeWithResponse Finish an upgrade
 //
-// The newest first, as far as the broker that answers knows.
+// Raises the feature level to the highest one that all brokers support. Brokers cannot be downgraded afterwards.
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /v1/cluster/upgrade (the `FinishUpgrade` operationId).
+func (c *ClientWithResponses) FinishUpgradeWithResponse(ctx context.Context, reqEditors ...RequestEditorFn) (*FinishUpgradeResponse, error) {
+	rsp, err := c.FinishUpgrade(ctx, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseFinishUpgradeResponse(rsp)
+}
+
+// ListOperationsWithResponse List running and recent operations
+//
+// Operations are long-running changes. Lists those that the responding broker knows, newest first.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -8986,9 +9252,9 @@ func (c *ClientWithResponses) ListOperationsWithResponse(ctx context.Context, pa
 	return ParseListOperationsResponse(rsp)
 }
 
-// GetOperationWithResponse Show how far a long change is
+// GetOperationWithResponse Show the progress of an operation
 //
-// The last thousand that ended are remembered.
+// The cluster keeps the last 1,000 finished operations.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -9001,9 +9267,9 @@ func (c *ClientWithResponses) GetOperationWithResponse(ctx context.Context, oper
 	return ParseGetOperationResponse(rsp)
 }
 
-// CancelOperationWithResponse Call a long change off
+// CancelOperationWithResponse Cancel an operation
 //
-// What has moved stays where it is. The move of a partition whose new replicas are about to vote is turned round: it is cancelled when the replicas of before vote again. A broker that was drained or removed may get replicas again.
+// Replicas that have already moved stay where they are. A move whose new replicas are about to vote is reverted, and counts as cancelled once the previous replicas vote again. A broker that was being drained or removed can receive replicas again.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -9016,9 +9282,9 @@ func (c *ClientWithResponses) CancelOperationWithResponse(ctx context.Context, o
 	return ParseCancelOperationResponse(rsp)
 }
 
-// ListTopicsWithResponse List topics in the order of their names
+// ListTopicsWithResponse List topics, sorted by name
 //
-// Without the live state of their partitions.
+// Does not include the live state of the partitions.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -9033,7 +9299,7 @@ func (c *ClientWithResponses) ListTopicsWithResponse(ctx context.Context, params
 
 // DeleteTopicWithResponse Delete a topic and its records
 //
-// There is no way back. A topic of the same name that is created later is another one.
+// This cannot be undone. A later topic with the same name is a different topic.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -9048,7 +9314,7 @@ func (c *ClientWithResponses) DeleteTopicWithResponse(ctx context.Context, topic
 
 // GetTopicWithResponse Show a topic with the live state of its partitions
 //
-// Leaders, high watermarks and sizes are asked of the leaders; what nobody told in time is left out. That the topic exists is what this broker knows, unless `linearizable` asks for more.
+// The partition leaders report the live state; values that do not arrive in time are omitted. The topic and its settings come from this broker’s metadata, unless `linearizable` is set.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -9061,9 +9327,9 @@ func (c *ClientWithResponses) GetTopicWithResponse(ctx context.Context, topic st
 	return ParseGetTopicResponse(rsp)
 }
 
-// AlterTopicWithBodyWithResponse Change a topic’s settings or give it more partitions
+// AlterTopicWithBodyWithResponse Change a topic’s settings or add partitions
 //
-// A merge patch: what is left out stays. `null` is a value of those settings that allow it.
+// A JSON merge patch: omitted fields are unchanged. `null` is a value for settings that allow it.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -9076,9 +9342,9 @@ func (c *ClientWithResponses) AlterTopicWithBodyWithResponse(ctx context.Context
 	return ParseAlterTopicResponse(rsp)
 }
 
-// AlterTopicWithApplicationMergePatchPlusJSONBodyWithResponse Change a topic’s settings or give it more partitions
+// AlterTopicWithApplicationMergePatchPlusJSONBodyWithResponse Change a topic’s settings or add partitions
 //
-// A merge patch: what is left out stays. `null` is a value of those settings that allow it.
+// A JSON merge patch: omitted fields are unchanged. `null` is a value for settings that allow it.
 //
 // Takes a body of the `application/merge-patch+json` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -9093,7 +9359,7 @@ func (c *ClientWithResponses) AlterTopicWithApplicationMergePatchPlusJSONBodyWit
 
 // CreateTopicWithBodyWithResponse Create a topic
 //
-// Does nothing if the topic exists and is as the body says; what the body leaves out is not compared.
+// Does nothing if the topic exists and matches the body. Omitted fields are not compared.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -9108,7 +9374,7 @@ func (c *ClientWithResponses) CreateTopicWithBodyWithResponse(ctx context.Contex
 
 // CreateTopicWithResponse Create a topic
 //
-// Does nothing if the topic exists and is as the body says; what the body leaves out is not compared.
+// Does nothing if the topic exists and matches the body. Omitted fields are not compared.
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -9123,7 +9389,7 @@ func (c *ClientWithResponses) CreateTopicWithResponse(ctx context.Context, topic
 
 // ProduceBatchWithBodyWithResponse Append up to 1,000 records
 //
-// Records for one partition are stored together or not at all. If some partitions stored their part and others did not, the answer is a problem `partial-append` with `results`: a receipt or a problem for each record.
+// The records for each partition are stored atomically. If only some partitions succeed, the response is the problem `partial-append`, whose `results` hold a receipt or a problem for each record.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -9138,7 +9404,7 @@ func (c *ClientWithResponses) ProduceBatchWithBodyWithResponse(ctx context.Conte
 
 // ProduceBatchWithResponse Append up to 1,000 records
 //
-// Records for one partition are stored together or not at all. If some partitions stored their part and others did not, the answer is a problem `partial-append` with `results`: a receipt or a problem for each record.
+// The records for each partition are stored atomically. If only some partitions succeed, the response is the problem `partial-append`, whose `results` hold a receipt or a problem for each record.
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -9153,7 +9419,7 @@ func (c *ClientWithResponses) ProduceBatchWithResponse(ctx context.Context, topi
 
 // FollowEventsWithResponse Read records as they arrive, as server-sent events
 //
-// For EventSource: each event is one `Record` as JSON, its id the cursor after it. Nothing is skipped or repeated when the browser connects again. A comment comes every 15 seconds. If the records at the cursor are gone, an event `reset` gives the `reason` and, after a trim, how many were `lost`; the first record that is left follows. A failure ends the stream with an event `problem`. If `Accept` names `text/event-stream`, a transient failure or a missing topic is reported that way from the start, with status 200: any other status would stop an EventSource for good.
+// For EventSource. Each event is a `Record`, and its id is the cursor after that record, so a browser that reconnects neither skips nor repeats records. The broker sends a comment after every 15 idle seconds. If the records at the cursor are gone, a `reset` event gives the `reason` (and after a trim, the number `lost`), and the stream continues at the earliest record. A failure ends the stream with a `problem` event. If `Accept` includes `text/event-stream`, a transient failure or a missing topic is always reported that way, with status 200, because any other status stops an EventSource permanently.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -9166,9 +9432,9 @@ func (c *ClientWithResponses) FollowEventsWithResponse(ctx context.Context, topi
 	return ParseFollowEventsResponse(rsp)
 }
 
-// IngestRecordsWithBodyWithResponse Append records without an end, one a line
+// IngestRecordsWithBodyWithResponse Append a stream of records, one per line
 //
-// Each line of the body is a record as in a batch; blank lines are skipped. Each line of the answer is the receipt of the record whose turn it is, sent when a majority has it on disk. The last line is `{"end":true,"accepted":n}` or `{"problem":{…}}` with `accepted`, the number of receipts, and `line`, the first line without one; after a problem the connection breaks. A problem before the first receipt is the whole response, with its own status. Read the receipts while you send: when neither side takes what the other has to say, the broker stops reading. Producer-Seq and Expected-Offset count on over the lines, which then go to one partition. With an Idempotency-Key the whole may be sent again from its first line: lines that are stored are answered with their receipts, further ones are stored, and a line that is another one than before ends it with `idempotency-key-reused`.
+// Each request line is a record, as in a batch. Blank lines are skipped. The response has one receipt per record, in order, sent once a majority has the record on disk. The last line is `{"end":true,"accepted":n}` or `{"problem":{…}}`. A problem includes `accepted` (the number of receipts) and `line` (the first line without a receipt), and the broker then aborts the connection. A problem before the first receipt is a normal error response. Read the receipts while you send, or the broker stops reading. Producer-Seq and Expected-Offset increase with each line and require all lines to go to one partition. With an Idempotency-Key you can retry from the first line: stored lines return their receipts, new lines are stored, and a changed line ends the ingest with `idempotency-key-reused`.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -9181,9 +9447,9 @@ func (c *ClientWithResponses) IngestRecordsWithBodyWithResponse(ctx context.Cont
 	return ParseIngestRecordsResponse(rsp)
 }
 
-// MoveLeaderWithBodyWithResponse Let another replica of a partition lead
+// MoveLeaderWithBodyWithResponse Transfer the leadership of a partition
 //
-// Answered when the leader has begun to hand over, which takes some milliseconds; requests wait meanwhile and do not fail. Does nothing if the broker leads already. It is a 503 while the broker is not in sync or about to stop.
+// Responds once the transfer has started. The transfer takes milliseconds, and requests wait for it instead of failing. Does nothing if the target already leads. Returns 503 if the target is out of sync or shutting down.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -9196,9 +9462,9 @@ func (c *ClientWithResponses) MoveLeaderWithBodyWithResponse(ctx context.Context
 	return ParseMoveLeaderResponse(rsp)
 }
 
-// MoveLeaderWithResponse Let another replica of a partition lead
+// MoveLeaderWithResponse Transfer the leadership of a partition
 //
-// Answered when the leader has begun to hand over, which takes some milliseconds; requests wait meanwhile and do not fail. Does nothing if the broker leads already. It is a 503 while the broker is not in sync or about to stop.
+// Responds once the transfer has started. The transfer takes milliseconds, and requests wait for it instead of failing. Does nothing if the target already leads. Returns 503 if the target is out of sync or shutting down.
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -9211,9 +9477,9 @@ func (c *ClientWithResponses) MoveLeaderWithResponse(ctx context.Context, topic 
 	return ParseMoveLeaderResponse(rsp)
 }
 
-// GetOffsetsWithResponse Show the first and the next offset of a partition, and what a position means
+// GetOffsetsWithResponse Show the offset range of a partition, and resolve a position
 //
-// Both ends move: what is true now may not be a moment later. Any replica answers with what it knows to be committed, unless `linearizable` asks for more.
+// Both ends can change at any time. A replica responds with the offsets that it knows are committed, unless `linearizable` is set.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -9226,9 +9492,9 @@ func (c *ClientWithResponses) GetOffsetsWithResponse(ctx context.Context, topic 
 	return ParseGetOffsetsResponse(rsp)
 }
 
-// GetPaxosWithResponse Show how a partition decides, live
+// GetPaxosWithResponse Show the live Paxos state of a partition
 //
-// As its leader sees it, or as the broker that answers does when the leader cannot be asked.
+// Returns the leader’s view, or the responding broker’s view if the leader is unreachable.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -9243,7 +9509,7 @@ func (c *ClientWithResponses) GetPaxosWithResponse(ctx context.Context, topic st
 
 // ReadPageWithResponse Read a page of records
 //
-// Only records that a majority has are shown. Reading begins where you say and nowhere else: a place that was trimmed or is not there yet is an error.
+// Returns only committed records. A start position that was trimmed or does not exist yet is an error: the broker never starts somewhere else.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -9258,7 +9524,7 @@ func (c *ClientWithResponses) ReadPageWithResponse(ctx context.Context, topic st
 
 // ReadRecordWithResponse Read the value of one record as it was produced
 //
-// With the content type that the producer named. The record’s headers come as `Record-Header-<name>`.
+// The response has the producer’s content type. Record headers are returned as `Record-Header-<name>`.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -9273,7 +9539,7 @@ func (c *ClientWithResponses) ReadRecordWithResponse(ctx context.Context, topic 
 
 // MoveReplicasWithBodyWithResponse Move a partition to other brokers
 //
-// The new ones copy it first, without a vote; then they take over at once, and the old ones free their data. Reading and producing go on. The same brokers in another order only change who leads by preference.
+// The new replicas first copy the partition as learners. Then they all become voters in one step, and the old replicas delete their data. Reads and writes continue meanwhile. Listing the same brokers in a different order only changes the preferred leader.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -9288,7 +9554,7 @@ func (c *ClientWithResponses) MoveReplicasWithBodyWithResponse(ctx context.Conte
 
 // MoveReplicasWithResponse Move a partition to other brokers
 //
-// The new ones copy it first, without a vote; then they take over at once, and the old ones free their data. Reading and producing go on. The same brokers in another order only change who leads by preference.
+// The new replicas first copy the partition as learners. Then they all become voters in one step, and the old replicas delete their data. Reads and writes continue meanwhile. Listing the same brokers in a different order only changes the preferred leader.
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -9301,9 +9567,9 @@ func (c *ClientWithResponses) MoveReplicasWithResponse(ctx context.Context, topi
 	return ParseMoveReplicasResponse(rsp)
 }
 
-// TrimPartitionWithBodyWithResponse Let the oldest records of a partition go
+// TrimPartitionWithBodyWithResponse Delete the oldest records of a partition
 //
-// No reader is shown a record below the offset any more, on any broker; offsets keep their meaning. The offset is rounded down to where a batch begins. The space comes back in the background, as far as the log has been marked: each trim marks its end.
+// Makes the records below the offset unreadable on all brokers. The remaining records keep their offsets. The offset is rounded down to the start of a batch. Disk space is reclaimed in the background, up to the last checkpoint below the offset; each trim adds a checkpoint at the end of the log.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -9316,9 +9582,9 @@ func (c *ClientWithResponses) TrimPartitionWithBodyWithResponse(ctx context.Cont
 	return ParseTrimPartitionResponse(rsp)
 }
 
-// TrimPartitionWithResponse Let the oldest records of a partition go
+// TrimPartitionWithResponse Delete the oldest records of a partition
 //
-// No reader is shown a record below the offset any more, on any broker; offsets keep their meaning. The offset is rounded down to where a batch begins. The space comes back in the background, as far as the log has been marked: each trim marks its end.
+// Makes the records below the offset unreadable on all brokers. The remaining records keep their offsets. The offset is rounded down to the start of a batch. Disk space is reclaimed in the background, up to the last checkpoint below the offset; each trim adds a checkpoint at the end of the log.
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -9331,9 +9597,9 @@ func (c *ClientWithResponses) TrimPartitionWithResponse(ctx context.Context, top
 	return ParseTrimPartitionResponse(rsp)
 }
 
-// ReadTopicWithResponse Read a page of records of all partitions
+// ReadTopicWithResponse Read a page of records from all partitions
 //
-// Partitions take turns from page to page, with no order between them. The next page begins at the cursor of this one.
+// Pages visit the partitions round-robin. Records of different partitions have no defined order. Pass the returned cursor to get the next page.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -9348,7 +9614,7 @@ func (c *ClientWithResponses) ReadTopicWithResponse(ctx context.Context, topic s
 
 // ProduceRecordWithBodyWithResponse Append one record: the body is the value
 //
-// Any bytes of any content type; the type is kept with the record. A body with a JSON type must be valid JSON. A JSON object or array without a type is stored as JSON too. Further headers `Record-Header-<name>` are kept as the record’s headers. Answered when a majority has the record on disk.
+// Accepts any bytes and stores the content type with the record. A body with a JSON content type must be valid JSON. A JSON object or array without a content type is also stored as JSON. Request headers named `Record-Header-<name>` become record headers. The broker responds once a majority has the record on disk.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -9361,9 +9627,9 @@ func (c *ClientWithResponses) ProduceRecordWithBodyWithResponse(ctx context.Cont
 	return ParseProduceRecordResponse(rsp)
 }
 
-// StreamTopicWithResponse Read records as they arrive, one JSON object a line
+// StreamTopicWithResponse Read records as they arrive, one JSON object per line
 //
-// NDJSON of `Record`. A blank line comes every 15 seconds in which no record did: skip it. A stream that fails after it began sends a line `{"problem": …}` and breaks the connection.
+// Each line is a `Record`. Skip blank lines: the broker sends one after every 15 idle seconds. If the stream fails after it has started, the broker sends `{"problem": …}` and aborts the connection.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -10226,6 +10492,90 @@ func ParseGetClusterResponse(rsp *http.Response) (*GetClusterResponse, error) {
 	return response, nil
 }
 
+// ParseFinishUpgradeResponse parses an HTTP response from a FinishUpgradeWithResponse call
+func ParseFinishUpgradeResponse(rsp *http.Response) (*FinishUpgradeResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &FinishUpgradeResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case rsp.StatusCode == 204:
+		break // No content-type
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 400:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON400 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 403:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON403 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 409:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON409 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 503:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON503 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 504:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON504 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	switch {
+	case rsp.StatusCode == 204:
+		var headers FinishUpgradeResponse204Headers
+		if values := rsp.Header.Values("Request-Id"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Request-Id", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RequestId = value
+		}
+		if values := rsp.Header.Values("Synod-Broker"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Synod-Broker", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.SynodBroker = value
+		}
+		response.Headers204 = &headers
+	}
+
+	return response, nil
+}
+
 // ParseListOperationsResponse parses an HTTP response from a ListOperationsWithResponse call
 func ParseListOperationsResponse(rsp *http.Response) (*ListOperationsResponse, error) {
 	bodyBytes, err := io.ReadAll(rsp.Body)
@@ -10777,6 +11127,13 @@ func ParseAlterTopicResponse(rsp *http.Response) (*AlterTopicResponse, error) {
 			return nil, err
 		}
 		response.ApplicationproblemJSON404 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 409:
+		var dest Problem
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSON409 = &dest
 
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 410:
 		var dest Problem
@@ -12102,12 +12459,26 @@ func ParseReadRecordResponse(rsp *http.Response) (*ReadRecordResponse, error) {
 			}
 			headers.ETag = &value
 		}
+		if values := rsp.Header.Values("Record-Headers-Base64"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Record-Headers-Base64", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RecordHeadersBase64 = &value
+		}
 		if values := rsp.Header.Values("Record-Key"); len(values) > 0 {
 			var value string
 			if err := runtime.BindStyledParameterWithOptions("simple", "Record-Key", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
 				return nil, err
 			}
 			headers.RecordKey = &value
+		}
+		if values := rsp.Header.Values("Record-Key-Base64"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Record-Key-Base64", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RecordKeyBase64 = &value
 		}
 		if values := rsp.Header.Values("Record-Offset"); len(values) > 0 {
 			var value string

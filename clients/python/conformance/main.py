@@ -3,6 +3,7 @@
 import asyncio
 import sys
 
+from binary_keys import binary_keys
 from breaks import resume
 from connections import broken_stream, large_frame, wrong_port
 from errors import conflict, not_found, too_large, unavailable
@@ -24,6 +25,7 @@ async def main(urls: list[str], stub_url: str) -> None:
         await report("stream", cases.stream)
         await report("subscribe", cases.subscribe)
         await report("hard-json", lambda: hard_json(client))
+        await report("binary-keys", lambda: binary_keys(client))
         await report("resume", lambda: resume(client))
         await ask("start-all")
         await report("not-found", lambda: not_found(client))

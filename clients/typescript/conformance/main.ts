@@ -1,4 +1,5 @@
 /** The cases of clients/CONFORMANCE.md, for the TypeScript client. Arguments: the brokers' URLs, with commas, and the stub's. */
+import { binaryKeys } from './binary-keys.ts'
 import { breakCases } from './breaks.ts'
 import { connectionCases } from './connections.ts'
 import { errorCases } from './errors.ts'
@@ -11,6 +12,7 @@ const urls = (process.argv[2] ?? '').split(',')
 const shared = { urls }
 for (const [name, run] of recordCases(shared)) await report(name, run)
 await report('hard-json', () => hardJson(urls))
+await report('binary-keys', () => binaryKeys(urls))
 for (const [name, run] of breakCases(shared)) await report(name, run)
 await ask({ event: 'start-all' })
 for (const [name, run] of errorCases(shared)) await report(name, run)

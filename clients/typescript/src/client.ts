@@ -1,5 +1,6 @@
 import { Brokers, waitMsOf, type BrokerRequest } from './brokers.ts'
-import { ingest, type IngestResult } from './ingest.ts'
+import { base64Of } from './frames.ts'
+import { ingest, type IngestResult, type IngestTopic } from './ingest.ts'
 import { Reachability } from './reachability.ts'
 import { placesOf } from './records.ts'
 import type { Receipt, RecordBatch, RecordInput, RecordPage, SynodRecord } from './records.ts'
@@ -10,7 +11,7 @@ import { eachBatch, eachRecord, type BatchOptions, type SubscribeOptions } from 
 export type { Credit } from './frames.ts'
 export type { IngestResult } from './ingest.ts'
 export { NoAnswer, SynodProblem, type Problem } from './problem.ts'
-export { bytesOf } from './records.ts'
+export { bytesOf, keyBytesOf } from './records.ts'
 export type { Receipt, RecordBatch, RecordInput, RecordPage, SynodRecord } from './records.ts'
 export type { WebSocketConstructor, WebSocketLike } from './session.ts'
 export type { BatchOptions, SubscribeOptions } from './subscribe.ts'
@@ -56,11 +57,10 @@ export interface IngestOptions extends CallOptions {
 }
 
 export interface ProduceBytesOptions extends ProduceOptions {
-  readonly key?: string | undefined
+  readonly key?: string | Uint8Array | undefined
   readonly partition?: number | undefined
   readonly contentType?: string | undefined
-  /** Names in lower case. */
-  readonly headers?: Readonly<Record<string, string>> | undefined
+  readonly headers?: Readonly<Record<string, string | Uint8Array>> | undefined
 }
 
 export interface ReadOptions extends CallOptions {
@@ -179,8 +179,7 @@ export function createSynodClient(
     ingest: (topic, records, more) =>
       ingest(
         {
-          partitionCount: async () =>
-            ((await get(`${pathOf(topic)}?linearizable=true`, more)) as { partitions: unknown[] }).partitions.length,
+          topic: async () => (await get(`${pathOf(topic)}?linearizable=true`, more)) as IngestTopic,
           postBatch: (body, headers) => postBatch(`${pathOf(topic)}/batches`, body, headers, more),
         },
         records,
@@ -188,9 +187,9 @@ export function createSynodClient(
       ),
     async produceBytes(topic, value, more = {}) {
       const { key, partition, acks, contentType = 'application/octet-stream' } = more
-      const path = `${pathOf(topic)}/records${queryOf({ key, partition, acks })}`
-      const named = Object.entries(more.headers ?? {}).map(([name, text]) => [`record-header-${name}`, onWire(text)])
-      const headers = { ...Object.fromEntries(named), ...produceHeaders(more), 'content-type': contentType }
+      const keyQuery = key instanceof Uint8Array ? { keyBase64: base64Of(key) } : { key }
+      const path = `${pathOf(topic)}/records${queryOf({ ...keyQuery, partition, acks })}`
+      const headers = { ...recordHeaders(more), ...produceHeaders(more), 'content-type': contentType }
       // A copy, so that every try sends the same, whatever the caller does with its own.
       const answer = await send({ method: 'POST', path, headers, body: new Uint8Array(value) }, more)
       return (await answer.json()) as Receipt
@@ -246,9 +245,12 @@ function readHeaders({ readAfter = [] }: ReadOptions): Record<string, string> {
   return readAfter.length === 0 ? {} : { 'read-after': placesOf(readAfter) }
 }
 
-/** fetch writes each character as one byte, and brokers read UTF-8. */
-function onWire(text: string): string {
-  return Array.from(new TextEncoder().encode(text), (byte) => String.fromCharCode(byte)).join('')
+/** Unlike Record-Header-*, this form carries any bytes, and proxies cannot change the case of its names. */
+function recordHeaders({ headers = {} }: ProduceBytesOptions): Record<string, string> {
+  const list = Object.entries(headers).map(
+    ([name, value]) => `${name}=${base64Of(typeof value === 'string' ? new TextEncoder().encode(value) : value)}`,
+  )
+  return list.length === 0 ? {} : { 'record-headers-base64': list.join(',') }
 }
 
 /** Not crypto.randomUUID, which pages over plain HTTP don't have. */

@@ -1,5 +1,5 @@
 import type { Problem } from './problem.ts'
-import type { SynodRecord } from './records.ts'
+import { keyBytesOf, type SynodRecord } from './records.ts'
 
 /** The binary form: values come as the bytes that they are, so that credit in bytes adds up exactly. */
 export const SUBPROTOCOL = 'synod.v1.bin'
@@ -69,7 +69,7 @@ export function decodeFrame(data: ArrayBuffer): ServerFrame {
   const sizesBytes: number[] = []
   let at = headerEnd
   const records = heads.map(({ form, size, ...head }): SynodRecord => {
-    const keyBytes = head.key === undefined ? 0 : encoder.encode(head.key).length
+    const keyBytes = keyBytesOf(head)?.length ?? 0
     sizesBytes.push(keyBytes + (size ?? 0))
     if (size === undefined) return head
     const value = new Uint8Array(data, at, size)
@@ -95,7 +95,7 @@ interface RecordsHeader {
 
 type Header = Exclude<ServerFrame, { type: 'records' }> | RecordsHeader
 
-function base64Of(bytes: Uint8Array): string {
+export function base64Of(bytes: Uint8Array): string {
   let binary = ''
   for (let at = 0; at < bytes.length; at += CHUNK_BYTES)
     binary += String.fromCharCode(...bytes.subarray(at, at + CHUNK_BYTES))

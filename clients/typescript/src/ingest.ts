@@ -1,6 +1,6 @@
 /** Repeatable loads. "How ingest works" in clients/CONFORMANCE.md specifies the algorithm and its constants. */
 import { SynodProblem } from './problem.ts'
-import type { Receipt, RecordInput } from './records.ts'
+import { keyBytesOf, type Receipt, type RecordInput } from './records.ts'
 
 export interface IngestResult {
   /** The number of records that were new. */
@@ -9,8 +9,13 @@ export interface IngestResult {
   readonly duplicates: number
 }
 
+export interface IngestTopic {
+  readonly partitions: readonly unknown[]
+  readonly config: { readonly partitioner: string }
+}
+
 interface IngestTarget {
-  partitionCount(): Promise<number>
+  topic(): Promise<IngestTopic>
   postBatch(body: string, headers: Readonly<Record<string, string>>): Promise<readonly Receipt[]>
 }
 
@@ -26,6 +31,8 @@ const BATCH_RECORDS = 1_000
 const BATCH_BYTES = 512 * 1_024
 const BUFFER_BYTES = 32 * 1_024 * 1_024
 
+const HASHES: Readonly<Record<string, (key: Uint8Array) => number>> = { crc32, murmur2 }
+
 const encoder = new TextEncoder()
 
 export async function ingest(
@@ -35,7 +42,10 @@ export async function ingest(
 ): Promise<IngestResult> {
   if (typeof key !== 'string' || !/^[!-~]{1,60}$/.test(key))
     throw new TypeError('An ingest key must be 1 to 60 visible ASCII characters.')
-  const partitionCount = await target.partitionCount()
+  const { partitions, config } = await target.topic()
+  const partitionCount = partitions.length
+  const hash = HASHES[config.partitioner]
+  if (hash === undefined) throw new Error(`This client does not support the partitioner '${config.partitioner}'.`)
   const batchBytes = Math.min(BATCH_BYTES, Math.floor(BUFFER_BYTES / partitionCount))
   const [first, rest] = [`${key}#0`, `${key}#1`]
   const pending = new Map<number, Pending>()
@@ -51,7 +61,7 @@ export async function ingest(
   }
 
   for await (const record of records) {
-    const partition = record.partition ?? crc32(record.key ?? key) % partitionCount
+    const partition = record.partition ?? hash(keyBytesOf(record) ?? encoder.encode(key)) % partitionCount
     const batch = pending.get(partition) ?? { producerId: first, seq: 0, records: [], bytes: 0 }
     pending.set(partition, batch)
     const json = JSON.stringify({ ...record, partition })
@@ -76,12 +86,24 @@ function keyReused(key: string, { problem }: SynodProblem): SynodProblem {
   })
 }
 
-/** zlib's CRC-32 of the UTF-8, which brokers partition by. Browsers have no zlib. */
-function crc32(text: string): number {
+/** zlib's CRC-32. Browsers have no zlib. */
+function crc32(key: Uint8Array): number {
   let crc = -1
-  for (const byte of encoder.encode(text)) {
+  for (const byte of key) {
     crc ^= byte
     for (let bit = 0; bit < 8; bit++) crc = (crc >>> 1) ^ (crc & 1 ? 0xedb88320 : 0)
   }
   return ~crc >>> 0
+}
+
+/** MurmurHash2 with Kafka's seed, without the sign bit. */
+function murmur2(key: Uint8Array): number {
+  const mix = (value: number) => Math.imul(value, 0x5bd1e995)
+  let hash = 0x9747b28c ^ key.length
+  for (let at = 0; at < key.length; at += 4) {
+    const word = key.subarray(at, at + 4).reduceRight((high, byte) => (high << 8) | byte, 0)
+    hash = at + 4 > key.length ? mix(hash ^ word) : mix(hash) ^ mix(mix(word) ^ (mix(word) >>> 24))
+  }
+  hash = mix(hash ^ (hash >>> 13))
+  return (hash ^ (hash >>> 15)) & 0x7fffffff
 }

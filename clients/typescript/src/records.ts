@@ -7,21 +7,29 @@ export interface SynodRecord {
   /** RFC 3339. */
   readonly timestamp: string
   readonly key?: string
+  /** Replaces `key` if the key is not UTF-8. `keyBytesOf` handles both. */
+  readonly keyBase64?: string
   readonly value?: unknown
   readonly text?: string
   readonly base64?: string
   readonly contentType?: string
   readonly headers?: Readonly<Record<string, string>>
+  /** The headers whose values are not UTF-8. */
+  readonly headersBase64?: Readonly<Record<string, string>>
 }
 
 /** A record to produce: at most one of `value`, `text` and `base64`; with none of them it is a tombstone. */
 export interface RecordInput {
   readonly key?: string
+  /** Instead of `key`: any bytes. */
+  readonly keyBase64?: string
   /** Any JSON. */
   readonly value?: unknown
   readonly text?: string
   readonly base64?: string
   readonly headers?: Readonly<Record<string, string>>
+  /** More headers, with values of any bytes. */
+  readonly headersBase64?: Readonly<Record<string, string>>
   readonly partition?: number
   /** RFC 3339; only shown. */
   readonly timestamp?: string
@@ -56,8 +64,17 @@ export interface RecordPage {
 
 /** The value of a record as bytes, if it is no JSON: of that, only its meaning is known here. Undefined for a tombstone, too. */
 export function bytesOf({ text, base64 }: SynodRecord): Uint8Array<ArrayBuffer> | undefined {
-  if (text !== undefined) return new TextEncoder().encode(text)
-  if (base64 !== undefined) return Uint8Array.from(atob(base64), (char) => char.charCodeAt(0))
+  return decode(text, base64)
+}
+
+/** The key as bytes, or undefined if the record has none. */
+export function keyBytesOf({ key, keyBase64 }: RecordInput): Uint8Array<ArrayBuffer> | undefined {
+  return decode(key, keyBase64)
+}
+
+function decode(text: string | undefined, base64: string | undefined): Uint8Array<ArrayBuffer> | undefined {
+  if (typeof text === 'string') return new TextEncoder().encode(text)
+  if (typeof base64 === 'string') return Uint8Array.from(atob(base64), (char) => char.charCodeAt(0))
   return undefined
 }
 

@@ -61,8 +61,11 @@ async function importTopic(
 }
 
 export async function placementOf(name: string, options: ImportOptions, output: Output): Promise<Placement> {
-  const { partitions } = await retryFor(options.retrySeconds, output, () => getTopic(options.url, name))
-  return { partitionCount: partitions.length, isAnew: options.repartition === true }
+  const { partitions, config } = await retryFor(options.retrySeconds, output, () =>
+    getTopic(options.url, name),
+  )
+  const partitioner = config['partitioner'] === 'murmur2' ? 'murmur2' : 'crc32'
+  return { partitionCount: partitions.length, partitioner, isAnew: options.repartition === true }
 }
 
 /**

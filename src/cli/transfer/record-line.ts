@@ -1,4 +1,4 @@
-import { crc32 } from 'node:zlib'
+import { hashPartition, type Partitioner } from '../../partitioner.ts'
 import { isFieldGiven } from '../../types/record.ts'
 import { CommandError, EXIT } from '../exit-codes.ts'
 import { memberSources } from '../json-members.ts'
@@ -16,7 +16,8 @@ export interface ImportedRecord {
 
 /** The body of a request is the value of one record. */
 export interface SingleRecord {
-  readonly key: string | undefined
+  /** The query parameters `key` and `keyBase64`, where the line has them. */
+  readonly query: Readonly<Record<string, string>>
   /** Never a string, whose content type `fetch` would add by itself. */
   readonly value: Uint8Array<ArrayBuffer>
   readonly headers: Readonly<Record<string, string>>
@@ -24,6 +25,7 @@ export interface SingleRecord {
 
 export interface Placement {
   readonly partitionCount: number
+  readonly partitioner: Partitioner
   /** Whether the partitions that the lines name are left aside. */
   readonly isAnew: boolean
 }
@@ -34,25 +36,29 @@ const FIELDS = [
   'offset',
   'partition',
   'key',
+  'keyBase64',
   'value',
   'text',
   'base64',
   'contentType',
   'headers',
+  'headersBase64',
   'timestamp',
 ]
 /** Well below the server's bound of 4 MiB on a request. Only text gets there, of which JSON escapes make up to the sixfold. */
 const BATCHED_BYTES_MAX = 3 * 1024 * 1024
-const BATCH_FIELDS = ['key', 'value', 'text', 'base64', 'headers', 'timestamp']
+const BATCH_FIELDS = ['key', 'keyBase64', 'value', 'text', 'base64', 'headers', 'headersBase64', 'timestamp']
 
 interface Line {
   readonly partition?: unknown
   readonly key?: unknown
+  readonly keyBase64?: unknown
   readonly text?: unknown
   readonly base64?: unknown
   readonly contentType?: unknown
   readonly timestamp?: unknown
   readonly headers?: unknown
+  readonly headersBase64?: unknown
 }
 
 /** Errors: `refused`, with the number of the line. */
@@ -118,13 +124,19 @@ function namedPartition({ partition }: Line, lineNumber: number, { partitionCoun
 }
 
 /** By its key as the cluster does it, else in turns by its number, so that a repeat agrees. */
-function chosenPartition({ key }: Line, lineNumber: number, { partitionCount }: Placement): number {
-  if (typeof key === 'string') return crc32(key) % partitionCount
+function chosenPartition(
+  { key, keyBase64 }: Line,
+  lineNumber: number,
+  { partitioner, partitionCount }: Placement,
+): number {
+  if (typeof key === 'string') return hashPartition(partitioner, key, partitionCount)
+  if (typeof keyBase64 === 'string')
+    return hashPartition(partitioner, Buffer.from(keyBase64, 'base64'), partitionCount)
   return (lineNumber - 1) % partitionCount
 }
 
 function singleOf(parsed: Line, sources: ReadonlyMap<string, string>, lineNumber: number): SingleRecord {
-  const { contentType, key, text, base64, timestamp } = parsed
+  const { contentType, key, keyBase64, text, base64, timestamp } = parsed
   const source = sources.get('value') ?? text
   const [given, encoding] = source === undefined ? [base64, 'base64' as const] : [source, 'utf8' as const]
   if ((contentType !== undefined && typeof contentType !== 'string') || typeof given !== 'string')
@@ -133,9 +145,17 @@ function singleOf(parsed: Line, sources: ReadonlyMap<string, string>, lineNumber
   const headers: Record<string, string> = {}
   if (contentType !== undefined) headers['content-type'] = onWire(contentType)
   if (typeof timestamp === 'string') headers['record-timestamp'] = timestamp
-  for (const [name, text] of Object.entries(parsed.headers ?? {}))
-    if (text !== null) headers[`record-header-${name}`] = onWire(String(text))
-  return { key: typeof key === 'string' ? key : undefined, value, headers }
+  const list = [
+    ...entriesOf(parsed.headers).map(([name, plain]) => `${name}=${Buffer.from(plain).toString('base64')}`),
+    ...entriesOf(parsed.headersBase64).map((entry) => entry.join('=')),
+  ]
+  if (list.length > 0) headers['record-headers-base64'] = list.join(',')
+  return { query: Object.fromEntries(entriesOf({ key, keyBase64 })), value, headers }
+}
+
+function entriesOf(object: unknown): [string, string][] {
+  const given = Object.entries(object ?? {}).filter(([, value]) => value !== null && value !== undefined)
+  return given.map(([name, value]) => [name, String(value)])
 }
 
 /** Headers leave as UTF-8, which `fetch` takes byte by byte. */

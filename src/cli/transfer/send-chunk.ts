@@ -61,13 +61,12 @@ async function send(chunk: Chunk, to: SendTo): Promise<readonly Receipt[]> {
 }
 
 function sendSingle(
-  { key, value, headers }: SingleRecord,
+  { query: keyQuery, value, headers }: SingleRecord,
   partition: number,
   producer: Readonly<Record<string, string>>,
   to: SendTo,
 ): Promise<Receipt> {
-  const query = new URLSearchParams({ partition: String(partition) })
-  if (key !== undefined) query.set('key', key)
+  const query = new URLSearchParams({ partition: String(partition), ...keyQuery })
   const request = { method: 'POST', headers: { ...headers, ...producer }, body: value }
   return callJson(to.url, `${topicPath(to.topic)}/records?${query.toString()}`, request)
 }

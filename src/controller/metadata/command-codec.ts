@@ -34,6 +34,7 @@ export function encodeProposal(command: Command, level: number): Uint8Array {
   if (command.kind === 'alterTopic' && command.config !== undefined)
     return encodeCommand({ ...command, config: settingsAt(level, command.config) })
   if (command.kind !== 'createTopic') return encodeCommand(command)
+  if (command.name.startsWith('_')) requireLevel(level, 2, 'A topic name that begins with an underscore')
   const asked = { ...command.asked, config: settingsAt(level, command.asked.config) }
   return encodeCommand({ ...command, config: settingsAt(level, command.config), asked })
 }

@@ -191,15 +191,20 @@ export const batchReceiptSchema = z.object({ results: z.array(receiptSchema) }).
 
 const headersSchema = z
   .record(z.string(), z.string())
-  .openapi({ description: 'Names in lower case.', example: { trace: 'abc' } })
+  .openapi({ description: 'Names keep their case.', example: { trace: 'abc' } })
 
 export const recordInputSchema = z
   .strictObject({
     key: z.string().optional().describe('Records with the same key stay in one partition, in order.'),
+    keyBase64: z.string().optional().describe('Instead of `key`: any bytes, in base64.'),
     value: z.unknown().optional().describe('Any JSON; kept byte for byte.'),
     text: z.string().optional().describe('Instead of `value`: a string.'),
     base64: z.string().optional().describe('Instead of `value`: any bytes, in base64.'),
     headers: headersSchema.optional(),
+    headersBase64: z
+      .record(z.string(), z.string())
+      .optional()
+      .describe('More headers, with values of any bytes in base64.'),
     partition: partitionNumber.optional(),
     timestamp: time('The producer’s timestamp. Readers see it, but the broker does not use it.').optional(),
   })
@@ -220,11 +225,16 @@ export const recordSchema = z
     offset: offsetNumber,
     timestamp: time('The producer’s timestamp, or else the time of the append.'),
     key: z.string().optional(),
+    keyBase64: z.string().optional().describe('Replaces `key` if the key is not UTF-8.'),
     value: z.unknown().optional().describe('The value, if it was produced as JSON.'),
     text: z.string().optional().describe('The value, if it is text.'),
     base64: z.string().optional().describe('The value, if it is binary.'),
     contentType: z.string().optional().describe('The content type that the producer sent.'),
     headers: headersSchema.optional(),
+    headersBase64: z
+      .record(z.string(), z.string())
+      .optional()
+      .describe('The headers whose values are not UTF-8, in base64.'),
   })
   .openapi('Record', { description: 'A tombstone has none of value, text and base64.' })
 

@@ -65,6 +65,7 @@ const APPEND_CODES = [
   'idempotency-key-reused',
   'no-leader',
   'no-quorum',
+  'upgrade-unfinished',
   'not-enough-in-sync',
   'outcome-unknown',
   'topic-full',
@@ -95,11 +96,18 @@ export const PRODUCE_ENDPOINTS: readonly Endpoint[] = [
             .describe(
               'Records with the same key stay in one partition, in order, until partitions are added.',
             ),
+          keyBase64: z.string().optional().describe('Instead of `key`: any bytes, in base64.'),
           partition,
           acks,
           redirect,
         }),
         headers: idempotencyHeaders.extend({
+          'record-headers-base64': z
+            .string()
+            .optional()
+            .describe(
+              'Record headers with values of any bytes, as `name=base64, name=base64`. Proxies cannot change the case of these names.',
+            ),
           'record-timestamp': z.string().optional().openapi({
             format: 'date-time',
             description: 'The producer’s timestamp. Readers see it, but the broker does not use it.',

@@ -26,7 +26,7 @@ export async function produceRecord(
   input: ProduceInput,
 ): Promise<void> {
   const { query, body, parts } = input
-  const draft = draftFromRequest(request, body, query.get('key'))
+  const draft = draftFromRequest(request, body, query)
   const named = wholeNumber(query, 'partition', { min: 0, max: 99_999 })
   const appendOptions = parseAppendOptions(request, context.search, input)
   const topic = await parts.creator.findOrCreate(context, context.params[0] ?? '')

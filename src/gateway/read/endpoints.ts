@@ -147,6 +147,14 @@ export const READ_ENDPOINTS: readonly Endpoint[] = [
             'Record-Partition': z.string(),
             'Record-Timestamp': z.string(),
             'Record-Key': z.string().optional().describe('Percent-encoded.'),
+            'Record-Key-Base64': z
+              .string()
+              .optional()
+              .describe('Replaces Record-Key if the key is not UTF-8.'),
+            'Record-Headers-Base64': z
+              .string()
+              .optional()
+              .describe('Record headers whose values HTTP cannot carry, as `name=base64, name=base64`.'),
           }),
         },
         304: notModified,

@@ -3,7 +3,8 @@ import type { IncomingMessage, OutgoingHttpHeaders, ServerResponse } from 'node:
 import { SynodError } from '../../errors.ts'
 import type { RecordForm, StoredRecord } from '../../types/record.ts'
 import { freshnessOf } from '../follow/read-level.ts'
-import { toWire } from '../records/record-draft.ts'
+import { isHeaderText, toWire } from '../records/record-draft.ts'
+import { base64Of } from '../records/record-json.ts'
 import { timeText } from '../records/timestamp.ts'
 import { findPartition, findTopic } from '../records/topic-lookup.ts'
 import { bytesOf, reserveUntilSent } from '../server/byte-budget.ts'
@@ -71,12 +72,22 @@ function headersOf(partition: number, record: StoredRecord): OutgoingHttpHeaders
     // A value may be untrusted HTML, which must not run in the broker's origin.
     'Content-Security-Policy': "sandbox; default-src 'none'",
   }
-  if (record.key !== undefined) headers['Record-Key'] = encodeURIComponent(record.key)
+  if (typeof record.key === 'string') headers['Record-Key'] = encodeURIComponent(record.key)
+  else if (record.key !== undefined) headers['Record-Key-Base64'] = base64Of(record.key)
   if (record.form !== 'tombstone')
     headers['Content-Type'] =
       record.contentType === undefined ? TYPE_OF_FORM[record.form] : toWire(record.contentType)
+  // HTTP strips spaces around a value, so such a value is sent as base64.
+  // HTTP ignores the case of names, so names that differ only in case share the first spelling.
   const named = new Map<string, string[]>()
-  for (const [name, value] of record.headers) named.set(name, [...(named.get(name) ?? []), toWire(value)])
-  for (const [name, values] of named) headers[`Record-Header-${name}`] = values
+  const binary: string[] = []
+  for (const [name, value] of record.headers) {
+    const values = named.get(name.toLowerCase())
+    if (typeof value !== 'string' || !isHeaderText(value) || /^[ \t]|[ \t]$/.test(value))
+      binary.push(`${name}=${base64Of(value)}`)
+    else if (values !== undefined) values.push(toWire(value))
+    else named.set(name.toLowerCase(), (headers[`Record-Header-${name}`] = [toWire(value)]))
+  }
+  if (binary.length > 0) headers['Record-Headers-Base64'] = binary.join(', ')
   return headers
 }

@@ -9,7 +9,7 @@ import type { AppendReceipt } from '../ports.ts'
 import type { Admission } from '../server/byte-budget.ts'
 import { choice, withoutToolParameters, type Query } from '../server/request.ts'
 import type { RequestContext } from '../server/context.ts'
-import { draftBytes } from './record-draft.ts'
+import { draftBytes, draftsAtLevel } from './record-draft.ts'
 import { timeText } from './timestamp.ts'
 import { namedPartition, partitionOfKey, type StickyPartitioner, type TopicCreator } from './topic-lookup.ts'
 
@@ -123,6 +123,7 @@ export function append(
   part: { readonly partition: number; readonly drafts: readonly RecordDraft[] },
 ): Promise<AppendReceipt> {
   return new Promise((resolve, reject) => {
+    const records = draftsAtLevel(context.ports.cluster.featureLevel() ?? 1, part.drafts)
     const timeoutMs = context.options.produceTimeoutMs + DEADLINE_GRACE_MS
     const timer = setTimeout(() => {
       reject(
@@ -144,7 +145,7 @@ export function append(
       }
     const { idempotency, expectedOffset, acks } = appendOptions
     context.ports.log
-      .append({ topic, partition: part.partition, records: part.drafts, idempotency, expectedOffset, acks })
+      .append({ topic, partition: part.partition, records, idempotency, expectedOffset, acks })
       .then(settle(resolve), settle(reject))
   })
 }

@@ -1,6 +1,6 @@
 import { SynodError } from '../../errors.ts'
 import { suggestName, unknownNameHint } from '../../types/did-you-mean.ts'
-import { isFieldGiven, type RecordDraft } from '../../types/record.ts'
+import { isFieldGiven, type RecordDraft, type RecordHeader } from '../../types/record.ts'
 import type { PlacedDraft } from './append.ts'
 import {
   BATCH_DEPTH,
@@ -10,12 +10,23 @@ import {
   RECORD_DEPTH,
   withoutBom,
 } from './json-slices.ts'
-import { checkHeaders, checkKey, checkUnicode } from './record-draft.ts'
+import { checkHeaders, checkUnicode, parseBase64, parseKey, type MakeError } from './record-draft.ts'
 import { parseTimestamp } from './timestamp.ts'
 
 export const BATCH_RECORDS_MAX = 1_000
-const RECORD_FIELDS = ['key', 'value', 'text', 'base64', 'headers', 'partition', 'timestamp'] as const
+const RECORD_FIELDS = [
+  'key',
+  'keyBase64',
+  'value',
+  'text',
+  'base64',
+  'headers',
+  'headersBase64',
+  'partition',
+  'timestamp',
+] as const
 const VALUE_FIELDS = ['value', 'text', 'base64'] as const
+const HEADER_FIELDS = ['headers', 'headersBase64'] as const
 const PARTITION_MAX = 99_999
 
 /**
@@ -65,9 +76,14 @@ export function parseRecord(source: Buffer): PlacedDraft {
 function placedDraft(record: unknown, pointer: string, slice: Buffer | undefined): PlacedDraft {
   if (!isObject(record)) throw invalid(pointer, 'A record is not an object.', 'Write it as {"text":"hello"}.')
   checkFields(record, RECORD_FIELDS, pointer)
-  const key = optionalText(record, 'key', pointer)
-  checkKey(key, (detail, hint) => invalid(`${pointer}/key`, detail, hint))
-  const headers = headersOf(record['headers'], `${pointer}/headers`)
+  const keyBase64 = optionalText(record, 'keyBase64', pointer)
+  const key = parseKey(
+    optionalText(record, 'key', pointer),
+    keyBase64,
+    invalidAt(pointer, keyBase64 === undefined ? 'key' : 'keyBase64'),
+  )
+  const headers: RecordHeader[] = []
+  for (const field of HEADER_FIELDS) addHeaders(headers, record, field, pointer)
   return {
     draft: {
       key,
@@ -102,17 +118,10 @@ function valueOf(
   }
   const text = optionalText(record, field, pointer) ?? ''
   if (field === 'text') {
-    checkUnicode(text, (detail, hint) => invalid(`${pointer}/text`, detail, hint))
+    checkUnicode(text, invalidAt(pointer, field))
     return { form: 'text', value: Buffer.from(text) }
   }
-  const value = Buffer.from(text, 'base64')
-  if (value.toString('base64') !== text)
-    throw invalid(
-      `${pointer}/base64`,
-      `'${text.slice(0, 40)}' is not base64.`,
-      'Use the standard alphabet, with padding.',
-    )
-  return { form: 'bytes', value }
+  return { form: 'bytes', value: parseBase64(text, invalidAt(pointer, field)) }
 }
 
 function timestampOf(record: JsonObject, pointer: string): number | undefined {
@@ -138,18 +147,26 @@ function partitionOf(value: unknown, pointer: string): number | undefined {
   )
 }
 
-function headersOf(value: unknown, pointer: string): [string, string][] {
-  if (value === undefined || value === null) return []
-  const hint = 'Write headers as {"trace":"abc"}.'
-  if (!isObject(value)) throw invalid(pointer, '`headers` is not an object.', hint)
-  const given = Object.entries(value).filter(([, text]) => text !== null)
-  const pairs = given.map(([name, text]): [string, string] => {
-    if (typeof text !== 'string')
-      throw invalid(pointer, `The header '${name.slice(0, 128)}' is not a string.`, hint)
-    return [name.toLowerCase(), text]
-  })
-  checkHeaders(pairs, (detail, why) => invalid(pointer, detail, why))
-  return pairs
+function addHeaders(
+  headers: RecordHeader[],
+  record: JsonObject,
+  field: (typeof HEADER_FIELDS)[number],
+  pointer: string,
+): void {
+  const given = record[field] ?? undefined
+  if (given === undefined) return
+  const makeError = invalidAt(pointer, field)
+  const hint = 'Write headers as {"trace":"abc"}, and headersBase64 as {"id":"AP8="}.'
+  if (!isObject(given)) throw makeError(`\`${field}\` is not an object.`, hint)
+  const earlierNames = headers.map(([name]) => name)
+  for (const [name, text] of Object.entries(given)) {
+    if (text === null) continue
+    if (typeof text !== 'string') throw makeError(`The header '${name.slice(0, 128)}' is not a string.`, hint)
+    if (earlierNames.includes(name))
+      throw makeError(`'${name}' is in both headers and headersBase64.`, 'Give one of the two.')
+    headers.push([name, field === 'headers' ? text : parseBase64(text, makeError)])
+  }
+  checkHeaders(headers, makeError)
 }
 
 function optionalText(record: JsonObject, field: string, pointer: string): string | undefined {
@@ -185,6 +202,10 @@ function unknownFieldHint(name: string, known: readonly string[]): string {
   return known === RECORD_FIELDS
     ? `Put your own fields inside {"value":…}, for example with jq -c '{value: .}'. ${fields}`
     : `Send {"records":[{"value":…}]}. ${fields}`
+}
+
+function invalidAt(pointer: string, field: string): MakeError {
+  return (detail, hint) => invalid(`${pointer}/${field}`, detail, hint)
 }
 
 function invalid(pointer: string, detail: string, hint: string): SynodError {

@@ -1,6 +1,6 @@
 import { asBuffer } from '../../codec/bytes.ts'
 import { escapeLineSeparators } from '../../types/json-line.ts'
-import type { CommittedBatch, StoredRecord } from '../../types/record.ts'
+import type { CommittedBatch, StoredRecord, TextOrBytes } from '../../types/record.ts'
 import { timeText } from './timestamp.ts'
 
 /**
@@ -40,10 +40,11 @@ function linePrefix(topicName: string, partition: number): string {
 
 function lineOf(prefix: string, record: StoredRecord, value = valueMember(record)): string {
   let line = `${prefix}${record.offset},"timestamp":"${timeText(record.timestampMs)}"`
-  if (record.key !== undefined) line += `,"key":${JSON.stringify(record.key)}`
+  if (typeof record.key === 'string') line += `,"key":${JSON.stringify(record.key)}`
+  else if (record.key !== undefined) line += `,"keyBase64":"${base64Of(record.key)}"`
   line += value
   if (record.contentType !== undefined) line += `,"contentType":${JSON.stringify(record.contentType)}`
-  if (record.headers.length > 0) line += `,"headers":${headersText(record.headers)}`
+  if (record.headers.length > 0) line += headerMembers(record.headers)
   return escapeLineSeparators(`${line}}`)
 }
 
@@ -70,13 +71,31 @@ function onOneLine(source: string): string {
   return source.includes('\n') || source.includes('\r') ? source.replaceAll(/[\r\n]/g, ' ') : source
 }
 
-/** A name that stands more than once is joined with commas, as HTTP does it: JSON objects name a member once. */
-function headersText(headers: StoredRecord['headers']): string {
-  const joined = new Map<string, string>()
+export function base64Of(field: TextOrBytes): string {
+  return Buffer.from(field).toString('base64')
+}
+
+/** Each name appears once, in `headers` or in `headersBase64`. Repeated values are joined with commas, as in HTTP. */
+function headerMembers(headers: StoredRecord['headers']): string {
+  const joined = new Map<string, TextOrBytes>()
   for (const [name, value] of headers) {
     const before = joined.get(name)
-    joined.set(name, before === undefined ? value : `${before}, ${value}`)
+    joined.set(name, before === undefined ? value : joinValues(before, value))
   }
-  const members = [...joined].map(([name, value]) => `${JSON.stringify(name)}:${JSON.stringify(value)}`)
-  return `{${members.join(',')}}`
+  const text: string[] = []
+  const binary: string[] = []
+  for (const [name, value] of joined) {
+    if (typeof value === 'string') text.push(`${JSON.stringify(name)}:${JSON.stringify(value)}`)
+    else binary.push(`${JSON.stringify(name)}:"${base64Of(value)}"`)
+  }
+  return objectMember('headers', text) + objectMember('headersBase64', binary)
+}
+
+function joinValues(first: TextOrBytes, second: TextOrBytes): TextOrBytes {
+  if (typeof first === 'string' && typeof second === 'string') return `${first}, ${second}`
+  return Buffer.concat([first, ', ', second].map((part) => Buffer.from(part)))
+}
+
+function objectMember(name: string, members: readonly string[]): string {
+  return members.length === 0 ? '' : `,"${name}":{${members.join(',')}}`
 }

@@ -1,7 +1,8 @@
-import { crc32 } from 'node:zlib'
 import { SynodError } from '../../errors.ts'
+import { hashPartition } from '../../partitioner.ts'
 import { invariant } from '../../types/invariant.ts'
-import { TOPIC_NAME, type Topic } from '../../types/topic.ts'
+import type { TextOrBytes } from '../../types/record.ts'
+import { TOPIC_NAME, TOPIC_NAME_HINT, type Topic } from '../../types/topic.ts'
 import type { Topics } from '../ports.ts'
 import type { GatewayContext, RequestContext } from '../server/context.ts'
 
@@ -9,7 +10,7 @@ import type { GatewayContext, RequestContext } from '../server/context.ts'
 export function checkTopicName(name: string): void {
   if (TOPIC_NAME.test(name)) return
   throw new SynodError('invalid-parameter', `'${name.slice(0, 260)}' is not a valid topic name.`, {
-    hint: 'A name is 1 to 249 letters, digits, dots, underscores and dashes, and begins with a letter or a digit.',
+    hint: TOPIC_NAME_HINT,
   })
 }
 
@@ -116,9 +117,8 @@ export class StickyPartitioner {
   }
 }
 
-/** Keys go where zlib's crc32 of their UTF-8 says, so that any client can tell too. */
-export function partitionOfKey(topic: Topic, key: string): number {
-  return topic.partitions.length === 1 ? 0 : crc32(key) % topic.partitions.length
+export function partitionOfKey(topic: Topic, key: TextOrBytes): number {
+  return hashPartition(topic.config.partitioner, key, topic.partitions.length)
 }
 
 /** Errors: 'partition-not-found'. */

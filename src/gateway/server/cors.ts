@@ -17,6 +17,8 @@ const EXPOSED = [
   'Record-Partition',
   'Record-Timestamp',
   'Record-Key',
+  'Record-Key-Base64',
+  'Record-Headers-Base64',
   // Producers choose the names of record headers.
   '*',
 ].join(', ')

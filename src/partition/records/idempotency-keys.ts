@@ -1,9 +1,10 @@
 import { Buffer } from 'node:buffer'
+import { asBuffer } from '../../codec/bytes.ts'
 import { invariant } from '../../types/invariant.ts'
 import { APPEND, type Decision } from './producers.ts'
+import { readUint53, writeInt53 } from './record-codec.ts'
 import { StateTable } from './state-table.ts'
 import { TimeSteps } from './time-steps.ts'
-import { readUint53, writeInt53 } from './wire.ts'
 
 /** Limits the remembered keys by age and by number. Eviction depends only on the log. */
 export interface DedupWindow {

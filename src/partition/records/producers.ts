@@ -1,8 +1,8 @@
 import { Buffer } from 'node:buffer'
 import { asBuffer } from '../../codec/bytes.ts'
 import { invariant } from '../../types/invariant.ts'
+import { readUint53, writeInt53 } from './record-codec.ts'
 import { StateTable } from './state-table.ts'
-import { readUint53, writeInt53 } from './wire.ts'
 
 /** Producers remembered per group (docs/protocol.md#deduplication). */
 export const PRODUCERS_MAX = 10_000

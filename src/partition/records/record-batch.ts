@@ -4,10 +4,16 @@ import { asBuffer } from '../../codec/bytes.ts'
 import { SynodError } from '../../errors.ts'
 import { invariant } from '../../types/invariant.ts'
 import type { CommittedBatch, Idempotency, RecordDraft, StoredRecord } from '../../types/record.ts'
-import { checkRecord, readRecord, recordLength, writeRecord } from './record-codec.ts'
-import { readUint53, requireForm, writeInt53 } from './wire.ts'
-
-export { MalformedBatchError } from './wire.ts'
+import {
+  checkRecord,
+  hasHeaders,
+  readRecord,
+  readUint53,
+  recordLength,
+  requireForm,
+  writeInt53,
+  writeRecord,
+} from './record-codec.ts'
 
 export const RECORDS_PER_BATCH_MAX = 1_000
 export const BATCH_BYTES_MAX = 16 * 1024 * 1024
@@ -281,9 +287,23 @@ export function checkBatch(body: Uint8Array): BatchHeader {
   return header
 }
 
-/** The crc32 of the record lengths and records. It is equal for all retries (docs/protocol.md#deduplication). */
+/**
+ * The crc32 of the record lengths and records. It must be equal for all retries (docs/protocol.md#deduplication), so it
+ * ignores the case of header names: proxies change it, and so do brokers below feature level 2.
+ */
 export function contentChecksum(body: Uint8Array, header: BatchHeader): number {
-  return crc32(body.subarray(header.contentStart))
+  const bytes = asBuffer(body)
+  let folded: Buffer | undefined
+  const foldName = (start: number, end: number): void => {
+    for (let at = start; at < end; at++) {
+      const byte = bytes[at]!
+      if (byte >= 0x41 && byte <= 0x5a) (folded ??= Buffer.from(bytes))[at] = byte | 0x20
+    }
+  }
+  eachRecord(bytes, header, (start, end) => {
+    if (hasHeaders(bytes, start)) checkRecord(bytes, start, end, foldName)
+  })
+  return crc32((folded ?? bytes).subarray(header.contentStart))
 }
 
 /** All records, values as views into `body`. Throws `MalformedBatchError`. */

@@ -1,7 +1,6 @@
-import { Buffer } from 'node:buffer'
-import type { RecordDraft, RecordForm, StoredRecord } from '../../types/record.ts'
+import { Buffer, isUtf8 } from 'node:buffer'
+import type { RecordDraft, RecordForm, RecordHeader, StoredRecord, TextOrBytes } from '../../types/record.ts'
 import { SynodError } from '../../errors.ts'
-import { readInt53, requireForm, writeInt53 } from './wire.ts'
 
 /** Limits of the stored format. The API and topic settings may impose lower ones. */
 export const VALUE_BYTES_MAX = 8 * 1024 * 1024
@@ -36,14 +35,10 @@ function reject(code: 'invalid-field' | 'record-too-large', detail: string, hint
   throw new SynodError(code, detail, { hint })
 }
 
-function boundedLength(text: string, what: string, bytesMax: number): number {
+function boundedLength(text: TextOrBytes, what: string, bytesMax: number): number {
   const bytes = Buffer.byteLength(text)
   if (bytes > bytesMax) {
-    reject(
-      'invalid-field',
-      `The ${what} has ${bytes} bytes.`,
-      `A ${what} has at most ${bytesMax} bytes of UTF-8.`,
-    )
+    reject('invalid-field', `The ${what} has ${bytes} bytes.`, `A ${what} has at most ${bytesMax} bytes.`)
   }
   return bytes
 }
@@ -89,8 +84,15 @@ function headersLength(headers: RecordDraft['headers']): number {
   return length
 }
 
-function writeText16(into: Buffer, text: string, at: number): number {
-  const length = into.write(text, at + 2)
+/** Returns the number of bytes written. */
+function writeField(into: Buffer, field: TextOrBytes, at: number): number {
+  if (typeof field === 'string') return into.write(field, at)
+  into.set(field, at)
+  return field.length
+}
+
+function writeField16(into: Buffer, field: TextOrBytes, at: number): number {
+  const length = writeField(into, field, at + 2)
   into.writeUInt16BE(length, at)
   return at + 2 + length
 }
@@ -105,18 +107,18 @@ export function writeRecord(into: Buffer, record: RecordDraft, start: number): n
   }
   if (record.key !== undefined) {
     flags |= HAS_KEY
-    const length = into.write(record.key, at + 4)
+    const length = writeField(into, record.key, at + 4)
     into.writeUInt32BE(length, at)
     at += 4 + length
   }
   if (record.contentType !== undefined) {
     flags |= HAS_CONTENT_TYPE
-    at = writeText16(into, record.contentType, at)
+    at = writeField16(into, record.contentType, at)
   }
   if (record.headers.length > 0) {
     flags |= HAS_HEADERS
     at = into.writeUInt16BE(record.headers.length, at)
-    for (const [name, value] of record.headers) at = writeText16(into, value, writeText16(into, name, at))
+    for (const [name, value] of record.headers) at = writeField16(into, value, writeField16(into, name, at))
   }
   into[start] = flags
   into.set(record.value, at)
@@ -169,6 +171,14 @@ class RecordReader {
     return length
   }
 
+  textOrBytes(length: number): TextOrBytes {
+    const text = this.text(length)
+    // Invalid UTF-8 always decodes to a replacement character, so ordinary text needs no validation.
+    if (!text.includes('\ufffd')) return text
+    const bytes = this.#bytes.subarray(this.#at - length, this.#at)
+    return isUtf8(bytes) ? text : bytes
+  }
+
   text(length: number): string {
     const start = this.take(length)
     return this.#bytes.toString('utf8', start, start + length)
@@ -176,7 +186,12 @@ class RecordReader {
 }
 
 /** Throws `MalformedBatchError` unless `readRecord` would succeed on these bytes. Allocates no strings. */
-export function checkRecord(bytes: Buffer, start: number, end: number): void {
+export function checkRecord(
+  bytes: Buffer,
+  start: number,
+  end: number,
+  onHeaderName?: (start: number, end: number) => void,
+): void {
   const reader = new RecordReader(bytes, start, end)
   const flags = reader.flags()
   if (flags & HAS_TIMESTAMP) reader.timestamp()
@@ -185,11 +200,16 @@ export function checkRecord(bytes: Buffer, start: number, end: number): void {
   if (flags & HAS_HEADERS) {
     const count = reader.length16(HEADERS_PER_RECORD_MAX)
     for (let index = 0; index < count; index++) {
-      reader.take(reader.length16(HEADER_NAME_BYTES_MAX))
+      const nameStart = reader.take(reader.length16(HEADER_NAME_BYTES_MAX))
+      onHeaderName?.(nameStart, reader.at)
       reader.take(reader.length16(HEADER_VALUE_BYTES_MAX))
     }
   }
   checkValueLength(flags, end - reader.at)
+}
+
+export function hasHeaders(bytes: Buffer, start: number): boolean {
+  return (bytes[start]! & HAS_HEADERS) !== 0
 }
 
 function checkValueLength(flags: number, length: number): void {
@@ -210,7 +230,7 @@ export function readRecord(
   const reader = new RecordReader(bytes, position.start, position.end)
   const flags = reader.flags()
   const timestampMs = flags & HAS_TIMESTAMP ? reader.timestamp() : position.appendedAtMs
-  const key = flags & HAS_KEY ? reader.text(reader.keyLength()) : undefined
+  const key = flags & HAS_KEY ? reader.textOrBytes(reader.keyLength()) : undefined
   const contentType =
     flags & HAS_CONTENT_TYPE ? reader.text(reader.length16(CONTENT_TYPE_BYTES_MAX)) : undefined
   const headers = flags & HAS_HEADERS ? readHeaders(reader) : NO_HEADERS
@@ -230,11 +250,41 @@ export function readRecord(
 const NO_HEADERS: StoredRecord['headers'] = []
 
 function readHeaders(reader: RecordReader): StoredRecord['headers'] {
-  const headers: [string, string][] = []
+  const headers: RecordHeader[] = []
   const count = reader.length16(HEADERS_PER_RECORD_MAX)
   for (let index = 0; index < count; index++) {
     const name = reader.text(reader.length16(HEADER_NAME_BYTES_MAX))
-    headers.push([name, reader.text(reader.length16(HEADER_VALUE_BYTES_MAX))])
+    headers.push([name, reader.textOrBytes(reader.length16(HEADER_VALUE_BYTES_MAX))])
   }
   return headers
+}
+
+/** A batch does not follow its layout. Bodies come from the network, so this is an expected error. */
+export class MalformedBatchError extends Error {
+  override readonly name = 'MalformedBatchError'
+}
+
+export function requireForm(condition: boolean, message: string): asserts condition {
+  if (!condition) throw new MalformedBatchError(message)
+}
+
+/** Writes a safe integer as 8 bytes, big-endian, two's complement. Returns the position after it. */
+export function writeInt53(into: Buffer, value: number, at: number): number {
+  into.writeInt32BE(Math.floor(value / 2 ** 32), at)
+  return into.writeUInt32BE(value >>> 0, at + 4)
+}
+
+/** Reads what `writeInt53` wrote; throws `MalformedBatchError` past the end or past 2^53-1. */
+export function readInt53(from: Buffer, at: number): number {
+  requireForm(at + 8 <= from.length, 'A number ends after the body.')
+  const value = from.readInt32BE(at) * 2 ** 32 + from.readUInt32BE(at + 4)
+  requireForm(Number.isSafeInteger(value), 'A number is beyond 2^53-1.')
+  return value
+}
+
+/** As `readInt53`, and not negative. */
+export function readUint53(from: Buffer, at: number): number {
+  const value = readInt53(from, at)
+  requireForm(value >= 0, 'A number is negative.')
+  return value
 }

@@ -18,8 +18,8 @@ import {
 } from './producers.ts'
 import type { AppliedPoint, StateMachine } from '../replica/state-machine.ts'
 import { checkBatch, contentChecksum, hasUnknownFlag, type BatchHeader } from './record-batch.ts'
+import { MalformedBatchError, readUint53, writeInt53 } from './record-codec.ts'
 import { nextAppendTime, TimeSteps } from './time-steps.ts'
-import { MalformedBatchError, readUint53, writeInt53 } from './wire.ts'
 
 /** The result of applying an entry. Only 'appended' adds records. 'control' is any entry without a valid batch. */
 export type AppliedBatch =

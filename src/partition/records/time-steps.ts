@@ -1,6 +1,6 @@
 import { asBuffer } from '../../codec/bytes.ts'
 import type { Row } from '../../storage/log-store.ts'
-import { readUint53, writeInt53 } from './wire.ts'
+import { readUint53, writeInt53 } from './record-codec.ts'
 
 /** Append time steps back only if the clock is behind by more than this. All replicas must use the same value. */
 const STEP_MS_MIN = 60_000

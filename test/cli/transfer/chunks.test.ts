@@ -12,7 +12,7 @@ function record(partition: number, bytes: number, isSingle = false, isChosen = f
     partition,
     isChosen,
     bytes,
-    body: isSingle ? { key: undefined, value: Buffer.alloc(0), headers: {} } : '{}',
+    body: isSingle ? { query: {}, value: Buffer.alloc(0), headers: {} } : '{}',
   }
 }
 

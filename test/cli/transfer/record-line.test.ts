@@ -3,7 +3,7 @@ import { describe, test } from 'node:test'
 import { CommandError } from '../../../src/cli/exit-codes.ts'
 import { recordOfLine } from '../../../src/cli/transfer/record-line.ts'
 
-const KEPT = { partitionCount: 4, isAnew: false }
+const KEPT = { partitioner: 'crc32', partitionCount: 4, isAnew: false } as const
 
 describe('recordOfLine', () => {
   test('takes null for a field that is left out', () => {
@@ -31,11 +31,11 @@ describe('recordOfLine', () => {
       KEPT,
     )
     assert.deepEqual(body, {
-      key: 'k',
+      query: { key: 'k' },
       value: Buffer.from([0, 255]),
       headers: {
         'content-type': Buffer.from('image/ü').toString('latin1'),
-        'record-header-a': Buffer.from('é').toString('latin1'),
+        'record-headers-base64': 'a=w6k=',
       },
     })
   })
@@ -43,17 +43,17 @@ describe('recordOfLine', () => {
   test('makes one without a content type of a text that JSON makes too long for a batch', () => {
     const text = '\0'.repeat(900_000)
     const { body } = recordOfLine(JSON.stringify({ partition: 0, text }), 1, KEPT)
-    assert.deepEqual(body, { key: undefined, value: Buffer.from(text), headers: {} })
+    assert.deepEqual(body, { query: {}, value: Buffer.from(text), headers: {} })
   })
 
   test('places by key or in turns what names no partition, and everything when asked to', () => {
     const places = (line: string, isAnew: boolean): number[] =>
-      [1, 2, 3, 4, 5].map((number) => recordOfLine(line, number, { partitionCount: 4, isAnew }).partition)
+      [1, 2, 3, 4, 5].map((number) => recordOfLine(line, number, { ...KEPT, isAnew }).partition)
     assert.deepEqual(places('{"text":"a"}', false), [0, 1, 2, 3, 0])
     const [place = -1, ...others] = places('{"key":"somebody","text":"a","partition":1}', true)
     assert.ok(others.every((other) => other === place))
     assert.equal(
-      recordOfLine('{"key":"somebody","partition":77}', 1, { partitionCount: 4, isAnew: true }).partition,
+      recordOfLine('{"key":"somebody","partition":77}', 1, { ...KEPT, isAnew: true }).partition,
       place,
     )
   })
@@ -73,4 +73,12 @@ describe('recordOfLine', () => {
         line,
       )
   })
+})
+
+test('keys are hashed with the partitioner of the topic, in either encoding', () => {
+  for (const line of ['{"key":"abc"}', '{"keyBase64":"YWJj"}'])
+    assert.equal(
+      recordOfLine(line, 1, { ...KEPT, partitioner: 'murmur2', partitionCount: 1_000 }).partition,
+      107,
+    )
 })

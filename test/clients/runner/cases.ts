@@ -7,6 +7,7 @@ export const CASES = [
   'stream',
   'subscribe',
   'hard-json',
+  'binary-keys',
   'resume',
   'not-found',
   'conflict',

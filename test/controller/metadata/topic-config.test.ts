@@ -106,10 +106,10 @@ test('differences are those between what is named and what is', () => {
   ])
 })
 
-test('topic names are 1 to 249 letters, digits, dots, dashes and underscores, beginning with a letter or digit', () => {
-  for (const name of ['a', '0', 'orders', 'a.b-c_d', 'x'.repeat(249), 'constructor'])
+test('topic names are 1 to 249 letters, digits, dots, dashes and underscores, not beginning with a dot or dash', () => {
+  for (const name of ['a', '0', 'orders', 'a.b-c_d', 'x'.repeat(249), 'constructor', '_a', '__proto__'])
     assert.ok(isTopicName(name), name)
-  for (const name of ['', '.a', '-a', '_a', 'a/b', 'a b', 'ä', '__proto__', 'x'.repeat(250), 'a\n']) {
+  for (const name of ['', '.a', '-a', 'a/b', 'a b', 'ä', 'x'.repeat(250), 'a\n']) {
     assert.ok(!isTopicName(name), name)
   }
 })

@@ -166,7 +166,7 @@ test('the cluster and its brokers are shown', async (t) => {
     version: '0.0.0-test',
     brokerCount: 3,
     aliveCount: 3,
-    featureLevel: 1,
+    featureLevel: 2,
     fencedBrokers: [],
     controller: '1',
   })

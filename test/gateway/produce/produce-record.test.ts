@@ -57,8 +57,8 @@ test('key, headers and time are kept, also beyond ASCII', async (t) => {
   assert.deepEqual(
     new Map(draft.headers),
     new Map([
-      ['name', 'Żółć'],
-      ['trace', 'abc'],
+      ['Name', 'Żółć'],
+      ['Trace', 'abc'],
     ]),
   )
   for (const time of ['2026-02-30T00:00:00Z', '9999-12-31T23:59:59-01:00'])

@@ -97,7 +97,7 @@ test('partition, headers and time are read', () => {
   )
   assert.equal(placed?.partition, 3)
   assert.deepEqual(placed.draft.headers, [
-    ['trace', 'a'],
+    ['Trace', 'a'],
     ['b', ''],
   ])
   assert.equal(placed.draft.timestampMs, Date.UTC(2026, 0, 31, 12))
@@ -128,7 +128,7 @@ test('what does not fit is refused with a pointer to its place', () => {
     [one('{"partition":"0"}'), 'invalid-field', '/records/1/partition'],
     [one('{"headers":{"a":1}}'), 'invalid-field', '/records/1/headers'],
     [one('{"headers":{"a b":"1"}}'), 'invalid-field', '/records/1/headers'],
-    [one('{"headers":{"a":"line\\nbreak"}}'), 'invalid-field', '/records/1/headers'],
+    [one('{"headers":{"a":"lone\\ud800"}}'), 'invalid-field', '/records/1/headers'],
     [one('{"headers":[]}'), 'invalid-field', '/records/1/headers'],
     [one('{"timestamp":"yesterday"}'), 'invalid-field', '/records/1/timestamp'],
     [one('{"timestamp":1}'), 'invalid-field', '/records/1/timestamp'],

@@ -53,11 +53,11 @@ test('keys and headers are taken up to their bounds', () => {
   assert.throws(() => checkHeaders([['a', 'x'.repeat(RECORD_HEADERS_BYTES_MAX)]], makeError), {
     code: 'invalid-field',
   })
-  for (const name of ['', 'A', 'a b', 'a:b', 'é', 'x'.repeat(129)])
+  for (const name of ['', 'a b', 'a:b', 'é', 'x'.repeat(129)])
     assert.throws(() => checkHeaders([[name, '']], makeError), { code: 'invalid-field' }, name)
   checkHeaders([['a', 'tab\tand é €']], makeError)
-  for (const value of ['\r', '\n', '\0', '\u007f', '\ud800'])
-    assert.throws(() => checkHeaders([['a', value]], makeError), { code: 'invalid-field' })
+  for (const value of ['\r', '\n', '\0', '\u007f']) checkHeaders([['A', value]], makeError)
+  assert.throws(() => checkHeaders([['a', '\ud800']], makeError), { code: 'invalid-field' })
 })
 
 test('key, value and headers count in bytes', () => {

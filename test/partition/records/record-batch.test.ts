@@ -12,7 +12,6 @@ import {
   decodeRecords,
   encodeBatch,
   IDEMPOTENCY_KEY_BYTES_MAX,
-  MalformedBatchError,
   peekBatch,
   PRODUCER_ID_BYTES_MAX,
   RECORDS_PER_BATCH_MAX,
@@ -24,6 +23,7 @@ import {
   HEADER_VALUE_BYTES_MAX,
   HEADERS_PER_RECORD_MAX,
   KEY_BYTES_MAX,
+  MalformedBatchError,
   VALUE_BYTES_MAX,
 } from '../../../src/partition/records/record-codec.ts'
 import { batch, key, producer, record } from '../entries.ts'

@@ -28,7 +28,7 @@ async function fill(url: string): Promise<void> {
     { text: '' },
     { text: 'é\u2028"\\\u0001\n', key: '', headers: { a: ' spaced ', 'x-1': '' } },
     { base64: 'AP8=', timestamp: TIME },
-    { base64: 'dGV4dA==' },
+    { base64: 'dGV4dA==', keyBase64: '/w==', headersBase64: { Id: '/gA=' } },
     { key: 'gone' },
     { headers: { only: 'this' } },
   ].map((record, index) => ({ partition: index % PARTITIONS, ...record }))
@@ -41,7 +41,13 @@ async function fill(url: string): Promise<void> {
       '?partition=1',
       { headers: { 'content-type': 'application/json', 'record-header-b': 'c' }, body: '{"a" : 1}' },
     ],
-    ['?partition=2', { headers: { 'content-type': 'text/plain' }, body: '{"looks":"like JSON"}' }],
+    [
+      '?partition=2&keyBase64=%2Bw==',
+      {
+        headers: { 'content-type': 'text/plain', 'record-headers-base64': 'A=/w==,a=IAo=' },
+        body: '{"looks":"like JSON"}',
+      },
+    ],
     [
       '?partition=0',
       { headers: { 'content-type': 'image/png', 'record-timestamp': TIME }, body: Buffer.from([0, 255]) },

@@ -13,7 +13,7 @@ from .brokers import Brokers, Query, wait_of
 from .feed import Feed, Start
 from .ingest import Ingest, IngestResult, Source
 from .problem import NoAnswer, SynodError
-from .records import NewRecord, Page, Receipt, Record, batch_body, places_of
+from .records import NewRecord, Page, Receipt, Record, base64_of, batch_body, key_member, places_of
 from .session import Credit
 from .stream import lines_of, record_of
 from .subscription import BatchSubscription, Subscription
@@ -110,10 +110,10 @@ class SynodClient:
         topic: str,
         value: bytes,
         *,
-        key: str | None = None,
+        key: str | bytes | None = None,
         partition: int | None = None,
         content_type: str = "application/octet-stream",
-        headers: Mapping[str, str] | None = None,
+        headers: Mapping[str, str | bytes] | None = None,
         idempotency_key: str | None = None,
         acks: Literal["majority", "all"] | None = None,
         expected_offset: int | None = None,
@@ -124,9 +124,9 @@ class SynodClient:
         answer = await self._brokers.request(
             "POST",
             f"{_path(topic)}/records",
-            query={"key": key, "partition": partition, "acks": acks},
+            query={**key_member(key), "partition": partition, "acks": acks},
             headers={
-                **{f"record-header-{name}": text for name, text in (headers or {}).items()},
+                **_record_headers(headers or {}),
                 **_produce_headers(idempotency_key, expected_offset),
                 "content-type": content_type,
             },
@@ -272,6 +272,12 @@ def _produce_headers(idempotency_key: str | None, expected_offset: int | None) -
     if expected_offset is not None:
         headers["expected-offset"] = str(expected_offset)
     return headers
+
+
+def _record_headers(headers: Mapping[str, str | bytes]) -> dict[str, str]:
+    """Unlike Record-Header-*, this form carries any bytes, and proxies cannot change the case of its names."""
+    listed = ",".join(f"{name}={base64_of(value)}" for name, value in headers.items())
+    return {"record-headers-base64": listed} if listed else {}
 
 
 def _read_headers(read_after: Sequence[Receipt]) -> dict[str, str]:

@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from .problem import undecodable
-from .records import Record
+from .records import Record, as_bytes, key_of
 
 SUBPROTOCOL = "synod.v1.bin"
 
@@ -26,7 +26,7 @@ class FrameRecord:
     @property
     def size(self) -> int:
         """What it costs of the credit: the bytes of its key and value."""
-        return len(self.head.get("key", "").encode()) + len(self.value or b"")
+        return len(as_bytes(key_of(self.head) or b"")) + len(self.value or b"")
 
     def decoded(self) -> Record:
         """Raises SynodError for what Python does not take."""

@@ -4,12 +4,12 @@ import json
 import re
 import zlib
 from collections import defaultdict
-from collections.abc import AsyncIterable, AsyncIterator, Iterable
+from collections.abc import AsyncIterable, AsyncIterator, Callable, Iterable
 from dataclasses import dataclass, field
 
 from .brokers import Brokers
-from .problem import SynodProblem
-from .records import NewRecord
+from .problem import SynodError, SynodProblem
+from .records import NewRecord, as_bytes, key_of
 
 _BATCH_RECORDS = 1_000
 _BATCH_BYTES = 512 * 1024
@@ -51,10 +51,12 @@ class Ingest:
     async def run(self, records: Source) -> IngestResult:
         topic = await self._brokers.request("GET", f"{self._path}?linearizable=true", timeout=self._timeout)
         partition_count = len(topic.json()["partitions"])
+        hash_key = _hash_of(topic.json()["config"]["partitioner"])
         batch_bytes = min(_BATCH_BYTES, _BUFFER_BYTES // partition_count)
         async for record in records if isinstance(records, AsyncIterable) else _as_async(records):
             members = dict(record.members)
-            by_key = zlib.crc32(str(members.get("key", self._key)).encode()) % partition_count
+            key = key_of(members)
+            by_key = hash_key(as_bytes(self._key if key is None else key)) % partition_count
             partition = members.setdefault("partition", by_key)
             batch = self._pending[partition]
             batch.records.append(json.dumps(members, allow_nan=False).encode())
@@ -107,3 +109,25 @@ def _key_reused(key: str) -> SynodProblem:
             "sideEffects": "possible",
         }
     )
+
+
+def _hash_of(partitioner: str) -> Callable[[bytes], int]:
+    if partitioner == "crc32":
+        return zlib.crc32
+    if partitioner == "murmur2":
+        return _murmur2
+    raise SynodError(f"This client does not support the partitioner '{partitioner}'.")
+
+
+def _murmur2(key: bytes) -> int:
+    """MurmurHash2 with Kafka's seed, without the sign bit."""
+
+    def mix(value: int) -> int:
+        return value * 0x5BD1E995 & 0xFFFFFFFF
+
+    state = 0x9747B28C ^ len(key)
+    for at in range(0, len(key), 4):
+        word = int.from_bytes(key[at : at + 4], "little")
+        state = mix(state ^ word) if at + 4 > len(key) else mix(state) ^ mix(mix(word) ^ (mix(word) >> 24))
+    state = mix(state ^ (state >> 13))
+    return (state ^ (state >> 15)) & 0x7FFFFFFF

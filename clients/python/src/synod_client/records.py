@@ -23,9 +23,14 @@ class Record:
     """None: a tombstone, which has no value."""
     value: Any = None
     """What the JSON says, a str, or bytes, by its form."""
-    key: str | None = None
+    key: str | bytes | None = None
+    """A str if it is valid UTF-8, else bytes. The same holds for header values."""
     content_type: str | None = None
-    headers: Mapping[str, str] = field(default_factory=dict)
+    headers: Mapping[str, str | bytes] = field(default_factory=dict)
+
+    @property
+    def key_bytes(self) -> bytes | None:
+        return None if self.key is None else as_bytes(self.key)
 
     @property
     def is_tombstone(self) -> bool:
@@ -41,9 +46,10 @@ class Record:
             timestamp=datetime.fromisoformat(head["timestamp"]),
             form=form,
             value=value,
-            key=head.get("key"),
+            key=key_of(head),
             content_type=head.get("contentType"),
-            headers=head.get("headers", {}),
+            headers=head.get("headers", {})
+            | {name: base64.b64decode(text) for name, text in head.get("headersBase64", {}).items()},
         )
 
     @classmethod
@@ -77,7 +83,7 @@ class NewRecord:
     @classmethod
     def data(cls, data: bytes, **more: Any) -> Self:
         """Any bytes."""
-        return cls({"base64": base64.b64encode(data).decode("ascii"), **_common(**more)})
+        return cls({"base64": base64_of(data), **_common(**more)})
 
     @classmethod
     def tombstone(cls, **more: Any) -> Self:
@@ -87,18 +93,36 @@ class NewRecord:
 
 def _common(
     *,
-    key: str | None = None,
-    headers: Mapping[str, str] | None = None,
+    key: str | bytes | None = None,
+    headers: Mapping[str, str | bytes] | None = None,
     partition: int | None = None,
     timestamp: datetime | None = None,
 ) -> dict[str, Any]:
+    given = (headers or {}).items()
     common = {
-        "key": key,
-        "headers": None if headers is None else dict(headers),
+        **key_member(key),
+        "headers": None if headers is None else {name: each for name, each in given if not isinstance(each, bytes)},
+        "headersBase64": {name: base64_of(each) for name, each in given if isinstance(each, bytes)} or None,
         "partition": partition,
         "timestamp": None if timestamp is None else timestamp.isoformat(),
     }
     return {name: value for name, value in common.items() if value is not None}
+
+
+def as_bytes(value: str | bytes) -> bytes:
+    return value.encode() if isinstance(value, str) else value
+
+
+def base64_of(value: str | bytes) -> str:
+    return base64.b64encode(as_bytes(value)).decode("ascii")
+
+
+def key_member(key: str | bytes | None) -> dict[str, str | None]:
+    return {"keyBase64": base64_of(key)} if isinstance(key, bytes) else {"key": key}
+
+
+def key_of(members: Mapping[str, Any]) -> str | bytes | None:
+    return base64.b64decode(members["keyBase64"]) if "keyBase64" in members else members.get("key")
 
 
 def batch_body(records: Sequence[NewRecord]) -> bytes:

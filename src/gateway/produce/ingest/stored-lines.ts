@@ -1,5 +1,5 @@
 import { SynodError } from '../../../errors.ts'
-import type { CommittedBatch, RecordDraft, StoredRecord } from '../../../types/record.ts'
+import type { CommittedBatch, RecordDraft, StoredRecord, TextOrBytes } from '../../../types/record.ts'
 import type { Topic } from '../../../types/topic.ts'
 import type { Freshness, Log, ReadResult } from '../../ports.ts'
 import { retryFor } from '../../follow/retry.ts'
@@ -144,10 +144,19 @@ export class StoredLines {
 export function isSameRecord(draft: RecordDraft, stored: StoredRecord): boolean {
   return (
     draft.form === stored.form &&
-    draft.key === stored.key &&
+    hexOf(draft.key) === hexOf(stored.key) &&
     draft.contentType === stored.contentType &&
     (draft.timestampMs === undefined || draft.timestampMs === stored.timestampMs) &&
     Buffer.compare(draft.value, stored.value) === 0 &&
-    JSON.stringify(draft.headers) === JSON.stringify(stored.headers)
+    comparableHeaders(draft) === comparableHeaders(stored)
   )
+}
+
+/** Ignores the case of names, as the log does when it detects duplicates. */
+function comparableHeaders({ headers }: RecordDraft): string {
+  return headers.map(([name, value]) => `${name.toLowerCase()}=${hexOf(value)}`).join()
+}
+
+function hexOf(field: TextOrBytes | undefined): string | undefined {
+  return field === undefined ? undefined : Buffer.from(field).toString('hex')
 }

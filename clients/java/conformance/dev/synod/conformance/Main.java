@@ -19,6 +19,7 @@ public final class Main {
       Talk.report("stream", records::stream);
       Talk.report("subscribe", records::subscribe);
       Talk.report("hard-json", () -> HardJsonCase.run(client));
+      Talk.report("binary-keys", () -> BinaryKeysCase.run(client));
       Talk.report("resume", () -> BreakCases.resume(client));
       Talk.ask("start-all");
       Talk.report("not-found", () -> ErrorCases.notFound(client));

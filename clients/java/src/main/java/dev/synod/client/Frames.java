@@ -44,7 +44,7 @@ final class Frames {
         byte[] value = Arrays.copyOfRange(bytes, at, at + size);
         at += size;
         SynodRecord record = SynodRecord.of(head, formOf(head), value);
-        int keySize = record.key() == null ? 0 : record.key().getBytes(StandardCharsets.UTF_8).length;
+        int keySize = record.keyBytes() == null ? 0 : record.keyBytes().length;
         records.add(new Sized(record, keySize + size));
       }
     }

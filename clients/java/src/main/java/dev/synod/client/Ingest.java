@@ -39,11 +39,12 @@ final class Ingest {
     this.postBatch = postBatch;
   }
 
-  IngestResult run(Iterable<NewRecord> records, int partitionCount) {
+  IngestResult run(Iterable<NewRecord> records, String partitioner, int partitionCount) {
     int batchBytes = Math.min(BATCH_BYTES, BUFFER_BYTES / partitionCount);
     Map<Integer, Pending> pending = new TreeMap<>();
     for (NewRecord record : records) {
-      NewRecord placed = record.partition() == null ? record.onPartition(partitionOf(record, partitionCount)) : record;
+      NewRecord placed =
+          record.partition() == null ? record.onPartition((int) (hash(partitioner, record) % partitionCount)) : record;
       Pending batch = pending.computeIfAbsent(placed.partition(), partition -> new Pending());
       batch.records.add(placed);
       batch.bytes += Utf8.size(placed.written());
@@ -55,10 +56,37 @@ final class Ingest {
     return new IngestResult(stored, duplicates);
   }
 
-  private int partitionOf(NewRecord record, int partitionCount) {
-    CRC32 crc = new CRC32();
-    crc.update(Objects.requireNonNullElse(record.key(), key).getBytes(StandardCharsets.UTF_8));
-    return (int) (crc.getValue() % partitionCount);
+  private long hash(String partitioner, NewRecord record) {
+    byte[] bytes = Objects.requireNonNullElseGet(record.keyBytes(), () -> key.getBytes(StandardCharsets.UTF_8));
+    return switch (partitioner) {
+      case "crc32" -> {
+        CRC32 crc = new CRC32();
+        crc.update(bytes);
+        yield crc.getValue();
+      }
+      case "murmur2" -> murmur2(bytes);
+      default -> throw new IllegalStateException("This client does not support the partitioner '" + partitioner + "'.");
+    };
+  }
+
+  /** MurmurHash2 with Kafka's seed, without the sign bit. */
+  private static int murmur2(byte[] bytes) {
+    int multiplier = 0x5bd1e995;
+    int hash = 0x9747b28c ^ bytes.length;
+    int word = 0;
+    for (int at = 0; at < bytes.length; at++) {
+      word |= (bytes[at] & 0xff) << (8 * (at % 4));
+      if (at % 4 == 3) {
+        word *= multiplier;
+        hash = (hash * multiplier) ^ ((word ^ (word >>> 24)) * multiplier);
+        word = 0;
+      }
+    }
+    if (bytes.length % 4 != 0) {
+      hash = (hash ^ word) * multiplier;
+    }
+    hash = (hash ^ (hash >>> 13)) * multiplier;
+    return (hash ^ (hash >>> 15)) & 0x7fffffff;
   }
 
   private void flush(Pending batch) {

@@ -5,7 +5,6 @@ import com.google.gson.GsonBuilder;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
-import com.google.gson.JsonPrimitive;
 import java.nio.CharBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
@@ -57,10 +56,26 @@ public final class NewRecord {
 
   /** Records of one key are in one partition, in order. */
   public NewRecord withKey(String key) {
-    return with("key", GSON.toJsonTree(key));
+    NewRecord changed = with("key", GSON.toJsonTree(key));
+    changed.head.remove("keyBase64");
+    return changed;
   }
 
-  /** Their names are stored in lower case. */
+  /** Like {@code withKey}, for any bytes. */
+  public NewRecord withKeyBytes(byte[] key) {
+    NewRecord changed = with("keyBase64", GSON.toJsonTree(Base64.getEncoder().encodeToString(key)));
+    changed.head.remove("key");
+    return changed;
+  }
+
+  /** Headers with values of any bytes, in addition to those of {@code withHeaders}. */
+  public NewRecord withHeaderBytes(Map<String, byte[]> headers) {
+    Map<String, String> encoded = new TreeMap<>();
+    headers.forEach((name, bytes) -> encoded.put(name, Base64.getEncoder().encodeToString(bytes)));
+    return with("headersBase64", GSON.toJsonTree(encoded));
+  }
+
+  /** Names keep their case. */
   public NewRecord withHeaders(Map<String, String> headers) {
     // Sorted: the order of Map.of changes from run to run, and a repeated request must have the same bytes.
     return with("headers", GSON.toJsonTree(new TreeMap<>(headers)));
@@ -94,8 +109,8 @@ public final class NewRecord {
   }
 
   /** Null if it has none. */
-  String key() {
-    return head.get("key") instanceof JsonPrimitive key ? key.getAsString() : null;
+  byte[] keyBytes() {
+    return SynodRecord.keyBytesOf(head);
   }
 
   /** Null if it names none. */

@@ -19,6 +19,7 @@ import okhttp3.OkHttpClient;
 import okhttp3.Request;
 import okhttp3.RequestBody;
 import okhttp3.Response;
+import okio.ByteString;
 
 /**
  * A client of the brokers with these URLs, of which any takes any call. It may be used by many threads.
@@ -122,7 +123,8 @@ public final class SynodClient implements AutoCloseable {
     HttpUrl url = path(topic, "batches").build();
     Ingest ingest = new Ingest(key, (headers, batch) -> postBatch(new Request.Builder().url(url).headers(headers), batch));
     JsonObject found = json(reading(path(topic).addQueryParameter("linearizable", "true"), List.of()));
-    return ingest.run(records, found.getAsJsonArray("partitions").size());
+    String partitioner = found.getAsJsonObject("config").get("partitioner").getAsString();
+    return ingest.run(records, partitioner, found.getAsJsonArray("partitions").size());
   }
 
   public Receipt produceBytes(String topic, byte[] value, String contentType) {
@@ -138,8 +140,9 @@ public final class SynodClient implements AutoCloseable {
     }
     Request request = producing(url, options).build();
     Headers.Builder all = request.headers().newBuilder();
-    // Sent as UTF-8, which brokers take.
-    new TreeMap<>(headers).forEach((name, text) -> all.addUnsafeNonAscii("Record-Header-" + name, text));
+    // Unlike with Record-Header-*, proxies cannot change the case of these names.
+    new TreeMap<>(headers)
+        .forEach((name, text) -> all.add("Record-Headers-Base64", name + "=" + ByteString.encodeUtf8(text).base64()));
     RequestBody body = RequestBody.create(value, MediaType.get(contentType));
     return Receipt.of(json(request.newBuilder().headers(all.build()).post(body)));
   }

@@ -3,6 +3,7 @@ package dev.synod.client;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
+import com.google.gson.JsonPrimitive;
 import java.nio.charset.StandardCharsets;
 import java.time.OffsetDateTime;
 import java.util.Base64;
@@ -13,7 +14,10 @@ import java.util.Map;
  * A record as a reader gets it.
  *
  * @param offset dense within the partition, from 0
- * @param key null if there is none
+ * @param key null if there is none, or if it is not UTF-8
+ * @param keyBytes null if there is no key
+ * @param headers the headers whose values are UTF-8
+ * @param headerBytes all headers
  * @param contentType null if none was named
  * @param value as bytes: those of a JSON value's text, of UTF-8, or as they are, as the form tells; of a tombstone, none. They are
  *     what was produced; only JSON that came in a page or a stream is written anew.
@@ -24,8 +28,10 @@ public record SynodRecord(
     long offset,
     OffsetDateTime timestamp,
     String key,
+    byte[] keyBytes,
     String contentType,
     Map<String, String> headers,
+    Map<String, byte[]> headerBytes,
     Form form,
     byte[] value) {
 
@@ -75,16 +81,30 @@ public record SynodRecord(
     if (head.has("headers")) {
       head.getAsJsonObject("headers").entrySet().forEach(each -> headers.put(each.getKey(), each.getValue().getAsString()));
     }
+    Map<String, byte[]> headerBytes = new LinkedHashMap<>();
+    headers.forEach((name, text) -> headerBytes.put(name, text.getBytes(StandardCharsets.UTF_8)));
+    if (head.get("headersBase64") instanceof JsonObject binary) {
+      binary.keySet().forEach(name -> headerBytes.put(name, Base64.getDecoder().decode(binary.get(name).getAsString())));
+    }
     return new SynodRecord(
         head.get("topic").getAsString(),
         head.get("partition").getAsInt(),
         head.get("offset").getAsLong(),
         OffsetDateTime.parse(head.get("timestamp").getAsString()),
         textOrNull(head, "key"),
+        keyBytesOf(head),
         textOrNull(head, "contentType"),
         headers,
+        headerBytes,
         form,
         value);
+  }
+
+  static byte[] keyBytesOf(JsonObject head) {
+    if (head.get("keyBase64") instanceof JsonPrimitive encoded) {
+      return Base64.getDecoder().decode(encoded.getAsString());
+    }
+    return head.get("key") instanceof JsonPrimitive key ? key.getAsString().getBytes(StandardCharsets.UTF_8) : null;
   }
 
   private static String textOrNull(JsonObject head, String name) {

@@ -30,7 +30,7 @@ public class NewRecordTest {
       String receipt = "{'topic':'t','partition':0,'offset':0,'timestamp':'2026-01-31T12:00:00Z','duplicate':false}";
       broker.enqueue(new MockResponse().setBody(receipt));
       client.produceBytes("t", new byte[0], "text/plain", null, Map.of("who", "é日本"), ProduceOptions.DEFAULT);
-      assertEquals("é日本", broker.takeRequest().getHeader("Record-Header-who"));
+      assertEquals("who=w6nml6XmnKw=", broker.takeRequest().getHeader("Record-Headers-Base64"));
     }
   }
 }

@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { asBuffer } from '../../../src/codec/bytes.ts'
+import fc from 'fast-check'
 import {
   MalformedBatchError,
   readInt53,
   readUint53,
   writeInt53,
-} from '../../../src/partition/records/wire.ts'
-import fc from 'fast-check'
+} from '../../../src/partition/records/record-codec.ts'
 
 test('every safe whole number comes back', () => {
   const into = Buffer.alloc(10)
