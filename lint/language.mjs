@@ -22,7 +22,7 @@ const RULES = [
     'Use the term from docs/glossary.md.',
   ],
   [
-    /\bconsensus \d|\((?:architecture|api|reliability|performance), /i,
+    /\bconsensus \d|(?<!\w)\((?:architecture|api|reliability|performance), /i,
     'Cite a page of this repository, such as docs/protocol.md#prepare.',
   ],
 ]

@@ -41,8 +41,8 @@ export const PARTITION_ENDPOINTS: readonly Endpoint[] = [
             .optional()
             .openapi({
               description:
-                'The position to resolve: `earliest`, `latest`, an offset, `-N` (the last N records), `time:RFC3339` (the ' +
-                'first record appended at or after that time), or `cursor:…`.',
+                'The position to resolve: `earliest`, `latest`, an offset, `-N` (the last N records), `time:RFC3339` ' +
+                '(the first record appended at or after that time), or `cursor:…`.',
               example: 'time:2026-01-31T12:00:00Z',
             }),
           linearizable,

@@ -48,7 +48,13 @@ function fieldErrors(issue: z.core.$ZodIssue, isTopicBody: boolean): FieldError[
   const isOutOfRange = issue.code === 'too_small' || issue.code === 'too_big' || isInfinite
   const code = isTopicBody && isOutOfRange ? 'invalid-config' : 'invalid-field'
   const subject = path.length === 0 ? 'The body' : `'${path.join('.')}'`
-  return [{ pointer: pointer(path), code, detail: `${subject} is invalid: ${issue.message}.` }]
+  return [
+    {
+      pointer: pointer(path),
+      code,
+      detail: `${subject} is invalid: ${issue.message.replace('Invalid input: ', '')}.`,
+    },
+  ]
 }
 
 function unknownFieldHint(schema: z.ZodObject, at: string): string {

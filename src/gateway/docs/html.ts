@@ -60,8 +60,10 @@ code,pre{font:14px/1.45 ui-monospace,monospace}code{background:var(--soft);borde
 pre{background:var(--soft);border-radius:6px;overflow-x:auto;padding:.8rem}pre code{background:none;padding:0}
 table{border-collapse:collapse;display:block;overflow-x:auto;width:100%}
 td,th{border-bottom:1px solid var(--line);padding:.3rem .8rem .3rem 0;text-align:left;vertical-align:top}
+td:not(:last-child),th{overflow-wrap:normal}
 details{border:1px solid var(--line);border-radius:6px;margin:.6rem 0;padding:.4rem .8rem}
-summary{cursor:pointer}.method{display:inline-block;font-weight:700;min-width:4.5rem}nav{display:flex;flex-wrap:wrap;gap:0 1rem}
+summary{cursor:pointer}.method{display:inline-block;font-weight:700;min-width:4.5rem}
+nav{display:flex;flex-wrap:wrap;gap:0 1rem}
 `
 
 /**

@@ -118,8 +118,8 @@ export const EXAMPLES: Readonly<Record<ErrorCode, Example>> = {
   ],
   'unknown-parameter': ['', `${PAGE}?form=earliest`, "There is no parameter 'form' here."],
   'invalid-parameter': ['', `${PAGE}?limit=many`, "'many' is not a valid value for 'limit'."],
-  'invalid-offset': ['', `${PAGE}?from=yesterday`, "'yesterday' is not a start position."],
-  'invalid-cursor': ['', `${RECORDS}?cursor=abc`, 'The cursor is truncated.'],
+  'invalid-offset': ['', `${PAGE}?from=yesterday`, "'yesterday' is not a valid start position."],
+  'invalid-cursor': ['', `${RECORDS}?cursor=abc`, "'abc' is not a valid cursor."],
   'origin-not-allowed': [
     "-H 'Origin: https://example.com'",
     '/v1/topics',

@@ -45,8 +45,9 @@ export function typeHtml(schema: Schema | undefined): Html {
   const { additionalProperties } = schema
   if (typeof additionalProperties === 'object' && schema.properties === undefined)
     return html`map of ${typeHtml(additionalProperties)}`
+  const format = schema.format === undefined ? '' : ` (${schema.format})`
   const type = schema.type ?? 'any'
-  return html`${typeof type === 'string' ? type : type.join(' or ')}${schema.format === undefined ? '' : ` (${schema.format})`}`
+  return html`${typeof type === 'string' ? type : type.join(' or ')}${format}`
 }
 
 /** The default and the limits of a value. */

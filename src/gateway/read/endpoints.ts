@@ -76,8 +76,8 @@ export const READ_ENDPOINTS: readonly Endpoint[] = [
             .optional()
             .openapi({
               description:
-                'The end position (exclusive), in any form of `from`. A complete page between two offsets has an ETag and ' +
-                'omits the high watermark. If one end is a cursor, which contains the topic id, the page is also ' +
+                'The end position (exclusive), in any form of `from`. A complete page between two offsets has an ' +
+                'ETag and omits the high watermark. If one end is a cursor, which contains the topic id, the page is also ' +
                 '`immutable`.',
               example: '100',
             }),

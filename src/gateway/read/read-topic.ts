@@ -41,7 +41,7 @@ export async function readTopic(
   })
   if (redirected(response, context, { query, topic: target.topic, partitions: target.plan.keys() })) return
   const wanted = freshnessOf(request, query)
-  const positions = await placesOf(context, target, wanted)
+  const positions = await startOffsets(context, target, wanted)
   const reads: RoundRobinReads = {
     topic: target.topic,
     positions,
@@ -69,7 +69,7 @@ function fromOf(query: Query): string | undefined {
 }
 
 /** Resolves the start positions. Plain offsets are validated later, when their partition is read. */
-async function placesOf(
+async function startOffsets(
   { ports }: RequestContext,
   { topic, plan }: ReadTarget,
   freshness: FreshnessOf,

@@ -62,10 +62,10 @@ export class OriginGuard {
     const origin = headers.origin.slice(0, 200)
     const hint =
       origin === 'null' || origin.startsWith('file:')
-        ? 'A page opened from a file can use only the topics in anyOriginTopics (--any-origin-topics). Add the topic there, or ' +
-          'serve the page from an origin in allowedOrigins.'
-        : `Add it to allowedOrigins (--allowed-origins ${origin}). If the client is not a browser, omit the Origin header ` +
-          "instead (Python's websocket-client: suppress_origin=True)."
+        ? 'A page opened from a file can use only the topics in anyOriginTopics (--any-origin-topics). ' +
+          'Add the topic there, or serve the page from an origin in allowedOrigins.'
+        : `Add it to allowedOrigins (--allowed-origins ${origin}). If the client is not a browser, ` +
+          "omit the Origin header instead (Python's websocket-client: suppress_origin=True)."
     this.#reject({ origin }, `The origin '${origin}' is not allowed.`, hint)
   }
 

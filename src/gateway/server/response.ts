@@ -14,7 +14,7 @@ export interface FullResponse {
 }
 
 /** The headers of every response, besides CORS. A handler that allows caching replaces Cache-Control. */
-export function commonHeaders({ requestId, ports }: Pick<RequestContext, 'requestId' | 'ports'>): {
+function commonHeaders({ requestId, ports }: Pick<RequestContext, 'requestId' | 'ports'>): {
   readonly [name: string]: string
 } {
   return {
@@ -104,7 +104,7 @@ function staysOpen(
 }
 
 /** Ends the response after discarding the request body. Closes the connection if the body exceeds the limits. */
-export function endAfterBody(request: IncomingMessage, response: ServerResponse, limits: LingerLimits): void {
+function endAfterBody(request: IncomingMessage, response: ServerResponse, limits: LingerLimits): void {
   discardBody(request, limits, () => {
     response.end()
     if (!request.complete) request.socket.destroySoon()
@@ -112,7 +112,7 @@ export function endAfterBody(request: IncomingMessage, response: ServerResponse,
 }
 
 /** Reads and drops the rest of a request's body, then calls `done`; earlier if a limit is reached. */
-export function discardBody(request: IncomingMessage, limits: LingerLimits, done: () => void): void {
+function discardBody(request: IncomingMessage, limits: LingerLimits, done: () => void): void {
   if (request.readableEnded) return done()
   let bytesLeft = limits.lingerBytesMax
   const finish = (): void => {

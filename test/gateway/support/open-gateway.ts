@@ -98,11 +98,11 @@ export async function openGateway(
     return problem
   }
   const api = supertest.agent(url).use((request: supertest.Test) => {
-    void request.buffer(true).expect(({ status, headers, text = '' }: supertest.Response) =>
+    void request.buffer(true).expect(({ status, headers, text }: supertest.Response) =>
       checkAgainstDocument(request.method, request.url.slice(url.length), {
         status,
         headers: new Headers(headers),
-        text,
+        text: text ?? '', // Undefined for binary bodies.
       }),
     )
   })
