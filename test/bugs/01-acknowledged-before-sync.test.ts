@@ -4,9 +4,9 @@ import { assertStored, cutPower, openFixture } from './fixture.ts'
 
 /*
  * nats-server #7564: writes were acknowledged before they were synced, and a power cut on all nodes lost 14 % of them.
- * The mutants M2 and M10 of test/sim are this bug; here it is whole brokers.
+ * The mutants early-accepted and early-own-vote in test/sim have this bug. These tests use whole brokers.
  */
-test('bug 1: nothing is acknowledged while the disks of a majority have not synced it', async (t) => {
+test('bug 1: a write is not acknowledged until a majority has synced it', async (t) => {
   const fixture = await openFixture(t)
   const { cluster, topic, leader, followers } = fixture
   for (const id of [leader, followers[0]]) cluster.disk(id).journal.pause()
@@ -19,7 +19,7 @@ test('bug 1: nothing is acknowledged while the disks of a majority have not sync
   cluster.disk(leader).journal.resume()
 })
 
-test('bug 1: what was acknowledged survives a power cut on all brokers at once', async (t) => {
+test('bug 1: acknowledged records survive a simultaneous power cut on all brokers', async (t) => {
   const fixture = await openFixture(t)
   const { cluster, topic, leader } = fixture
   const values = Array.from({ length: 20 }, (_, place) => `value ${place}`)
@@ -28,7 +28,7 @@ test('bug 1: what was acknowledged survives a power cut on all brokers at once',
   await assertStored(fixture, values)
 })
 
-test('bug 1: at every power cut in the middle of a load each acknowledged record is there afterwards', async (t) => {
+test('bug 1: acknowledged records survive a power cut at any moment under load', async (t) => {
   const fixture = await openFixture(t)
   const { cluster, topic } = fixture
   const acknowledged: string[] = []
@@ -41,10 +41,10 @@ test('bug 1: at every power cut in the middle of a load each acknowledged record
       ),
     )
     void Promise.all(appends)
-    // Each round is cut a little later: before, among and after the acknowledgements.
+    // Each round cuts the power a little later: before, between and after the acknowledgements.
     await cluster.pass(5 * round)
     await cutPower(fixture)
-    // A read behind a later append sees all that was stored before; one at once may see a prefix only.
+    // An immediate read may see only a prefix. A read after another append sees all earlier records.
     const { leader } = await cluster.finish(cluster.append(1, topic, `mark ${round}`))
     const stored = await cluster.finish(cluster.read(leader, topic))
     assert.deepEqual(

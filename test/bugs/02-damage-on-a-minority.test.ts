@@ -5,15 +5,15 @@ import { flipText, putFlipped, recordsOf } from '../support/flip.ts'
 import { assertStored, cutPower, electedAmong, openFixture, paxosOf } from './fixture.ts'
 
 /*
- * nats-server #7549 and #7556: bits that flipped on a minority lost or deleted the majority's data; a damaged node could
- * lead, and deleted what it took for orphans.
+ * nats-server #7549 and #7556: bit flips on a minority destroyed the majority's data. A damaged node could become the
+ * leader, and it deleted data that it considered orphaned.
  */
-test('bug 2: a bit that flips in an entry of the leader costs nobody anything and is mended from the others', async (t) => {
+test('bug 2: a bit flip in an entry on the leader loses no data and is repaired from the followers', async (t) => {
   const fixture = await openFixture(t)
   const { cluster, topic, leader } = fixture
   const values = ['first', 'second', 'third']
   for (const value of values) await cluster.finish(cluster.append(leader, topic, value))
-  // At once, so that nothing of it has reached the index: the start reads what is damaged and may not say what it held.
+  // Act before the entry is indexed, so that recovery reads the damaged entry and must not vote with it.
   await cluster.kill(leader)
   await flipText(cluster.disk(leader).journal, 'second')
   await cluster.open(leader)
@@ -25,7 +25,7 @@ test('bug 2: a bit that flips in an entry of the leader costs nobody anything an
   await assertStored(fixture, values)
 })
 
-test('bug 2: bits that flip on every broker, each in another entry, cost nothing', async (t) => {
+test('bug 2: bit flips in a different entry on every broker lose no data', async (t) => {
   const fixture = await openFixture(t)
   const { cluster, topic, leader } = fixture
   const values = ['first', 'second', 'third']
@@ -45,13 +45,13 @@ test('bug 2: bits that flip on every broker, each in another entry, cost nothing
   await assertStored(fixture, values)
 })
 
-test('bug 2: a broker whose promises may be lost does not start, keeps its data, and costs the others nothing', async (t) => {
+test('bug 2: a broker that may have lost promises does not start, keeps its data, and does not affect the others', async (t) => {
   const fixture = await openFixture(t)
   const { cluster, topic, leader } = fixture
   for (const value of ['a', 'b', 'c']) await cluster.finish(cluster.append(leader, topic, value))
   await cluster.kill(leader)
   const { journal, index } = cluster.disk(leader)
-  // The head of the newest record, which no later one supersedes; without an index nothing else tells what it was.
+  // Damage the header of the newest record. Without an index, its contents cannot be reconstructed.
   await putFlipped(journal, (await recordsOf(journal)).at(-1)!, 12)
   const rows = await index.scan({ from: Buffer.from([0]), below: Buffer.from([255]), countMax: 100_000 })
   await index.batch(

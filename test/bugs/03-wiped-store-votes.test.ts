@@ -8,12 +8,11 @@ import { copyOf } from '../support/test-broker.ts'
 import { assertStored, cutPower, openFixture, paxosOf } from './fixture.ts'
 
 /*
- * nats-server #2792 and dragonboat #256: a node whose disk was wiped came back and voted as if it remembered; together with
- * one that lagged it made a majority that knew nothing of what had been acknowledged. Here the vote of a
- * store is never another one's: a wiped broker is given one in a new configuration, by a majority of the others. The mutant of
- * this bug is M5.
+ * nats-server #2792 and dragonboat #256: a node with a wiped disk voted as if it still had its data. Together with a
+ * lagging node it formed a majority without the acknowledged writes. In Synod a vote belongs to a store, so a wiped
+ * broker votes again only in a new configuration. The mutant wiped-store-votes in test/sim has this bug.
  */
-test('bug 3: a broker that comes back with an empty disk makes no majority with one that lags', async (t) => {
+test('bug 3: a wiped broker and a lagging broker do not form a majority', async (t) => {
   const fixture = await openFixture(t)
   const { cluster, topic, leader, followers } = fixture
   const [lagging, other] = followers
@@ -24,7 +23,7 @@ test('bug 3: a broker that comes back with an empty disk makes no majority with 
   await cluster.kill(leader)
   cluster.network.healAll()
   const wiped = await cluster.open(other)
-  // Nobody of both may lead, and so nothing else can be stored in the slot of what was acknowledged.
+  // Neither may lead, so no other value can replace the acknowledged one.
   await cluster.refused(cluster.append(lagging, topic, 'instead'), 'no-quorum', { withinMs: 15_000 })
   assert.notEqual(paxosOf(fixture, lagging).role, 'leader')
   assert.equal(wiped.partition(topic.partitions[0]!.group)?.replica.paxos.role ?? 'follower', 'follower')
@@ -34,7 +33,7 @@ test('bug 3: a broker that comes back with an empty disk makes no majority with 
   await assertStored(fixture, ['only two have it', 'after it'])
 })
 
-test('bug 3: a replica in another store than the one that was given a vote neither promises nor grants a pre-vote', () => {
+test('bug 3: a replica on a store that is not in the configuration neither promises nor grants a pre-vote', () => {
   const { voters, ...rest } = configurationOf(3)
   const lost = storeId('f'.repeat(32))
   const configuration = {
@@ -48,7 +47,7 @@ test('bug 3: a replica in another store than the one that was given a vote neith
   assert.deepEqual(replica.written, [])
 })
 
-test('bug 3: a broker whose disk is an old copy votes in nothing, and the others go on without it', async (t) => {
+test('bug 3: a broker restored from an old backup does not vote, and the others continue without it', async (t) => {
   const fixture = await openFixture(t)
   const { cluster, topic, leader, followers } = fixture
   const [old, other] = followers
@@ -59,7 +58,7 @@ test('bug 3: a broker whose disk is an old copy votes in nothing, and the others
   const copy = copyOf(cluster.disk(old))
   await cluster.open(old)
   await cluster.allReady()
-  // The copy is known to be old only by what the others were told since: nothing of it is in the copy itself.
+  // The backup itself looks valid. Only the peers know that the journal was longer.
   await cluster.kill(other)
   await cluster.finish(cluster.append(leader, topic, 'only two have it'), { withinMs: 15_000 })
   await cluster.pass(200)
@@ -83,7 +82,7 @@ test('bug 3: a broker whose disk is an old copy votes in nothing, and the others
   assert.equal(forgetful.isReady && forgetful.engine.voteEligibility.reason === undefined, false)
 })
 
-test('bug 3: a whole cluster that is killed at one moment starts as before', async (t) => {
+test('bug 3: a cluster restarts normally after all brokers are killed at once', async (t) => {
   const fixture = await openFixture(t)
   const { cluster, topic, leader } = fixture
   await cluster.finish(cluster.append(leader, topic, 'a'))
@@ -93,7 +92,7 @@ test('bug 3: a whole cluster that is killed at one moment starts as before', asy
   for (const { engine } of cluster.brokers) assert.equal(engine.voteEligibility.reason, undefined)
 })
 
-test('bug 3: a wiped broker learns all that is stored, and votes only in a configuration that names its new store', async (t) => {
+test('bug 3: a wiped broker catches up, and votes only in a configuration that names its new store', async (t) => {
   const fixture = await openFixture(t)
   const { cluster, topic, leader, followers } = fixture
   const [wiped, other] = followers
@@ -105,7 +104,7 @@ test('bug 3: a wiped broker learns all that is stored, and votes only in a confi
   const fresh = await cluster.open(wiped)
   const { storeId } = fresh.store.identity
   const group = topic.partitions[0]!.group
-  // There are two, and no majority: neither does the new store count, nor can it be given a vote.
+  // These two brokers are not a majority: the new store has no vote, and they cannot give it one.
   await cluster.refused(cluster.append(leader, topic, 'c'), 'no-quorum', { withinMs: 15_000 })
   assert.equal(fresh.control.group.replica.paxos.isVoter, false)
   assert.match(

@@ -4,10 +4,10 @@ import type { TestCluster } from '../support/cluster.ts'
 import { assertStored, electedAmong, openFixture } from './fixture.ts'
 
 /*
- * LevelDB 1.20 (db_impl.cc): after one failed write, such as ENOSPC, later synced writes were acknowledged and were gone
- * after the next start. Here the first error of a write is the last write of a process.
+ * LevelDB 1.20 (db_impl.cc): after one failed write, such as ENOSPC, later synced writes were acknowledged but lost at
+ * the next start. In Synod, a process stops writing after the first write error.
  */
-test('bug 4: a broker whose disk failed once acknowledges nothing more, and finds all it acknowledged at its next start', async (t) => {
+test('bug 4: after a write error a broker acknowledges nothing, and a restart recovers all acknowledged records', async (t) => {
   const fixture = await openFixture(t)
   const { cluster, topic, leader, followers } = fixture
   await cluster.finish(cluster.append(leader, topic, 'before'))
@@ -18,7 +18,7 @@ test('bug 4: a broker whose disk failed once acknowledges nothing more, and find
   tried('into the full disk')
   await spin(cluster, () => failed.failures.length > 0)
   assert.match(String(failed.failures[0]), /No space left/)
-  // There is space again, as there was for LevelDB; this process does not use it.
+  // The disk has space again, as in the LevelDB bug. This process must not use it.
   journal.breakWith(undefined)
   const { durableLsn } = failed.store
   const { batchCount } = journal
@@ -37,7 +37,7 @@ test('bug 4: a broker whose disk failed once acknowledges nothing more, and find
   await assertStored(fixture, stored)
 })
 
-/** Lets a little time pass, or until it happens; `until` would throw what the broker reports. */
+/** Advances time briefly, or until the condition holds. `until` would throw the broker's expected failure. */
 async function spin({ clock }: TestCluster, hasHappened: () => boolean): Promise<void> {
   for (let turn = 0; turn < 200 && !hasHappened(); turn++) {
     clock.advance(1)

@@ -3,16 +3,16 @@ import { test } from 'node:test'
 import { assertStored, electedAmong, openFixture, paxosOf } from './fixture.ts'
 
 /*
- * hashicorp/raft #503, #612, #666: a leader whose disk hung went on with its heartbeats, so nobody replaced it and the
- * cluster stood still. SIGSTOP is another fault: there the heartbeats stop too.
+ * hashicorp/raft #503, #612, #666: a leader with a hung disk kept sending heartbeats, so it was never replaced and the
+ * cluster stalled. SIGSTOP is a different fault, because it also stops the heartbeats.
  */
-test('bug 5: a leader whose disk hangs is replaced within 5 s while its heartbeats go on', async (t) => {
+test('bug 5: a leader with a hung disk is replaced within 5 s although it still sends heartbeats', async (t) => {
   const fixture = await openFixture(t)
   const { cluster, topic, leader, followers } = fixture
   await cluster.finish(cluster.append(leader, topic, 'before'))
   cluster.disk(leader).journal.pause()
   const startedMs = cluster.clock.nowMs()
-  // A write has to be under way for its delay to show; a majority stores it without the leader.
+  // A stall is visible only while a write is pending. The followers store this write without the leader.
   const hung = cluster.append(followers[0], topic, 'while it hangs')
   const next = await electedAmong(fixture, followers, 5_000)
   assert.ok(cluster.clock.nowMs() - startedMs <= 5_000)

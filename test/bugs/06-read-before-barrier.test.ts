@@ -3,16 +3,16 @@ import { test } from 'node:test'
 import { VirtualCluster } from '../paxos/virtual-cluster.ts'
 
 /*
- * etcd #7331, RedisRaft #18 and #19, redpanda #5090: a new leader answered reads before it knew what its predecessor had
- * committed. Accepted is held back here, so that the new leader does not know it for as long as possible.
+ * etcd #7331, RedisRaft #18 and #19, redpanda #5090: a new leader served reads before it knew what its predecessor had
+ * committed. This test delays Accepted to keep the new leader in that state.
  */
-test('bug 6: a new leader answers no read before it knows all that was acknowledged before it', () => {
+test('bug 6: a new leader serves no read until it knows all previously acknowledged writes', () => {
   const cluster = new VirtualCluster({ size: 3 })
   cluster.link()
   cluster.run(200)
   assert.equal(cluster.leader?.id, 1)
   cluster.propose(1, 'a', 'acknowledged')
-  // Both followers store it and the leader acknowledges; that it is chosen reaches nobody.
+  // Both followers store the entry and the leader acknowledges it, but no follower learns that it is chosen.
   for (let round = 0; round < 4; round++) {
     for (const { id } of cluster.replicas) cluster.makeDurable(id)
     for (const letter of cluster.wire.slice()) {
@@ -36,7 +36,7 @@ test('bug 6: a new leader answers no read before it knows all that was acknowled
   assert.deepEqual(cluster.replica(next).applied, ['a', 'acknowledged'])
 })
 
-/** Time passes and all moves but Accepted, until there is a leader. */
+/** Advances time and delivers all messages except Accepted, until there is a leader. */
 function elect(cluster: VirtualCluster): void {
   for (let passed = 0; passed < 5_000 && cluster.leader === undefined; passed += 5) {
     cluster.pass(5)

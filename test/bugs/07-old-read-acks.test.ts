@@ -4,7 +4,7 @@ import type { Message } from '../../src/paxos/messages.ts'
 import { brokerId } from '../../src/types/ids.ts'
 import { VirtualCluster } from '../paxos/virtual-cluster.ts'
 
-/** Answers to reads among effects, by token. */
+/** Extracts the results of reads from the effects, by token. */
 function answers(effects: ReturnType<VirtualCluster['step']>): readonly string[] {
   return effects.flatMap((effect) =>
     effect.kind === 'readReady' || effect.kind === 'readRefused' ? [`${effect.kind} ${effect.token}`] : [],
@@ -12,10 +12,10 @@ function answers(effects: ReturnType<VirtualCluster['step']>): readonly string[]
 }
 
 /*
- * etcd #20418: the answer to a read probe that the network delivered twice was taken for one to a later probe, so a leader
- * that had been replaced went on to answer reads.
+ * etcd #20418: a duplicated response to a read probe was counted for a later probe, so a deposed leader continued to
+ * serve reads.
  */
-test('bug 7: repeated and late read acknowledgements confirm no later read of a leader that was replaced', () => {
+test('bug 7: duplicated and late read acknowledgements do not confirm a later read on a deposed leader', () => {
   const cluster = new VirtualCluster({ size: 3 })
   cluster.link()
   cluster.run(300)
@@ -28,7 +28,7 @@ test('bug 7: repeated and late read acknowledgements confirm no later read of a 
     cluster.stabilize()
   }
   assert.equal(acks.length, 6)
-  // Nothing reaches or leaves 1 any more, and its detector has not noticed: it still leads, in its own eyes.
+  // Replica 1 is isolated. Its detector has not noticed, so it still considers itself the leader.
   cluster.link((from, to) => from !== 1 && to !== 1, [1])
   for (let passed = 0; passed < 5_000 && cluster.leader?.id === 1; passed += 5) {
     for (const id of [2, 3])

@@ -3,7 +3,7 @@ import { test } from 'node:test'
 import { formatBallot } from '../../src/paxos/ballot.ts'
 import { VirtualCluster } from '../paxos/virtual-cluster.ts'
 
-/** Syncs and delivers among these alone; what else is on the wire is lost. */
+/** Syncs these replicas and delivers the messages between them. Drops all other messages. */
 function settleAmong(cluster: VirtualCluster, ids: readonly number[]): void {
   for (let round = 0; round < 20; round++) {
     for (const id of ids) cluster.makeDurable(id)
@@ -15,10 +15,10 @@ function settleAmong(cluster: VirtualCluster, ids: readonly number[]): void {
 }
 
 /*
- * etcd #12133, raft #469: a replica that held a committed change of the members, and had not applied it, campaigned by the old
- * members and won, while others already led by the new ones: two leaders that chose apart.
+ * etcd #12133, raft #469: a replica with a committed but unapplied membership change won an election among the old
+ * members, while the new members already had a leader. The two leaders chose different values.
  */
-test('bug 8: who holds a stop-sign that it does not know to be chosen leads nobody past it', () => {
+test('bug 8: a replica that does not know its stop-sign is chosen cannot lead beyond it', () => {
   const cluster = new VirtualCluster({ size: 3, spares: 2 })
   const leaders = new Map<string, number>()
   cluster.onEffect = ({ id }, effect) => {
@@ -33,7 +33,7 @@ test('bug 8: who holds a stop-sign that it does not know to be chosen leads nobo
   cluster.run(100)
   cluster.learn(4, 5)
   cluster.run(50)
-  // 3 has the stop-sign on disk. 1 and 2 know it chosen and go on with 4 and 5; 3 hears nothing of that.
+  // Replica 3 has the stop-sign on disk. Only 1 and 2 learn that it is chosen, and continue with 4 and 5.
   cluster.reconfigure(1, 1, 4, 5)
   cluster.makeDurable(1)
   for (const letter of cluster.wire.slice()) if (letter.to === 3) cluster.deliver(letter)
@@ -49,7 +49,7 @@ test('bug 8: who holds a stop-sign that it does not know to be chosen leads nobo
   cluster.propose(1, 'new')
   settleAmong(cluster, others)
   assert.equal(cluster.paxos(1).commit, 3)
-  // 3 misses its leader and asks the old voters, of whom 2 voted beside it and votes no more.
+  // Replica 3 suspects its leader and contacts the old voters. Replica 2 is one of them, but no longer votes.
   cluster.link((a, b) => [2, 3].includes(a) && [2, 3].includes(b))
   for (let passed = 0; passed < 5_000; passed += 50) {
     cluster.pass(50)

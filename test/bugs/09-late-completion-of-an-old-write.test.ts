@@ -6,16 +6,16 @@ import { ballot, logOf } from '../paxos/lone-replica.ts'
 import { SlowDiskReplica } from './slow-disk-replica.ts'
 
 /*
- * The ABA race of etcd raft (newStorageAppendRespMsg, testdata/async_storage_writes_append_aba_race.txt): the completion of
- * an old write confirmed entries that had been replaced since and stood at the same slots. A slow disk and two changes of
- * the leader are all it takes.
+ * The ABA race of etcd raft (newStorageAppendRespMsg, testdata/async_storage_writes_append_aba_race.txt): the
+ * completion of an old write confirmed newer entries in the same slots. It needs only a slow disk and two leader
+ * changes.
  */
-test('bug 9: the late completion of an old write does not count for what replaced it at the same slots', () => {
+test('bug 9: the late completion of an old write does not confirm newer entries in the same slots', () => {
   const slow = new SlowDiskReplica()
   slow.lead()
   slow.hear(3, { kind: 'accepted', ballot: slow.paxos.ballot, lastSlot: slot(0), commit: slot(0) })
   const oldWrite = slow.propose('a')
-  // Replica 2 leads and puts its own value into slot 1. The disk of replica 1 has not moved.
+  // Replica 2 leads and puts its own value into slot 1. The disk of replica 1 has completed no write meanwhile.
   const other = ballot(2, 2)
   slow.hear(2, { kind: 'prepare', ballot: other, accepted: NO_BALLOT, lastSlot: slot(0), commit: slot(0) })
   const entries = logOf(['b', other])

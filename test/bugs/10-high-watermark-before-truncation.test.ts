@@ -19,10 +19,10 @@ function texts(replica: LoneReplica): string[] {
 }
 
 /*
- * KAFKA-14704 (PR #13230), KIP-101, KAFKA-6361: a follower raised its high watermark by the new leader's word before it had
- * cut what the old leader had left, so records that were never committed were read, and logs differed for ever.
+ * KAFKA-14704 (PR #13230), KIP-101, KAFKA-6361: a follower adopted the new leader's high watermark before it had
+ * truncated the old leader's entries. Uncommitted records became readable, and the logs diverged permanently.
  */
-test('bug 10: a follower takes no commit from a leader whose log it does not hold yet', () => {
+test('bug 10: a follower ignores the commit index of a leader whose log it does not have yet', () => {
   const replica = divergedFollower()
   const answers = replica.receive(3, { kind: 'learn', ballot: NEW, commit: slot(3) })
   assert.deepEqual([replica.paxos.commit, texts(replica)], [1, []])
@@ -35,7 +35,7 @@ test('bug 10: a follower takes no commit from a leader whose log it does not hol
   assert.deepEqual([replica.paxos.commit, texts(replica)], [1, []])
 })
 
-test('bug 10: commit that comes with the new log is of the new log', () => {
+test('bug 10: a commit index sent with a new log applies to that log', () => {
   const replica = divergedFollower()
   const [first, ...entries] = logOf(['a', OLD], ['b', NEW])
   const chainAtBase = first!.chain
@@ -47,7 +47,7 @@ test('bug 10: commit that comes with the new log is of the new log', () => {
     entries,
     commit: slot(3),
   })
-  // The leader knows more to be chosen than it sent here: only what was sent counts.
+  // The leader's commit index is beyond the entries in this message. Only these entries may be committed.
   assert.deepEqual([replica.paxos.commit, replica.paxos.lastSlot, texts(replica)], [2, 2, ['b']])
 })
 
@@ -60,7 +60,7 @@ test('bug 10: after each of many elections under load all replicas hold the same
   for (let election = 0; election < 25; election++) {
     const leader = cluster.leader?.id ?? 1
     for (let count = 0; count < 4; count++) cluster.propose(leader, `v${++valueCount}`)
-    // Some of it arrives somewhere, then the leader is gone with the rest.
+    // Some messages arrive. The rest are lost with the leader.
     for (const { id } of cluster.replicas) if (random() < 0.7) cluster.makeDurable(id)
     for (const letter of cluster.wire.slice()) if (random() < 0.5) cluster.deliver(letter)
     cluster.crash(leader)

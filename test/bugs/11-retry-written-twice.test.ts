@@ -4,10 +4,10 @@ import { producer } from '../partition/entries.ts'
 import { assertStored, cutPower, openFixture, paxosOf } from './fixture.ts'
 
 /*
- * redpanda #3039, #3038, #5355: a producer that retried after a timeout had its records twice, though it was idempotent.
- * The leader dies between storing and answering, at each step of the way.
+ * redpanda #3039, #3038, #5355: an idempotent producer retried after a timeout, and its records were stored twice. This
+ * test kills the leader at each step between storing and responding.
  */
-test('bug 11: a retry with the same sequence is stored once, wherever the leader died with the first try', async (t) => {
+test('bug 11: a retry with the same sequence number is stored once, whenever the leader dies during the first attempt', async (t) => {
   const fixture = await openFixture(t)
   const { cluster, topic } = fixture
   const values: string[] = []
@@ -34,7 +34,7 @@ test('bug 11: a retry with the same sequence is stored once, wherever the leader
   }
 })
 
-test('bug 11: what a producer has sent is remembered over a power cut on all brokers', async (t) => {
+test('bug 11: deduplication state survives a power cut on all brokers', async (t) => {
   const fixture = await openFixture(t)
   const { cluster, topic, leader } = fixture
   const send = (value: string, seq: number) =>

@@ -5,14 +5,14 @@ import { seeded } from '../support/random.ts'
 
 const GROUP_COUNT = 1_000
 const STEP_MS = 20
-/** From the moment at which the last link of the leaders' broker is cut. */
+/** Measured from the moment when the leader loses its last link. */
 const LED_WITHIN_MS = 3_000
 
 /*
- * tikv #16429, #16368, #18886; cockroach PR #104057: groups that slept without heartbeats of their own did not elect, or went
- * on to refuse, when their leader was cut off from its followers at different times.
+ * tikv #16429, #16368, #18886; cockroach PR #104057: idle groups without their own heartbeats held no election, or kept
+ * rejecting votes, when their leader lost its followers at different times.
  */
-test('bug 12: a thousand idle groups are all led again within 3 s, though their leader is cut off peer by peer', () => {
+test('bug 12: a thousand idle groups elect new leaders within 3 s when their leader is cut off peer by peer', () => {
   const brokers = new DetectedCluster(3, seeded(12), GROUP_COUNT)
   brokers.run(3_000, STEP_MS)
   for (const group of brokers.groups) {
@@ -21,7 +21,7 @@ test('bug 12: a thousand idle groups are all led again within 3 s, though their 
   }
   brokers.reach = (from, to) => from === 3 || to === 3
   brokers.run(1_500, STEP_MS)
-  // Broker 1 still reaches 3, and 2 sees it through 3: nobody is disturbed.
+  // Broker 1 still reaches 3, and 2 sees that through 3, so no election starts.
   for (const group of brokers.groups) assert.equal(group.leader?.id, 1)
   brokers.reach = (from, to) => from !== 1 && to !== 1
   brokers.run(LED_WITHIN_MS, STEP_MS)

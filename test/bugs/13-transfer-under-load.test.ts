@@ -8,16 +8,16 @@ import { seeded } from '../support/random.ts'
 const STEP_MS = 5
 const TRANSFER_EVERY_MS = 1_500
 const TRANSFERS = 16
-/** Without a decision, whatever becomes of a transfer. */
+/** The longest allowed time without a chosen entry, whether or not a transfer succeeds. */
 const GAP_MAX_MS = 1_000
 const SETTLE_STEPS_MAX = 10_000
 
-/** A load that never ends, over a wire that loses some of all and keeps each TransferNow to deliver it again much later. */
+/** Adds constant load and a lossy network, which delivers each TransferNow again much later. */
 class LoadedCluster {
   readonly cluster: VirtualCluster
   readonly #random = seeded(13)
   readonly #stale: Letter[] = []
-  /** Which replica led at which ballot: never two at one. */
+  /** The leader of each ballot. A ballot must never have two. */
   readonly #leaders = new Map<string, number>()
   #lastAppliedMs = 0
   longestGapMs = 0
@@ -47,7 +47,7 @@ class LoadedCluster {
     this.#leaders.set(ballot, id)
   }
 
-  /** Without losses and new values until all have the same. */
+  /** Runs without message loss and new proposals until all replicas agree. */
   settle(): void {
     const { cluster } = this
     const isSettled = (): boolean => new Set(cluster.replicas.map(({ paxos }) => paxos?.commit)).size === 1
@@ -88,10 +88,10 @@ class LoadedCluster {
 }
 
 /*
- * redpanda #2606, hashicorp/raft #487 and #581, raft-rs #234, openraft #2088: a transfer under load left nobody leading, or a
- * stale TimeoutNow made two lead.
+ * redpanda #2606, hashicorp/raft #487 and #581, raft-rs #234, openraft #2088: a transfer under load left no leader, or
+ * a stale TimeoutNow created two.
  */
-test('bug 13: leaders are moved again and again under load, with losses and stale orders, and the load goes on', () => {
+test('bug 13: writes continue during repeated transfers with lost and stale messages', () => {
   const loaded = new LoadedCluster()
   for (let turn = 0; turn < TRANSFERS; turn++) {
     loaded.transfer()

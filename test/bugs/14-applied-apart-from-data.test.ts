@@ -18,7 +18,7 @@ const WINDOW = { dedupWindowMs: 600_000, dedupWindowCount: 1_000 }
 const TUNING = { indexSettleBytes: 400, sweepCountMin: 1, sweepCountMax: 3 }
 const ORIGIN = { config: 1, round: 1, broker: brokerId(1) }
 
-/** Batches of a producer, some of which come twice: whether one is a duplicate only the applied state tells. */
+/** Batches of one producer, some of them repeated. Only the applied state can identify a duplicate. */
 function scriptedLog(): readonly Entry[] {
   const sequences = [0, 1, 1, 2, 0, 3, 4, 4, 5, 6, 6, 7]
   let chain = FIRST_CHAIN
@@ -56,7 +56,7 @@ class Replica {
     this.files = crashingFiles(disk)
   }
 
-  /** Opens what is there, and brings the machine to the end of the log that was found. */
+  /** Recovers the store and applies the whole recovered log. */
   async start(): Promise<void> {
     this.store = await JournaledStore.open(this.files, this.host.options(TUNING))
     const [found] = await this.store.recover()
@@ -107,7 +107,7 @@ class Replica {
     }
   }
 
-  /** What two replicas with the same log must agree on. */
+  /** The state on which two replicas with the same log must agree. */
   async digest(): Promise<string> {
     await this.flush()
     const marks = await this.store.readMarks(GROUP, 0, 1_000)
@@ -123,11 +123,11 @@ function hex(bytes: Uint8Array): string {
 }
 
 /*
- * etcd #13766 (PR #13967) and redpanda #29849: how far was applied was saved apart from what was applied, and a crash in
- * between made replicas differ for ever. Here the crash comes at every step of a short script, and takes none, any one or
- * all of the index batches that no sync protects.
+ * etcd #13766 (PR #13967) and redpanda #29849: the applied index was saved separately from the applied data, and a
+ * crash in between made replicas diverge. This test crashes at every step of a short script, and loses none, one or all
+ * of the unsynced index batches.
  */
-test('bug 14: a crash at every boundary of a write leaves what a replica without a crash has', async () => {
+test('bug 14: a crash at any write boundary leads to the same state as no crash', async () => {
   const log = scriptedLog()
   const whole = new Replica(memoryDisk())
   await whole.start()
@@ -160,7 +160,7 @@ test('bug 14: a crash at every boundary of a write leaves what a replica without
   assert.ok(crashCount > 150, `${crashCount} crashes`)
 })
 
-test('bug 14: a replica that lost its whole index has the same state again', async () => {
+test('bug 14: a replica that lost its whole index rebuilds the same state', async () => {
   const log = scriptedLog()
   const replica = new Replica(memoryDisk())
   await replica.start()

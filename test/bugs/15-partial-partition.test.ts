@@ -23,9 +23,9 @@ const SHAPES: readonly (readonly [name: string, size: number, reach: Reach])[] =
 ]
 
 /*
- * The Cloudflare outage of 2020-11-02 and decentralizedthoughts of 2020-12-12; cockroach #107060: under a partial partition
- * elections went on for ever, or there was none. All graphs are in test/paxos/election/connectivity.test.ts; here are those of the
- * reports, each with a load and a long time afterwards.
+ * The Cloudflare outage of 2020-11-02, decentralizedthoughts of 2020-12-12, and cockroach #107060: under a partial
+ * partition, elections never ended or never started. These tests run the reported topologies under load.
+ * test/paxos/election/connectivity.test.ts covers all topologies.
  */
 for (const [name, size, reach] of SHAPES) {
   test(`bug 15: a partial partition ends in one stable leader (${name})`, () => {

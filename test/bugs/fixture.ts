@@ -3,7 +3,7 @@ import type { TestContext } from 'node:test'
 import type { Topic } from '../../src/types/topic.ts'
 import { TestCluster } from '../support/cluster.ts'
 
-/** A cluster with one topic of one partition, and who leads it. */
+/** A cluster with one single-partition topic. */
 export interface Fixture {
   readonly cluster: TestCluster
   readonly topic: Topic

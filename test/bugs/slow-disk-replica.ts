@@ -14,7 +14,7 @@ const ALL_BROKERS = [1, 2, 3].map(brokerId)
 export class SlowDiskReplica {
   readonly replica = new LoneReplica({ self: 1 })
   readonly applied: string[] = []
-  /** The last persist that it asked for. */
+  /** The id of the last requested persist. */
   lastPersist = 0
 
   get paxos(): LoneReplica['paxos'] {
@@ -46,14 +46,14 @@ export class SlowDiskReplica {
     return this.replica.persistId
   }
 
-  /** Leads at a ballot of its own with the help of replica 3, whose log is `theirs`. Its promise is synced for it. */
+  /** Wins an election with the vote of replica 3, whose log is `theirs`. Also syncs this replica's promise. */
   lead(theirs: readonly Entry[] = []): void {
     this.step({ kind: 'links', links: linksTo([]) })
     this.step({ kind: 'links', links: linksTo([2]) })
     this.replica.nowMs = Math.max(this.replica.nowMs, this.paxos.deadlineMs ?? 0)
     this.step({ kind: 'tick' })
     const [preVote] = this.replica.sentTo(3)
-    // A group that nobody has led yet begins without asking.
+    // A group that has never had a leader skips the pre-vote.
     if (preVote?.kind === 'preVote') {
       const { attempt } = preVote
       this.hear(3, { kind: 'preVoteGranted', configNumber: 1, attempt, commit: slot(0) })
@@ -69,7 +69,7 @@ export class SlowDiskReplica {
   }
 }
 
-/** All are there but the dead. */
+/** A view in which all brokers except `dead` are connected. */
 function linksTo(dead: readonly number[]): LinkView {
   const links = new Set(ALL_BROKERS.filter((id) => !dead.includes(id)))
   const peers = new Map(

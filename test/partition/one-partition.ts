@@ -45,19 +45,19 @@ export class OnePartition {
     this.partition.replica.onStoreStatus(ADMITTED.storeStatus)
   }
 
-  /** Hands in messages that arrive in one turn of the loop, and lets it run. */
+  /** Delivers the messages in one turn of the loop, and waits until they are processed. */
   async receive(...messages: readonly (readonly [from: number, message: Message])[]): Promise<void> {
     for (const [from, message] of messages) this.partition.replica.receive(brokerId(from), message)
     await turns(6)
   }
 
-  /** Messages of a kind that left since the last call. */
+  /** Returns the messages of this kind that were sent since the last call. */
   take<K extends MessageKind>(kind: K): Extract<Message, { kind: K }>[] {
     const messages = this.sent.splice(0).map(({ message }) => message)
     return messages.filter((message): message is Extract<Message, { kind: K }> => message.kind === kind)
   }
 
-  /** Both others are there and linked to everybody: a fresh group's first voter leads it. */
+  /** Makes this replica the leader. The first voter of a new group campaigns as soon as its peers are connected. */
   async lead(): Promise<Ballot> {
     this.partition.replica.links(fullyLinked())
     await turns(6)

@@ -5,19 +5,19 @@ import type { Lanes } from './broker/lanes.ts'
 import type { BrokersMutant } from './mutants/mutant.ts'
 import type { BrokersSwarm } from './swarm.ts'
 
-/** What all parts of a run share. */
+/** The state that all parts of a run share. */
 export interface BrokersContext extends SimulationContext {
   readonly lanes: Lanes
   readonly swarm: BrokersSwarm
   readonly mutant: BrokersMutant
   readonly brokers: ReadonlyMap<BrokerId, SimulatedBroker>
-  /** The first ones, which form the cluster; the others join it. */
+  /** The brokers that bootstrap the cluster. The others join later. */
   readonly founders: readonly BrokerId[]
-  /** Brokers that the others have to do without for now. */
+  /** Brokers that are currently kept unavailable. */
   readonly absent: ReadonlySet<BrokerId>
-  /** Brokers whose disks rot. */
+  /** Brokers whose disks get corrupted. */
   readonly victims: ReadonlySet<BrokerId>
-  /** So many replicas every partition has at least: where a disk is damaged or lost one copy is not enough. */
+  /** The minimum replication factor. Runs that damage or lose a disk need more than one replica. */
   readonly replicasMin: number
 }
 

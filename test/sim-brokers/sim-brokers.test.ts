@@ -16,7 +16,7 @@ testRegressionSeeds(runBrokers, 'test/sim-brokers/seeds.txt')
 testSeeds(runBrokers, 1, 500)
 
 test(
-  'every kind of fault strikes, every kind of absence is gone through, and records are stored',
+  'the first seeds inject every kind of fault and absence, and store records',
   { skip: SKIPPED_WITH_FEW_SEEDS },
   async () => {
     const injected = new Set<string>()
@@ -35,7 +35,7 @@ test(
 )
 
 test(
-  'each way to loseData a disk strikes, and its broker becomes a member again',
+  'a broker rejoins after each kind of data loss',
   { skip: SKIPPED_WITH_FEW_SEEDS },
   async () => {
     for (const dataLoss of ['wipe', 'truncate', 'restore'] as const) {

@@ -9,27 +9,27 @@ import {
   type SharedSwarm,
 } from '../support/simulation/swarm.ts'
 
-/** What keeps a minority away while the others have to go on without it. */
+/** How a minority is kept unavailable while the majority must make progress. */
 export type Absence = 'none' | 'down' | 'isolated' | 'stalled' | 'paused' | 'full'
 
-/** What a run is like, drawn anew for each seed; the network, the disks and most faults as in the simulator of the core. */
+/** The parameters of a run, drawn from its seed. */
 export interface BrokersSwarm extends SharedSwarm {
   readonly brokerCount: number
   readonly faultPhaseMs: number
-  /** Faults begin when the cluster is there; in some runs while it is formed. */
+  /** Whether faults start only after the cluster has bootstrapped. */
   readonly isFormedFirst: boolean
-  /** Brokers are asked to stop, as by SIGTERM. */
+  /** Graceful shutdowns, as with SIGTERM. */
   readonly shutdownEveryMs: number
   readonly ioErrorEveryMs: number
   readonly fullDiskEveryMs: number
   readonly clockJumpEveryMs: number
   readonly laneBreakEveryMs: number
-  /** Between two comparisons of the replicas. */
+  /** The interval of the consistency checks. */
   readonly exchangeMs: number
   readonly absence: Absence
-  /** Operators move replicas, drain and remove brokers, and cancel that; Infinity: never. */
+  /** Replica moves, drains, removals and cancellations. */
   readonly operateEveryMs: number
-  /** Brokers that join the cluster while it works. */
+  /** The number of brokers that join the running cluster. */
   readonly joinerCount: number
   readonly controllerCrashEveryMs: number
 
@@ -40,7 +40,7 @@ export interface BrokersSwarm extends SharedSwarm {
   readonly produceTimeoutMs: number
   readonly appendQueueBytesMax: number
   readonly tailCacheBytes: number
-  /** Messages between brokers go through the codecs of the real transport; others are handed over as they are. */
+  /** Whether messages go through the real codecs. Passing objects directly is faster. */
   readonly isEncoded: boolean
 
   readonly producerCount: number
@@ -56,9 +56,8 @@ export interface BrokersSwarm extends SharedSwarm {
   readonly partitionsMax: number
   readonly maxLagSlots: number
   readonly maxLagMs: number
-  /** Operators trim, and look where partitions begin. */
   readonly trimEveryMs: number
-  /** How long topics that may be trimmed keep their records at least; null: for ever. */
+  /** The retention of topics that may be trimmed. Null means forever. */
   readonly retentionMs: number | null
 }
 
@@ -90,7 +89,7 @@ export function drawBrokersSwarm(random: Random): BrokersSwarm {
   }
 }
 
-/** In some runs a start applies all that the index had not from the disk, as after the loss of a large one. */
+/** A small `unappliedBytesMax` makes a restart replay entries from disk, as it does after losing a large index. */
 function drawStore(random: Random) {
   const disk = drawDisk(random)
   const unappliedBytesMax = random.fork('unapplied').pick([0, 500, 64 * 1024 * 1024])
@@ -139,12 +138,12 @@ function drawOperations(random: Random) {
   }
 }
 
-/** Operators change who is a member, or a store is given up. */
+/** Whether the run can change the cluster's members or replace a store. */
 export function changesMembers({ operateEveryMs, dataLoss }: BrokersSwarm): boolean {
   return operateEveryMs < Infinity || dataLoss !== 'none'
 }
 
-/** With fewer than three copies the loss of one is a loss. */
+/** With fewer than three brokers, the cluster cannot survive the loss of a disk. */
 function drawDataLoss(random: Random, brokerCount: number): DataLoss {
   return brokerCount >= 3 && random.chance(0.08)
     ? random.pick(['wipe', 'wipe', 'truncate', 'restore'] as const)

@@ -31,7 +31,7 @@ test('a created topic that is not found afterwards is a violation', () => {
   isBroken('metadata', () => known.found('orders', undefined, at(5), ELSEWHERE))
 })
 
-test('a created topic may be missing while its creation or a deletion is under way, and after one nobody knows of', () => {
+test('a topic may be missing during its creation or deletion, and after a deletion with an unknown outcome', () => {
   const known = oracle()
   known.found('orders', undefined, at(0), HERE)
   known.created(topic('t1'), true, at(0, 10))
@@ -42,7 +42,7 @@ test('a created topic may be missing while its creation or a deletion is under w
   isBroken('metadata', () => known.found('orders', undefined, at(30), HERE))
 })
 
-test('a deleted topic that is found where its deletion was answered is a violation, elsewhere only in the end', () => {
+test('a deleted topic must be gone at once on the responding broker, and eventually on the others', () => {
   const known = oracle()
   known.created(topic('t1'), true, at(0))
   known.beginsToDelete('orders', 5)({ endMs: 6, by: HERE })
@@ -52,14 +52,14 @@ test('a deleted topic that is found where its deletion was answered is a violati
   isBroken('metadata', () => known.found('orders', topic('t1'), at(10), undefined))
 })
 
-test('a topic that two requests say they have made is a violation', () => {
+test('a topic that two requests claim to have created is a violation', () => {
   const known = oracle()
   known.created(topic('t1'), true, at(0))
   known.created(topic('t1'), false, at(5))
   isBroken('metadata', () => known.created(topic('t1'), true, at(10)))
 })
 
-test('a topic that nobody can have made is a violation', () => {
+test('a topic that no request can have created is a violation', () => {
   const known = oracle()
   known.maybeCreated('orders')
   known.found('orders', topic('t1'), at(0), HERE)
@@ -68,7 +68,7 @@ test('a topic that nobody can have made is a violation', () => {
   isBroken('rejection', () => known.finish())
 })
 
-test('only a topic that nobody can have deleted is kept', () => {
+test('a topic counts as kept only if no request can have deleted it', () => {
   const known = oracle()
   known.created(topic('t1'), true, at(0))
   assert.ok(known.isKept(topicId('t1')))
@@ -76,7 +76,7 @@ test('only a topic that nobody can have deleted is kept', () => {
   assert.ok(!known.isKept(topicId('t1')))
 })
 
-test('more revisions than somebody asked for are a violation', () => {
+test('more revisions than alter requests are a violation', () => {
   const known = oracle()
   known.created(topic('t1'), true, at(0))
   known.maybeAltered('orders')

@@ -30,32 +30,32 @@ function isBroken(run: () => void): void {
   assert.throws(run, (error: unknown) => error instanceof Violation && error.rule === 'retention')
 }
 
-test('without retention and without an order a partition that begins later is a violation', () => {
+test('a trim without retention and without a request is a violation', () => {
   oracle(null).reported(TOPIC, 0, 0)
   isBroken(() => oracle(null).reported(TOPIC, 0, 1))
 })
 
-test('what somebody ordered may be gone, and no record more', () => {
+test('a trim may remove the requested records and no others', () => {
   const trims = oracle(null)
   trims.ordered(TOPIC, 0, 2)
   trims.reported(TOPIC, 0, 2)
   isBroken(() => trims.reported(TOPIC, 0, 3))
 })
 
-test('only records that are old by the most hasty clock may be gone', () => {
+test('retention may remove only records that have expired according to the fastest clock', () => {
   const trims = oracle(800)
   trims.reported(TOPIC, 0, 2)
   isBroken(() => trims.reported(TOPIC, 0, 3))
 })
 
-test('a record that is acknowledged after it was said to be gone has to be old as well', () => {
+test('a record that is acknowledged after it was trimmed must also have expired', () => {
   const trims = oracle(700)
   trims.reported(TOPIC, 0, 5)
   trims.stored(TOPIC, 0, { offset: 3, atMs: 300 })
   isBroken(() => trims.stored(TOPIC, 0, { offset: 4, atMs: 301 }))
 })
 
-test('a trim that was answered is shown to all who ask for the newest state', () => {
+test('an acknowledged trim must be visible to linearizable reads', () => {
   const trims = oracle(null)
   trims.ordered(TOPIC, 0, 2)
   assert.equal(trims.shownFrom(TOPIC, 0), 0)

@@ -22,15 +22,15 @@ import { compareReplicas, readEverything } from './oracles/final-state.ts'
 import { votersOf, whyNotConverged, whyNotIdle, whyNotPlaced } from './oracles/settled.ts'
 import { changesMembers, drawBrokersSwarm, type BrokersSwarm } from './swarm.ts'
 
-/** All brokers find each other and found their cluster within this, though the network loses much. */
+/** The time limit for bootstrapping, even on a lossy network. */
 const FOUNDED_MAX_MS = 120_000
-/** And a while later nobody has anything left to do. */
+/** The time limit for becoming idle after convergence. */
 const IDLE_MAX_MS = 30_000
-/** So long after its delay what was applied is in the index. */
+/** The time to write the index once its delay has passed. */
 const INDEXED_AFTER_MS = 300
-/** By then a broker has noticed that its disk is full, and refuses writes in what it still leads. */
+/** The time that a broker needs to notice a full disk and reject writes. */
 const FULL_NOTICED_MS = 5_000
-/** By then the others have missed the store of a broker that lost its disk; the time after which they suspect one is the unit. */
+/** Peers notice a lost store within this many multiples of `suspectMs`. */
 const MISSED_TIMEOUTS = 3
 
 /** Runs one seed: the fault phase, healing in two steps, and the final comparison. */
@@ -115,9 +115,9 @@ class World implements BrokersContext {
       })
     beginFaults(FAULTS, this, this.#random.fork('faults'), this.#injected)
     await this.#runner.pass(swarm.faultPhaseMs)
-    // Who votes changes: only once all is settled it is known who may be absent.
+    // A minority can be selected only after the voters have stopped changing.
     if (changesMembers(swarm)) await this.#settle(victim)
-    // Founding a cluster needs all its brokers.
+    // Bootstrapping needs all founders.
     if (this.#whyNotFounded() === undefined) await this.#runWithoutMinority()
     this.#healAll()
     this.#clients.isOver = true
@@ -131,7 +131,7 @@ class World implements BrokersContext {
     await this.#runner.until(IDLE_MAX_MS, () => whyNotIdle(this), 'idle')
     await this.#runner.pass(this.#indexedWithinMs() + this.#trimmedWithinMs())
     await this.#runner.finish(readEverything(this, this.#clients))
-    // Only now: what rotted is served all the same, by others.
+    // Scrub after the final reads, so that those had to fall back to other replicas.
     for (const victim of this.victims) await this.#search(this.brokers.get(victim) as SimulatedBroker)
     await this.#runner.finish(compareReplicas(this))
     this.#clients.topicOracle.finish()
@@ -146,7 +146,7 @@ class World implements BrokersContext {
     await this.#runner.until(IDLE_MAX_MS, () => whyNotIdle(this), 'idle')
   }
 
-  /** Heals everything, and waits until nothing changes who votes. */
+  /** Ends all faults and waits until the voters stop changing. */
   async #settle(victim: SimulatedBroker): Promise<void> {
     const { dataLoss } = this.swarm
     this.#clients.operator?.stop()
@@ -164,12 +164,14 @@ class World implements BrokersContext {
     )
   }
 
-  /** Timers do not show reliably whether a trim is pending. The last mark may have to wait for a trim, and then ages itself. */
+  /**
+   * Timers do not show reliably whether a trim is pending. The last mark may wait for a trim, and must then expire too.
+   */
   #trimmedWithinMs(): number {
     return 3 * (this.swarm.retentionMs ?? 0)
   }
 
-  /** A write of the index that a stalled disk holds on to comes to its end when the stall would have ended. */
+  /** Healing does not speed up an index write that is already stalled. */
   #indexedWithinMs(): number {
     const { storeTuning, stallEveryMs } = this.swarm
     const stallMs = stallEveryMs === Infinity ? 0 : STALL_MAX_MS
@@ -185,14 +187,14 @@ class World implements BrokersContext {
     return undefined
   }
 
-  /** Heals all but a minority, which stays away in one way or another, and demands that the others do without it. */
+  /** Heals all brokers except a minority, and checks that the majority makes progress. */
   async #runWithoutMinority(): Promise<void> {
     const { swarm, brokers } = this
     const random = this.#random.fork('absence')
     const ids = [...brokers.keys()]
     const voters = votersOf(this, CONTROLLER_GROUP) ?? this.founders
     const absentCount = swarm.absence === 'none' ? 0 : Math.floor((voters.length - 1) / 2)
-    // Of what is damaged on one disk the whole copies have to be there.
+    // The brokers with the intact copies must stay available.
     if (absentCount > 0) for (const victim of this.victims) this.absent.add(victim)
     while (this.absent.size < absentCount)
       this.absent.add(random.pick(ids.filter((id) => !this.absent.has(id))))
@@ -205,7 +207,7 @@ class World implements BrokersContext {
     }
     if (this.absent.size === 0) return
     this.#injected.add(swarm.absence)
-    // A disk is looked at now and then, and what it leads is handed over before writes are refused.
+    // A broker checks its disk space only periodically.
     if (swarm.absence === 'full') await this.#runner.pass(FULL_NOTICED_MS)
     const probes = new Probes(this, this.#clients, random)
     await this.#runner.until(PROGRESS_MAX_MS, () => probes.whyNotDone())
@@ -239,7 +241,7 @@ class World implements BrokersContext {
   #heal(broker: SimulatedBroker): void {
     broker.disk.heal()
     broker.isDiskFull = false
-    // What was stamped by a clock that was ahead grows old only once the others are as far.
+    // Timestamps from a fast clock would delay retention.
     broker.setClockWrongBy(0)
     broker.machine.wake()
     broker.start()
@@ -249,7 +251,7 @@ class World implements BrokersContext {
     this.trace.fault('all is healed')
     this.isHealed = true
     this.network.heal()
-    // A disk that hangs for good is replaced, its writes under way with it.
+    // Restart a broker with a stalled disk, to discard its pending writes.
     if (this.swarm.absence === 'stalled')
       for (const id of this.absent) (this.brokers.get(id) as SimulatedBroker).crash()
     this.absent.clear()

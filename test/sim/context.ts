@@ -9,7 +9,7 @@ import type { Mutant } from './mutants/mutant.ts'
 import type { Oracles } from './oracles/oracles.ts'
 import type { Swarm } from './swarm.ts'
 
-/** What all parts of a run share. */
+/** The state that all parts of a run share. */
 export interface CoreContext extends SimulationContext {
   readonly oracles: Oracles
   readonly swarm: Swarm

@@ -3,30 +3,28 @@ import type { Random } from '../support/random.ts'
 import type { RecordReplica } from './broker/observed-replica.ts'
 import type { CoreContext } from './context.ts'
 
-/** How often the control plane looks after a change that is under way. */
 const POLL_EVERY_MS = 100
 
-/** A change of one group's voters, from its learners to the leader of the new configuration. */
+/** A reconfiguration in progress. */
 interface Change {
   readonly voters: readonly Replica[]
-  /** A change that is not ordered until then is given up. */
+  /** The change is abandoned if it is not complete by this time. */
   readonly giveUpAtMs: number
   isOrdered: boolean
 }
 
-/** What the control plane knows of one group. */
 interface GroupRecord {
   /** Brokers that have been given a replica. */
   readonly holders: Set<BrokerId>
   learners: readonly Replica[]
   change: Change | undefined
-  /** What was ordered. A stop-sign once appended may be chosen later, though the change was given up. */
+  /** Requested configurations. An appended stop-sign can still be chosen after its change was abandoned. */
   ordered: { readonly after: number; readonly voters: readonly Replica[] }[]
 }
 
 /**
- * A control plane that knows everything at once, unlike the real one: makes brokers learn, orders the change wherever somebody
- * believes to lead, and drops who votes no more. What brokers hear of it comes late or, while they are down, at their start.
+ * An omniscient stand-in for the controller. It adds learners, requests reconfigurations, and deletes the replicas of
+ * former voters. Brokers see its decisions after a delay, or when they restart.
  */
 export class Membership {
   private readonly context: CoreContext
@@ -54,8 +52,8 @@ export class Membership {
   }
 
   /**
-   * Whether a group can do without a broker for good, whichever order prevails. Until the newest configuration has been led
-   * the one before is needed as well: perhaps nobody knows yet that it has ended.
+   * Whether a group can lose the broker permanently, whichever pending change is chosen. The previous configuration
+   * counts until the newest one has had a leader, because possibly no replica knows that it has ended.
    */
   canSpare(group: GroupId, broker: BrokerId): boolean {
     const { protocol } = this.context.oracles.of(group)
@@ -66,7 +64,7 @@ export class Membership {
     )
   }
 
-  /** The run is healed: nothing new is begun. */
+  /** Abandons all changes when the fault phase ends. */
   finish(): void {
     for (const group of this.context.groups) this.settle(group)
   }
@@ -79,7 +77,7 @@ export class Membership {
     return this.context.oracles.of(group).protocol.newest.voters
   }
 
-  /** Voters of the configuration that may follow the newest. */
+  /** The voters of each configuration that may follow the newest. */
   private possible(group: GroupId): (readonly Replica[])[] {
     const { number } = this.context.oracles.of(group).protocol.newest
     const record = this.record(group)
@@ -98,7 +96,7 @@ export class Membership {
     })
   }
 
-  /** Draws the next voters: one comes, goes or is replaced, or any set at all. */
+  /** Draws the next voters: adds, removes or replaces one, or picks a random set. */
   private begin(group: GroupId): void {
     const { context, random } = this
     const all = [...context.brokers.values()].map(({ id, disk }) => ({ broker: id, store: disk.storeId }))
@@ -122,7 +120,7 @@ export class Membership {
     this.poll(group)
   }
 
-  /** The same voters with the stores that their brokers have now, as a control plane replaces one that was lost. */
+  /** Usually proposes to replace a lost store with its broker's new one. Undefined if no store was lost. */
   private renewed(now: readonly Replica[]): readonly Replica[] | undefined {
     const { context, random } = this
     const next = now.map((voter) => {
@@ -133,7 +131,7 @@ export class Membership {
     return isSame || !random.chance(0.8) ? undefined : next
   }
 
-  /** A store that has forgotten gets no vote again. */
+  /** A store that has lost writes never gets a vote again. */
   private isLost({ broker, store }: Replica): boolean {
     const { faultyDisks, brokers, oracles } = this.context
     return (
@@ -168,7 +166,7 @@ export class Membership {
     )
   }
 
-  /** Whoever believes to lead is asked, as a control plane that does not know better would. */
+  /** Sends the request to every replica that considers itself the leader. */
   private order(group: GroupId, change: Change): void {
     for (const broker of this.context.brokers.values()) {
       const replica = broker.replica(group)
@@ -180,7 +178,7 @@ export class Membership {
     }
   }
 
-  /** The change came about or was given up: who does not vote learns no more. */
+  /** Ends a completed or abandoned change, and removes its learners. */
   private settle(group: GroupId): void {
     const record = this.record(group)
     record.change = undefined
@@ -188,8 +186,8 @@ export class Membership {
   }
 
   /**
-   * Takes the replicas of those away that neither vote nor learn, each after a while of its own. Only when a ballot of the newest
-   * configuration has led: then a majority of its voters has taken it up, and nobody needs the others (docs/protocol.md#reconfiguration step 6).
+   * Deletes replicas that neither vote nor learn, at random times. This is safe once the newest configuration has had a
+   * leader, because a majority of its voters has then adopted it (docs/protocol.md#reconfiguration).
    */
   private dropLater(group: GroupId): void {
     const { context, random } = this
@@ -225,13 +223,13 @@ export class Membership {
   }
 }
 
-/** Whether a replica belongs to the newest configuration of its group: only then anything is demanded of it. */
+/** Whether the broker votes in the group's newest configuration. The final checks apply only to voters. */
 export function isVoting(context: CoreContext, broker: BrokerId, replica: RecordReplica): boolean {
   const { newest } = context.oracles.of(replica.group).protocol
   return newest.voters.some((voter) => voter.broker === broker)
 }
 
-/** Whether a broker came back with another store that has no vote in some group yet. */
+/** Whether the broker has a replacement store that lacks a vote in some group. */
 export function hasNewStore(
   { configuration, groups, oracles }: CoreContext,
   id: BrokerId,

@@ -4,22 +4,22 @@ import type { GroupId } from '../../src/types/ids.ts'
 import type { Idempotency } from '../../src/types/record.ts'
 import { textRecord } from '../support/cluster.ts'
 
-/** One thing that a client wants stored once, however often it has to send it. */
+/** A batch that must be stored at most once, however often it is sent. */
 export interface Request {
-  /** Unique in the run; each record's value says it. */
+  /** Unique within the run. It is also the value of each record. */
   readonly id: number
   readonly group: GroupId
   readonly idempotency: Idempotency | undefined
   readonly recordCount: number
 }
 
-/** What a broker tells a client. 'refused': nothing was stored, for certain. 'unknown': it may have been. */
+/** 'refused' means that nothing was stored. 'unknown' means that the request may have been stored. */
 export type Answer =
   | { readonly kind: 'stored'; readonly baseOffset: number | undefined }
   | { readonly kind: 'refused'; readonly leader: number | undefined }
   | { readonly kind: 'unknown' }
 
-/** The body as it travels; a new one for each attempt, because the leader writes its time into it. */
+/** Each attempt needs a new body, because the leader writes its timestamp into it. */
 export function encodeRequest(request: Request): Uint8Array {
   const record = textRecord(String(request.id))
   const records = Array.from({ length: request.recordCount }, () => record)
@@ -31,7 +31,7 @@ export function encodeRequest(request: Request): Uint8Array {
   })
 }
 
-/** What an entry's own body says of the request that it came from; undefined for control entries. */
+/** Decodes the request in an entry. Returns undefined for control entries. */
 export function requestOf(entry: Entry): Omit<Request, 'group'> | undefined {
   if (entry.kind !== ENTRY_KIND.DATA) return undefined
   const { idempotency, recordCount } = peekBatch(entry.body)

@@ -10,26 +10,25 @@ import {
 } from '../support/simulation/swarm.ts'
 
 /**
- * What a run is like, drawn anew for each seed: one run has a slow disk and a perfect network, the next loses every fourth
- * message and never crashes. Runs that each do a few things often find more than runs that do everything rarely.
+ * The parameters of a run, drawn from its seed. One run has a slow disk and a perfect network; the next loses every
+ * fourth message and never crashes. This is swarm testing: a few frequent faults find more bugs than many rare ones.
  */
 export interface Swarm extends SharedSwarm {
-  /** Voters of the first configuration, and brokers beside them. */
+  /** The number of initial voters. `spareCount` more brokers start without a replica. */
   readonly brokerCount: number
   readonly spareCount: number
   readonly groupCount: number
   readonly faultPhaseMs: number
 
-  /** The control plane wants other voters. */
   readonly reconfigureEveryMs: number
-  /** A replica that neither votes nor learns is deleted; it may be made anew later. */
+  /** Deletions of replicas that neither vote nor learn. They may be recreated later. */
   readonly dropEveryMs: number
-  /** Leaders mark their logs, and mostly trim them. */
+  /** Marks in the log, most of which also trim it. */
   readonly trimEveryMs: number
   readonly partBytesMax: number
-  /** How often brokers compare what they hold; Infinity for never. */
+  /** The interval of the consistency checks. Infinity disables them. */
   readonly digestEveryMs: number
-  /** For so long before the end of the faults clients begin nothing new, and nothing afterwards; 0: they go on. */
+  /** Clients stop sending new requests this long before the fault phase ends. With 0, they continue. */
   readonly quietMs: number
 
   readonly producerCount: number
@@ -37,9 +36,9 @@ export interface Swarm extends SharedSwarm {
   readonly recordsMax: number
   readonly retryAfterMs: number
   readonly readEveryMs: number
-  /** Proposals wait for the disk's writer to be idle and leave together. */
+  /** Whether proposals wait for the journal writer to be idle (group commit). */
   readonly isCoalescing: boolean
-  /** One broker stays away after the faults: the others must do without it. */
+  /** Whether one broker stays down after the fault phase. */
   readonly isOneLeftDown: boolean
   readonly syncChunkBytesMax: number
   readonly proposeTimeoutMs: number
@@ -53,19 +52,19 @@ const BROKER_COUNTS = [3, 3, 3, 3, 3, 3, 3, 3, 5, 5, 5, 4, 4, 2, 1, 6, 7]
 
 export function drawSwarm(random: Random): Swarm {
   const brokerCount = random.pick(BROKER_COUNTS)
-  // In a hasty run everything but the network's worst takes a fifth of the time: many leaders in few events.
+  // Half of the runs shorten most durations to a fifth, which gives many leader changes in few events.
   const pace = random.chance(0.5) ? 0.2 : 1
   const every: DrawEvery = (probability, low, high) =>
     random.chance(probability) ? random.between(low, high) * pace : Infinity
   const membership = drawMembership(random.fork('membership'), brokerCount, pace)
   const dataLoss = drawDataLoss(random.fork('harm'), brokerCount)
-  // One disk that forgets and another that rots would be more than a minority of three.
+  // Data loss on one disk and corruption on another need at least five brokers.
   const corruption = drawCorruption(
     random.fork('rot'),
     dataLoss === 'none' || brokerCount >= 5 ? brokerCount : 0,
     pace,
   )
-  // Who is left down for good beside a lost disk may be the one that a small configuration cannot do without.
+  // A small configuration may not survive both a lost disk and a broker that stays down.
   const mayLeave = dataLoss === 'none' || membership.reconfigureEveryMs === Infinity
   const heartbeatMs = random.between(brokerCount > 4 ? 150 : 80, brokerCount > 4 ? 250 : 200) * pace
   return {
@@ -94,12 +93,10 @@ export function drawSwarm(random: Random): Swarm {
   }
 }
 
-/** From a stream of its own, so that seeds of runs without transfers stayed what they were. */
 function drawTransfers(random: Random, pace: number): number {
   return random.chance(0.4) ? random.between(100, 2_000) * pace : Infinity
 }
 
-/** From a stream of its own, as transfers. */
 function drawCorruption(random: Random, brokerCount: number, pace: number) {
   if (brokerCount < 3 || !random.chance(0.5))
     return {
@@ -116,12 +113,12 @@ function drawCorruption(random: Random, brokerCount: number, pace: number) {
   }
 }
 
-/** With fewer than three the others could not go on without it. */
+/** With fewer than three brokers, a group cannot survive the loss of a disk. */
 function drawDataLoss(random: Random, brokerCount: number): DataLoss {
   return brokerCount >= 3 && random.chance(0.35) ? random.pick(['truncate', 'restore', 'wipe']) : 'none'
 }
 
-/** From a stream of its own as well. Up to seven brokers in all. */
+/** A run has at most seven brokers. */
 function drawMembership(random: Random, brokerCount: number, pace: number) {
   if (!random.chance(0.35)) return { spareCount: 0, reconfigureEveryMs: Infinity, dropEveryMs: Infinity }
   const spareCount = Math.min(random.pick([0, 1, 1, 2, 2, 4]), 7 - brokerCount)
@@ -130,7 +127,7 @@ function drawMembership(random: Random, brokerCount: number, pace: number) {
   return { spareCount, reconfigureEveryMs, dropEveryMs }
 }
 
-/** Without them a replica may stay behind in a group without traffic, so only runs with them may end quietly. */
+/** Without consistency checks a replica of an idle group may stay behind, so such runs need traffic until the end. */
 function drawDigests(random: Random, pace: number) {
   if (random.chance(0.4)) return { digestEveryMs: Infinity, quietMs: 0 }
   const digestEveryMs = random.pick([200, 1_000, 4_000]) * pace
@@ -156,7 +153,7 @@ function drawClients(random: Random, every: DrawEvery, pace: number) {
   }
 }
 
-/** Small bounds make a short run reach them. */
+/** The limits are small, so that a short run reaches them. */
 function drawTuning(random: Random, pace: number): PaxosTuning {
   return {
     ...DEFAULT_TUNING,

@@ -6,20 +6,20 @@ import { TRACED } from '../support/simulation/trace.ts'
 import type { CoreContext } from './context.ts'
 import type { Answer, Request } from './requests.ts'
 
-/** A client whose requests are sent again until they are stored. */
+/** A client that retries each request until it is stored. */
 interface Producer {
   readonly name: string
   readonly group: GroupId
-  /** How it makes that safe: 'none' gives up as soon as the outcome is unknown. */
+  /** How retries are deduplicated. A producer of kind 'none' never retries. */
   readonly kind: 'producer' | 'key' | 'none'
   nextSeq: number
   current: Request | undefined
   target: BrokerId
-  /** Counts the attempts of the current request: only the newest one may lead to another. */
+  /** Numbers the attempts. Only the latest attempt may trigger a retry. */
   attempt: number
 }
 
-/** Clients outside of the cluster, who know neither who leads nor what became of a request that nobody answered. */
+/** The clients of a run. They do not know the leader, or the outcome of a request without a response. */
 export class Workload {
   private readonly context: CoreContext
   private readonly random: Random
@@ -45,7 +45,7 @@ export class Workload {
     )
   }
 
-  /** Nobody begins anything new, except one request a group that must still get through; in quiet runs not even that. */
+  /** Stops new requests. Except in quiet runs, sends one last request to each group, which must succeed. */
   finish(): void {
     this.isFinishing = true
     if (this.context.swarm.quietMs > 0) return
@@ -92,7 +92,7 @@ export class Workload {
       )
       if (given.kind === 'refused' && producer.kind === 'none')
         context.oracles.refused(request.group, request)
-      // An answer may get lost on its way; the client then waits as long as for silence.
+      // A response can be lost. The client then waits for its timeout.
       if (context.isHealed || !random.chance(0.05))
         queue.after(random.between(0, 5), () => this.settle(producer, request, number, given))
     }
@@ -118,7 +118,7 @@ export class Workload {
     if (producer.attempt !== number) return
     const hint = answer.kind === 'refused' ? answer.leader : undefined
     producer.target = hint !== undefined && !this.random.chance(0.2) ? (hint as BrokerId) : this.anyBroker()
-    // Counted as an attempt of its own, so that nothing else that belongs to the last one starts a second.
+    // Invalidate this attempt, so that its timeout does not start a second retry.
     producer.attempt++
     queue.after(this.random.between(20, 150), () => this.attempt(producer, request))
   }

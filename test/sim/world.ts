@@ -30,11 +30,11 @@ import { Oracles } from './oracles/oracles.ts'
 import { drawSwarm, type Swarm } from './swarm.ts'
 import { Workload } from './workload.ts'
 
-/** And a while later nobody has anything left to do: an idle group costs no timer and next to no memory. */
+/** The time limit for becoming idle after convergence. An idle group has no timer and no entries in memory. */
 const IDLE_MAX_MS = 5_000
-/** Passes of the scrub over one disk until nothing is found any more. */
+/** A disk must be clean after this many scrub passes. */
 const SCRUBS_MAX = 3
-/** Events of a run before it counts as endless. */
+/** A run with more traced events counts as a livelock. */
 const EVENTS_MAX = 200_000
 
 /** Runs one seed: the fault phase, healing, and the final checks. */
@@ -140,12 +140,12 @@ class World implements CoreContext {
     await runner.until(swarm.clogMaxMs + IDLE_MAX_MS, () => this.describeUnless(this.isIdle()), 'idle')
   }
 
-  /** Ends all faults. In some runs one broker stays away for good. */
+  /** Ends all faults. In some runs one broker stays down permanently. */
   private heal(): void {
     this.isHealed = true
     this.trace.fault('all faults end')
     this.network.heal()
-    // The others have to do without the one whose disk was spoiled, and cannot do without two of four.
+    // A group needs five voters to survive both a lost disk and a missing broker.
     const { isOneLeftDown, dataLoss, brokerCount } = this.swarm
     const mayLeave = isOneLeftDown && (dataLoss === 'none' || brokerCount >= 5)
     const drawn = mayLeave ? this.random.pick([...this.brokers.keys()]) : undefined
@@ -163,7 +163,7 @@ class World implements CoreContext {
     this.workload.finish()
   }
 
-  /** Everything that rotted is found and mended; then all disks give back the same. */
+  /** Scrubs until all corruption is repaired, and then checks the contents of every disk. */
   private async scrubDisks(): Promise<void> {
     if (this.faultyDisks.corrupted.size === 0) return
     const settle = async (): Promise<void> => {
@@ -175,7 +175,7 @@ class World implements CoreContext {
     }
     await settle()
     for (const [id, broker] of this.brokers) {
-      // A replica that takes part no more asks as well, but what it holds others may have trimmed; perhaps it does not know yet.
+      // A former voter may be unable to repair entries, because the others may have trimmed them.
       if (!broker.replicas.every((replica) => isVoting(this, id, replica))) continue
       if (this.faultyDisks.corrupted.has(id)) await this.scrubDisk(id, settle)
       for (const group of this.groups) await this.runner.finish(readBack(this, id, group))
@@ -215,8 +215,8 @@ class World implements CoreContext {
   }
 
   /**
-   * A broker whose store is not the one that votes asks the voters that it knows. When their replicas are all gone it needs to be told
-   * of others: by the control plane, which rests by now, or by brokers that compare what they hold.
+   * A wiped broker pulls from the voters that it knows. If all their replicas are deleted, only the control plane,
+   * which has stopped, or a consistency check can point it to the new voters.
    */
   private isStranded(broker: SimulatedBroker, { store }: Replica, group: GroupId): boolean {
     if (this.swarm.digestEveryMs !== Infinity || broker.disk.storeId === store) return false
@@ -226,7 +226,7 @@ class World implements CoreContext {
 
   private isIdle(): boolean {
     for (const broker of this.brokers.values()) {
-      // Who has no vote asks for what is chosen, again and again; a fenced broker keeps the end of its log.
+      // A store without a vote polls permanently, and a fenced broker keeps the tail of its log in memory.
       if (hasNewStore(this, broker.id, broker.disk.storeId) || broker.isFenced) continue
       for (const replica of broker.replicas) {
         const { deadlineMs, memoryBytes } = replica.paxos

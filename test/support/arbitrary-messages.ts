@@ -60,7 +60,7 @@ const FORMS: Readonly<Record<FieldForm, Arbitrary<unknown>>> = {
 
 export const MESSAGE_KINDS = Object.keys(MESSAGE_TYPES) as readonly MessageKind[]
 
-/** Any message of a kind, with checksums that hold. */
+/** A random message of this kind with valid checksums. */
 export function arbitraryMessage(kind: MessageKind): Arbitrary<Message> {
   const fields = (fieldsOf(kind) ?? []).map(([name, form]) => [name, FORMS[form]] as const)
   return fc.record({
@@ -70,7 +70,7 @@ export function arbitraryMessage(kind: MessageKind): Arbitrary<Message> {
 }
 
 const bootId = fc.string({ unit: 'grapheme-ascii', maxLength: 40 })
-/** Objects as literals make them, so that they equal what a decoder makes. */
+/** Generates objects with the normal prototype, so that they compare equal to decoded ones. */
 function plain<T>(fields: { [Name in keyof T]: Arbitrary<T[Name]> }): Arbitrary<T> {
   return fc.record(fields, { noNullPrototype: true }) as Arbitrary<T>
 }
@@ -114,7 +114,7 @@ export const arbitraryDigest: Arbitrary<Digest> = fc.record({
   ),
 })
 
-/** Bodies as text and names in order, so that a view of a Buffer equals the array it was made of. */
+/** Converts bytes to text and sorts keys, so that a Buffer compares equal to a Uint8Array with the same contents. */
 export function comparable(value: unknown): unknown {
   if (value instanceof Uint8Array) return Buffer.from(value).toString('hex')
   if (Array.isArray(value)) return value.map(comparable)

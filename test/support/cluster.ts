@@ -13,7 +13,7 @@ import { MemoryNetwork } from './memory-transport.ts'
 import { emptyDisk, TestBroker, testConfig, type TestDisk } from './test-broker.ts'
 import { turns, VirtualClock } from './virtual-clock.ts'
 
-/** Virtual time that passes between two looks, and turns of the event loop in it. */
+/** Each polling step advances virtual time by `STEP_MS` and runs `STEP_TURNS` turns of the event loop. */
 const STEP_MS = 5
 const STEP_TURNS = 4
 
@@ -24,8 +24,8 @@ export interface ClusterOptions {
 }
 
 /**
- * Several whole brokers in one process, in virtual time, over a network and disks in memory. Time passes only inside
- * `until` and `finish`, so a test that waits a minute takes milliseconds and a busy machine changes nothing.
+ * Whole brokers in one process, with virtual time and an in-memory network and disks. Time passes only inside `until`,
+ * `finish` and `pass`, so long waits are fast and machine load does not affect the result.
  */
 export class TestCluster {
   readonly clock = new VirtualClock()
@@ -100,7 +100,7 @@ export class TestCluster {
     this.#running.delete(id)
   }
 
-  /** Replaces the disk of a broker that does not run. */
+  /** Replaces the disk of a stopped broker. */
   putBack(id: number, disk: TestDisk): void {
     this.#disks.set(id, disk)
   }
@@ -163,7 +163,7 @@ export class TestCluster {
     return outcome.error
   }
 
-  /** Makes a topic, and waits until each partition is led and its replicas are in sync. */
+  /** Creates a topic, and waits until each partition has a leader and all replicas are in sync. */
   async topic(name = 'orders', config: Partial<TopicConfig> = {}, partitions = 1): Promise<Topic> {
     const spec = { partitions, replicationFactor: undefined, config }
     const { topic } = await this.finish(this.brokers[0]!.services.directory.create(name, spec))
@@ -176,7 +176,7 @@ export class TestCluster {
     return topic
   }
 
-  /** The one broker that leads the partition and that all reachable replicas follow. */
+  /** Returns the partition's leader. Fails unless exactly one broker leads it. */
   leaderOf(topic: Topic, partition = 0): number {
     const { group } = topic.partitions[partition]!
     const leaders = this.brokers.filter((broker) => broker.partition(group)?.replica.isLeader)

@@ -8,7 +8,7 @@ import { tempDir } from './temp-dir.ts'
 
 /** The command as users run it. */
 export const MAIN = fileURLToPath(new URL('../../synod/main.js', import.meta.url))
-/** The same with each module in a file of its own, for those who ask where time is spent. */
+/** The unbundled command, for profiling. */
 export const MAIN_IN_MODULES = fileURLToPath(new URL('../../src/cli/main.js', import.meta.url))
 
 export interface DevBroker {
@@ -17,21 +17,21 @@ export interface DevBroker {
   readonly pid: number
 }
 
-/** A cluster as a user starts it: `synod dev`, each broker a process of its own, real disks and sockets. */
+/** A `synod dev` cluster, with one process per broker and real disks and sockets. */
 export interface DevCluster {
   readonly folder: string
-  /** By id; pids change when a broker is started again. */
+  /** Sorted by id. A broker's pid changes when it restarts. */
   brokers(): readonly DevBroker[]
   broker(id: string): DevBroker
   readonly lines: readonly string[]
-  /** Ends a broker at once, as a power cut would end its process. */
+  /** Kills a broker without a graceful shutdown. */
   kill(id: string): void
   signal(id: string, signal: NodeJS.Signals): void
   /** Stops everything as Ctrl-C does and returns the exit code. */
   stop(): Promise<number | null>
-  /** Ends the command alone, at once. */
+  /** Kills only the `synod dev` process. */
   killCommand(): void
-  /** Ends all brokers and the command itself at once. */
+  /** Kills all brokers and the `synod dev` process. */
   killAll(): Promise<void>
 }
 
@@ -42,22 +42,22 @@ export interface DevOptions {
   readonly main?: string
 }
 
-/** Starts it on free ports in a temp folder and waits until it says that it is ready. Stopped after the test. */
+/** Starts a cluster on free ports in a temporary folder and waits until it is ready. Stops it after the test. */
 export async function startDev(t: TestContext, options: DevOptions = {}): Promise<DevCluster> {
   const started: { cluster?: DevCluster } = {}
-  // Set before the folder's own hook, so that nothing writes to it any more when it is removed.
+  // Register this hook first, so that the brokers stop before their folder is removed.
   t.after(() => started.cluster?.stop())
   const folder = options.folder ?? tempDir(t)
   started.cluster = await launchDev({ ...options, folder })
   return started.cluster
 }
 
-/** As `startDev`, for those who stop it themselves. */
+/** Like `startDev`, but the caller stops the cluster. */
 export async function launchDev(options: DevOptions & { readonly folder: string }): Promise<DevCluster> {
   try {
     return await launchOnce(options)
   } catch (error) {
-    // Another test that starts at the same moment may have drawn the same port. The next start draws anew.
+    // A concurrent test may have picked the same port. The next attempt picks new ones.
     if (!String(error).includes('is taken by another process')) throw error
     return await launchOnce(options)
   }

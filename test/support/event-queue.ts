@@ -2,12 +2,12 @@ import { invariant } from '../../src/types/invariant.ts'
 
 interface Scheduled {
   readonly atMs: number
-  /** Breaks ties, so that what was scheduled first runs first. */
+  /** Breaks ties, so that simultaneous events run in the order in which they were scheduled. */
   readonly order: number
   readonly run: () => void
 }
 
-/** Virtual time: a binary heap of what happens next. Time moves only from one event to the next. */
+/** Virtual time, as a binary heap of future events. */
 export class EventQueue {
   nowMs = 0
   private heap: Scheduled[] = []

@@ -1,6 +1,5 @@
 /**
- * Calls `check` again and again until it does not throw; after `timeoutMs` its last error is thrown.
- * Tests wait for a fact with it, never for a time.
+ * Retries `check` until it does not throw, and rethrows its last error after `timeoutMs`. Use it instead of a sleep.
  */
 export async function eventually<T>(
   check: () => T | Promise<T>,

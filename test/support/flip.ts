@@ -7,7 +7,7 @@ export async function recordsOf(journal: KeyValue): Promise<readonly Pair[]> {
   return await journal.scan({ from: recordKey(0), below: recordKey(2 ** 40), countMax: 100_000 })
 }
 
-/** Flips a bit in each journal record that holds the text, in the last byte of it. Returns how many do. */
+/** Flips a bit in the last byte of the text, in each journal record that contains it. Returns the number of records. */
 export async function flipText(journal: KeyValue, text: string): Promise<number> {
   let count = 0
   for (const { key, value } of await recordsOf(journal)) {
@@ -21,7 +21,7 @@ export async function flipText(journal: KeyValue, text: string): Promise<number>
 }
 
 export async function putFlipped(journal: KeyValue, { key, value }: Pair, at: number): Promise<void> {
-  // A copy: what runs may hold views of the old value.
+  // Copy the value, because the broker may hold views of it.
   const flipped = Buffer.from(value)
   flipped[at]! ^= 0x10
   await journal.batch([{ type: 'put', key, value: flipped }], { sync: true })

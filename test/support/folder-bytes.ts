@@ -1,7 +1,7 @@
 import { readdir, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 
-/** What the disk gives for the files below the folder, as `du` counts it. Files that vanish meanwhile count nothing. */
+/** The folder's disk usage, as `du` counts it. Ignores files that are deleted meanwhile. */
 export async function folderBytes(folder: string): Promise<number> {
   let bytes = 0
   for (const entry of await readdir(folder, { recursive: true, withFileTypes: true })) {

@@ -19,7 +19,7 @@ export interface Received {
   readonly message: Message
 }
 
-/** Handlers that remember everything. */
+/** Handlers that record every call. */
 export class RecordingHandlers implements TransportHandlers {
   readonly messages: Received[] = []
   readonly heartbeats: { readonly from: BrokerId; readonly heartbeat: Heartbeat }[] = []

@@ -38,7 +38,7 @@ async function pair(): Promise<Pair> {
   return { network, one, two, handlersOne, handlersTwo }
 }
 
-test('messages and heartbeats pass in a later turn, unless the link is cut', async () => {
+test('messages and heartbeats arrive in a later turn, unless the link is cut', async () => {
   const { network, one, two, handlersOne, handlersTwo } = await pair()
   one.sendMessage(TWO, GROUP, sampleAccept(1, Buffer.from('a')))
   one.sendHeartbeat(TWO, sampleHeartbeat(1))
@@ -56,12 +56,12 @@ test('messages and heartbeats pass in a later turn, unless the link is cut', asy
   await eventually(() => assert.equal(handlersTwo.messages.length, 2))
 })
 
-test('a broker that was a peer and is none any more is not let in until it is one again', async () => {
+test('a former peer is rejected until it is a peer again', async () => {
   const { one, two, handlersOne } = await pair()
   one.setPeers(new Map())
   two.sendMessage(ONE, GROUP, sampleAccept(1, Buffer.from('a')))
   await assert.rejects(two.request(ONE, ASK, { timeoutMs: 1_000 }), PeerUnreachable)
-  // What was sent arrives in the next turn, or never.
+  // A message arrives in the next turn or never.
   await nextTurn()
   assert.equal(handlersOne.messages.length, 0)
   one.setPeers(peersAt([[2, 2]]))
@@ -69,7 +69,7 @@ test('a broker that was a peer and is none any more is not let in until it is on
   await eventually(() => assert.equal(handlersOne.messages.length, 1))
 })
 
-test('requests are answered, refused with the error, unreachable over a cut, lost when cut on the way or too late', async () => {
+test('a request returns the response or error, is unreachable over a cut link, and is lost on a later cut or timeout', async () => {
   const { network, one, handlersTwo } = await pair()
   handlersTwo.onRequestDo = (_from, request) => Promise.resolve(request.body)
   assert.equal(Buffer.from(await one.request(TWO, ASK, { timeoutMs: 1_000 })).toString(), 'x')
@@ -83,7 +83,7 @@ test('requests are answered, refused with the error, unreachable over a cut, los
   await assert.rejects(one.request(TWO, ASK, { timeoutMs: 1_000 }), PeerUnreachable)
 })
 
-test('a transport that stops is refused to its peers, and loses what waited', async () => {
+test('a stopped transport refuses connections and loses its pending requests', async () => {
   const { one, two, handlersOne, handlersTwo } = await pair()
   handlersTwo.onRequestDo = () => new Promise(() => undefined)
   const lost = assert.rejects(one.request(TWO, ASK, { timeoutMs: 60_000 }), PeerLost)

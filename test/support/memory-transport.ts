@@ -29,21 +29,21 @@ import type { BrokerId, GroupId } from '../../src/types/ids.ts'
 type RequestOptions = { readonly timeoutMs: number; readonly signal?: AbortSignal | undefined }
 
 /**
- * Several transports in one process. Everything is delivered in a later turn of the event loop, encoded and decoded as
- * on the wire, so that nothing is shared. Links can be cut, one way or both; what is sent over a cut link is dropped.
+ * Connects several transports in one process. Messages go through the real codecs, so no objects are shared, and arrive
+ * in a later turn of the event loop. A cut link drops messages in one or both directions.
  */
 export class MemoryNetwork {
   readonly #started = new Map<BrokerId, MemoryTransport>()
   readonly #cuts = new Set<string>()
   readonly #onCut = new Set<() => void>()
-  /** Messages that a test lets vanish on their way. */
+  /** Selects messages to drop. */
   loses: (from: BrokerId, to: BrokerId, group: GroupId, message: Message) => boolean = () => false
 
   transport(self: BrokerId): MemoryTransport {
     return new MemoryTransport(this, self)
   }
 
-  /** Nothing passes from `a` to `b` any more; nor back, unless `oneWay`. */
+  /** Cuts the link from `a` to `b`, and also the reverse link unless `oneWay` is set. */
   cut(a: BrokerId, b: BrokerId, options: { readonly oneWay?: boolean } = {}): void {
     this.#cuts.add(`${a} ${b}`)
     if (options.oneWay !== true) this.#cuts.add(`${b} ${a}`)
@@ -77,7 +77,7 @@ export class MemoryNetwork {
     this.#started.set(transport.self, transport)
   }
 
-  /** Whoever had the broker as a peer finds its connections refused. */
+  /** Removes a transport. Its peers see refused connections. */
   remove(transport: MemoryTransport): void {
     if (this.#started.get(transport.self) !== transport) return
     this.#started.delete(transport.self)
@@ -91,13 +91,11 @@ export class MemoryNetwork {
     return () => this.#onCut.delete(check)
   }
 
-  /** As `askHello` of the real transport. */
   async askHello(from: BrokerId, to: BrokerId): Promise<Hello> {
     await nextTurn()
     return this.#reachable(from, to).handlers.onHello(from)
   }
 
-  /** As `tellFormation` of the real transport. */
   async tellFormation(from: BrokerId, to: BrokerId, formation: ClusterBootstrap): Promise<void> {
     await nextTurn()
     await this.#reachable(from, to).handlers.onForm(from, structuredClone(formation))
@@ -118,7 +116,7 @@ export class MemoryTransport implements Transport {
   readonly #network: MemoryNetwork
   #handlers: TransportHandlers | undefined
   #peers: ReadonlyMap<BrokerId, PeerAddress> = new Map()
-  /** Brokers that were peers and are none any more: they are not let in, as by the real transport. */
+  /** Former peers. They are rejected, as in the real transport. */
   readonly #removed = new Set<BrokerId>()
   #isRunning = false
 
@@ -199,7 +197,7 @@ export class MemoryTransport implements Transport {
     })
   }
 
-  /** As if a person had typed a message to this broker. */
+  /** Delivers a message as if it had been sent to the JSON endpoint. */
   typed(from: BrokerId, group: GroupId, message: Message): Promise<readonly Message[]> {
     return this.handlers.onTypedMessage(from, group, message)
   }

@@ -1,7 +1,7 @@
 import type { KeyRange, KeyValue, Operation, Pair, Scan } from '../../src/storage/key-value.ts'
 import { MemoryKeyValue } from '../../src/storage/memory-key-value.ts'
 
-/** A database in memory whose writes a test can hold back, or let fail. */
+/** An in-memory database whose writes a test can delay or fail. */
 export class PausableKeyValue implements KeyValue {
   readonly #inner: MemoryKeyValue
   #waiting: (() => void)[] = []
@@ -14,7 +14,7 @@ export class PausableKeyValue implements KeyValue {
     this.#inner = inner
   }
 
-  /** Writes that are asked for from now on wait until `resume`. */
+  /** Blocks new writes until `resume`. */
   pause(): void {
     this.#isPaused = true
   }
@@ -27,17 +27,17 @@ export class PausableKeyValue implements KeyValue {
     for (const run of waiting) run()
   }
 
-  /** Reads that are asked for from now on wait until `resume`. */
+  /** Blocks new reads until `resume`. */
   pauseReads(): void {
     this.#areReadsPaused = true
   }
 
-  /** Every write from now on fails; with undefined none does any more. */
+  /** Makes all further writes fail. Pass undefined to let them succeed again. */
   breakWith(error: Error | undefined): void {
     this.#failure = error
   }
 
-  /** What a crash leaves: writes that wait are lost. */
+  /** Returns the state after a crash, without the blocked writes. */
   copy(): PausableKeyValue {
     return new PausableKeyValue(this.#inner.copy())
   }

@@ -1,8 +1,8 @@
 import { invariant } from '../../src/types/invariant.ts'
 
 /**
- * A seeded stream of numbers (mulberry32). All chance of a run comes from streams made of one seed, so that the seed is the
- * run. Parts that draw independently get a stream of their own by `fork`: a new draw in one does not shift the others.
+ * A seeded random stream (mulberry32). Give each independent user its own stream with `fork`, so that an additional
+ * draw in one does not change the others.
  */
 export class Random {
   private state: number
@@ -39,12 +39,12 @@ export class Random {
     return choices[this.integer(choices.length)] as T
   }
 
-  /** Exponential with this mean: what independent arrivals and queueing delays look like. */
+  /** Exponentially distributed, like the intervals between independent events. */
   exponential(mean: number): number {
     return -Math.log(1 - this.next()) * mean
   }
 
-  /** A stream of its own, as a function of this one's state and the name. */
+  /** Derives a stream from the current state and the name. Renaming a stream changes the run of every recorded seed. */
   fork(name: string): Random {
     let hash = this.state ^ 0x811c9dc5
     for (let index = 0; index < name.length; index++)

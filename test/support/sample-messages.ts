@@ -36,7 +36,7 @@ export function sampleHeartbeat(sequence: number): Heartbeat {
   }
 }
 
-/** Of a store of which nothing is known, as a heartbeat tells it. */
+/** The heartbeat report of a store without any history. */
 export function sampleReport(more: Partial<StoreReport> = {}): StoreReport {
   return {
     storeId: storeId('a'.repeat(32)),

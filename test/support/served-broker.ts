@@ -10,19 +10,19 @@ export interface Ending {
   readonly stderr: string
 }
 
-/** One broker that is a cluster by itself, started by `synod serve` as an operator does it. */
+/** A single-broker cluster started with `synod serve`. */
 export interface ServedBroker {
   readonly url: string
   readonly pid: number
-  /** What it has written to standard error, its log, so far. */
+  /** The log output so far. */
   readonly stderr: () => string
   readonly ended: Promise<Ending>
-  /** Whether there was a process to send it to: one that has ended by itself is left alone. */
+  /** Returns false if the process has already exited. */
   kill(signal: NodeJS.Signals): boolean
   stop(): Promise<Ending>
 }
 
-/** Starts it on free ports over the folder. Whoever starts it stops it. */
+/** Starts a broker on free ports with this data folder. The caller must stop it. */
 export async function launchBroker(folder: string, args: readonly string[] = []): Promise<ServedBroker> {
   const settings = ['--broker-id', '1', '--data-folder', folder, '--public-port', '0', '--internal-port', '0']
   const child = spawn(

@@ -5,18 +5,18 @@ import { join } from 'node:path'
 
 const MIB = 1024 * 1024
 
-/** A disk of its own that a test can fill: a tmpfs, for which the test must run as root. */
+/** A tmpfs that a test can fill. Mounting it requires root. */
 export interface SmallDisk {
   readonly folder: string
   readonly freeBytes: () => number
-  /** Writes a file until only so much is free; 0: until nothing more fits. */
+  /** Writes a file until only `leaveBytes` are free. */
   fill(leaveBytes: number): void
   /** Removes that file. */
   relieve(): void
   remove(): void
 }
 
-/** Mounts it, in a temp folder or at a folder that is there; or says in a sentence why that cannot be done here. */
+/** Mounts the disk at a temporary or existing folder. Returns the reason if this machine does not allow it. */
 export function mountSmallDisk(sizeMiB: number, at?: string): SmallDisk | string {
   if (process.platform !== 'linux' || process.getuid?.() !== 0) return 'Filling a disk needs root on Linux.'
   if (freemem() < 3 * sizeMiB * MIB) return `Filling a disk of ${sizeMiB} MiB needs more free memory.`
@@ -49,7 +49,7 @@ function fill(path: string, byteCount: number, isToTheBrim: boolean): void {
   try {
     for (let left = byteCount; left > 0; left -= chunk.length)
       writeSync(file, chunk, 0, Math.min(left, chunk.length))
-    // Whoever else writes may have taken a part meanwhile, or left one.
+    // Other writers may have used or freed space meanwhile.
     while (isToTheBrim) writeSync(file, chunk, 0, 4096)
   } catch (error) {
     if (!(error instanceof Error && 'code' in error && error.code === 'ENOSPC')) throw error

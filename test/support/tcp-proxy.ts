@@ -3,19 +3,19 @@ import type { TestContext } from 'node:test'
 
 export interface TcpProxy {
   readonly port: number
-  /** Closes every connection that passes now. */
+  /** Closes all open connections. */
   breakConnections(): void
-  /** From now on `isOld` is told of the connections that pass now. */
+  /** Sets `isOld` for all connections that are open now. */
   markOld(): void
 }
 
-/** What a proxy does with the bytes of the opening side; undefined: they are not read any more. */
+/** Transforms the bytes that the client sends. Returning undefined stops reading from the connection. */
 export type Meddler = (
   chunk: Buffer,
   connection: { readonly firstLine: string; readonly bytesBefore: number; readonly isOld: boolean },
 ) => Buffer | undefined
 
-/** A proxy on a free port of 127.0.0.1 in front of another port; `meddle` may change or hold back what is sent forward. */
+/** Starts a proxy on a free port of 127.0.0.1. `meddle` can change or block the client's data. */
 export async function tcpProxy(t: TestContext, targetPort: number, meddle: Meddler): Promise<TcpProxy> {
   const sockets = new Set<Socket>()
   let generation = 0

@@ -7,8 +7,8 @@ const made = new Set<string>()
 let isAwaitingExit = false
 
 /**
- * A fresh folder that is removed after the test. Hooks run in the order in which they were set, so what uses the folder may
- * still write to it then, and even make it again; whatever is left goes when the process ends.
+ * Creates a folder that is removed after the test. Hooks run in registration order, so a broker may still write to it
+ * or recreate it at that time. Any leftovers are removed when the process exits.
  */
 export function tempDir(t: TestContext): string {
   const path = mkdtempSync(join(tmpdir(), 'synod-test-'))
@@ -19,7 +19,7 @@ export function tempDir(t: TestContext): string {
     try {
       remove(path)
     } catch {
-      // Something is being written to it: the end of the process removes it.
+      // The folder is still in use. It is removed when the process exits.
     }
   })
   return path

@@ -21,7 +21,7 @@ import type { MemoryNetwork, MemoryTransport } from './memory-transport.ts'
 import { PausableKeyValue } from './pausable-key-value.ts'
 import type { VirtualClock } from './virtual-clock.ts'
 
-/** What outlives a broker's process. */
+/** The data that outlives a broker's process. */
 export interface TestDisk {
   readonly journal: PausableKeyValue
   readonly index: PausableKeyValue
@@ -38,7 +38,7 @@ export function emptyDisk(): TestDisk {
   }
 }
 
-/** A copy of what lies on it, as one makes a backup. */
+/** Takes a backup of the disk. */
 export function copyOf({ journal, index, identity, notes }: TestDisk): TestDisk {
   return { journal: journal.copy(), index: index.copy(), identity, notes: notes.copy() }
 }
@@ -48,7 +48,7 @@ export interface TestBrokerOptions {
   readonly disk: TestDisk
   readonly clock: VirtualClock
   readonly network: MemoryNetwork
-  /** Of this broker: its wall clock differs from others'. */
+  /** Each broker has its own wall clock. */
   readonly wallMs: () => number
   readonly tuning: Partial<StoreTuning> | undefined
 }
@@ -66,10 +66,10 @@ export class TestBroker {
   readonly composition: Composition
   readonly transport: MemoryTransport
   readonly warnings: string[] = []
-  /** What would have ended the process. */
+  /** Errors that would have ended a real process. */
   readonly failures: unknown[] = []
   space = { freeBytes: 2 ** 40, full: false }
-  /** The cluster removed it; a process would stop. */
+  /** The cluster has removed this broker. A real process would stop. */
   isRemoved = false
   readonly #options: TestBrokerOptions
 
@@ -158,18 +158,18 @@ export class TestBroker {
     return decodeBody(json(), reply).value
   }
 
-  /** Becomes part of the cluster and tells it where it is; `isReady` afterwards. */
+  /** Joins the cluster and registers this broker. `isReady` is true afterwards. */
   join(): Promise<void> {
     return this.composition.join()
   }
 
-  /** As a process that is asked to stop. */
+  /** Shuts down gracefully. */
   async stop(): Promise<void> {
     await this.composition.leave()
     await this.composition.stop()
   }
 
-  /** As a process that is killed: nobody is told, and what waits for the disk is lost. */
+  /** Stops without notifying the peers. Pending writes are lost. */
   async kill(): Promise<TestDisk> {
     this.composition.halt()
     await this.transport.stop()
@@ -206,7 +206,7 @@ export function testConfig(id: number, seeds: readonly number[]): BrokerConfig {
     heartbeatMs: 100,
     suspectMs: 1_000,
     scrubIntervalHours: 24,
-    // Tests that move leaders mean them to stay; those of the balance turn it on.
+    // Balancing would undo the leader moves that tests make.
     leaderBalance: 'off',
     replaceAfterMs: undefined,
     upgrade: { hold: false, delayMs: 600_000 },

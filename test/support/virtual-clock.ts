@@ -68,7 +68,7 @@ export class VirtualClock implements Clock {
   }
 }
 
-/** Waits until what was to run soon has run, and what it caused, `count` times over. */
+/** Waits for `count` turns of the event loop. */
 export async function turns(count: number): Promise<void> {
   for (let turn = 0; turn < count; turn++) await new Promise((resolve) => setImmediate(resolve))
 }

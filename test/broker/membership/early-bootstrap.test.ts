@@ -10,7 +10,7 @@ import { InvariantError } from '../../../src/types/invariant.ts'
 import { PausableKeyValue } from '../../support/pausable-key-value.ts'
 import { turns } from '../../support/virtual-clock.ts'
 
-test('a broker that is told of its cluster before it has read its store says so, and takes it later', async () => {
+test('a broker rejects a bootstrap request before its store is recovered, and accepts it afterwards', async () => {
   const store = await openMemoryStore(
     { journal: new PausableKeyValue(), index: new PausableKeyValue(), identity: new MemoryIdentityFile() },
     {

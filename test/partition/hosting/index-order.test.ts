@@ -16,7 +16,7 @@ test('the index never knows of a partition whose first state record is not on di
   const { topic } = await cluster.finish(creating)
   const { group } = topic.partitions[0]!
   await cluster.until(() => assert.ok(cluster.broker(follower).partition(group)))
-  // The batch under way, with the metadata's own entry, reaches the disk; what was queued behind it does not.
+  // Only the batch in flight, which holds the metadata entry, reaches the disk.
   journal.resume()
   journal.pause()
   await turns(10)

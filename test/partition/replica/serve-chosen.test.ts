@@ -18,7 +18,7 @@ function acceptSync(ballot: Ballot, values: readonly string[], commit: number): 
   return { kind: 'acceptSync', ballot, base: slot(0), chainAtBase: 0, entries, commit: slot(commit) }
 }
 
-test('what the disk still holds of a dead ballot is never served as chosen', async () => {
+test('entries of a superseded ballot that are still on disk are never served as chosen', async () => {
   const one = await OnePartition.open()
   await one.receive([2, prepare(FIRST)])
   await one.receive([2, acceptSync(FIRST, ['dead', 'dead too'], 0)])
@@ -26,7 +26,7 @@ test('what the disk still holds of a dead ballot is never served as chosen', asy
   await one.receive([3, prepare(SECOND)])
   one.sent.length = 0
   one.journal.pause()
-  // The second ballot replaces both slots, and they are chosen; the own disk has yet to hear of it.
+  // The second ballot replaces both slots, and they are chosen. The local disk still has the old entries.
   await one.receive([3, acceptSync(SECOND, ['chosen', 'chosen too'], 2)])
   assert.equal(one.partition.replica.paxos.commit, 2)
   await one.receive([2, { kind: 'syncRequest', fromSlot: slot(1), resetSlot: slot(0), part: 0 }])

@@ -4,7 +4,6 @@ import type { BrokerId } from '../../../src/types/ids.ts'
 import { testConfig } from '../../support/test-broker.ts'
 import type { BrokersContext } from '../context.ts'
 
-/** The settings of a simulated broker. */
 export function brokerConfig(
   { swarm }: Pick<BrokersContext, 'swarm'>,
   id: BrokerId,
@@ -15,7 +14,7 @@ export function brokerConfig(
     produceTimeoutMs: swarm.produceTimeoutMs,
     heartbeatMs: swarm.heartbeatMs,
     suspectMs: swarm.suspectMs,
-    // The run itself says when disks are searched.
+    // The simulator starts scrubs itself.
     scrubIntervalHours: 0,
     leaderBalance: 'on',
     upgrade: { hold: false, delayMs: 600_000 },

@@ -18,12 +18,11 @@ import { ConnectionLost, ConnectionRefused } from './connection.ts'
 import { isDiskError, isRemoval } from './process-errors.ts'
 import { SimulatedTransport } from './transport.ts'
 
-/** A broker that was asked to stop and has not is killed after this. */
+/** A broker is killed if its shutdown takes longer than this. */
 const STOP_MAX_MS = 15_000
-/** So long an operator takes to start a removed broker with an empty disk. */
+/** The delay before an operator restarts a removed broker with an empty disk. */
 const AS_NEW_AFTER_MS = 300
 
-/** What lives from a start to an end. */
 export interface BrokerProcess {
   readonly composition: Composition
   readonly store: JournaledStore
@@ -33,11 +32,10 @@ export interface BrokerProcess {
   readonly onEnd: Set<() => void>
 }
 
-/** One broker: its disk and clocks, which survive, and its process, which comes and goes. */
+/** One broker. Its disk and clocks survive a crash, its process does not. */
 export class SimulatedBroker {
   readonly id: BrokerId
   readonly disk: Disk
-  /** Milliseconds that its wall clock is wrong by. */
   #wallErrorMs: number
   #wallErrorMaxMs: number
   isDiskFull = false
@@ -47,11 +45,11 @@ export class SimulatedBroker {
   #process: BrokerProcess | undefined
   #isOn = false
   #isStopping = false
-  /** It was to start while it was stopping. */
+  /** `start` was called during shutdown. */
   #startsAgain = false
-  /** It is no member any more, with the store that it has. */
+  /** The cluster has removed this broker and its current store. */
   #isRemoved = false
-  /** It was not among those who formed the cluster, or is another one by now. */
+  /** The broker did not bootstrap the cluster, or was removed and returns as a new member. */
   #isJoiner: boolean
   #drawnIds = 0
 
@@ -85,7 +83,7 @@ export class SimulatedBroker {
     return WALL_START_MS + Math.floor(this.#context.queue.nowMs)
   }
 
-  /** Epoch milliseconds: its time was never beyond. Ages are also measured on the monotonic clock, which drifts. */
+  /** An upper bound on every time this broker has seen, in epoch milliseconds. Includes the monotonic clock's drift. */
   get latestWallMs(): number {
     return (
       this.#trueMs +
@@ -99,7 +97,7 @@ export class SimulatedBroker {
     this.#wallErrorMaxMs = Math.max(this.#wallErrorMaxMs, errorMs)
   }
 
-  /** Its process, once it listens. */
+  /** Undefined until the process listens. */
   get process(): BrokerProcess | undefined {
     return this.#process
   }
@@ -117,7 +115,7 @@ export class SimulatedBroker {
     return this.machine.incarnation
   }
 
-  /** Where it is stopping, it starts when it has ended. */
+  /** During a shutdown, the start is deferred until the process has ended. */
   start(): void {
     this.#startsAgain = this.#isStopping
     if (this.#isOn) return
@@ -127,14 +125,14 @@ export class SimulatedBroker {
     this.#boot(incarnation).catch((error: unknown) => this.#ended(incarnation, error))
   }
 
-  /** Power off, or kill -9: what was not synced is at the disk's mercy, everything in memory is gone. */
+  /** Cuts the power: memory is lost, and unsynced writes may be lost. */
   crash(): void {
     if (!this.#isOn) return
     this.#note(TRACED.CRASH, this.incarnation, `broker ${this.id} crashes`)
     this.#end()
   }
 
-  /** As SIGTERM: hands over and ends. */
+  /** Like SIGTERM: transfers leaderships and exits. */
   shutDown(): void {
     const incarnation = this.incarnation
     const { composition } = this.#process ?? {}
@@ -157,7 +155,7 @@ export class SimulatedBroker {
     if (this.#isOn) this.machine.pause(durationMs)
   }
 
-  /** A client's call on a connection of its own. Errors: the call's, `ConnectionRefused`, `ConnectionLost`. */
+  /** Makes a client call on a new connection. Can also reject with `ConnectionRefused` or `ConnectionLost`. */
   ask<Answer>(call: (ports: Ports) => Promise<Answer>): Promise<Answer> {
     const process = this.#process
     if (process === undefined) return Promise.reject(new ConnectionRefused())
@@ -232,14 +230,14 @@ export class SimulatedBroker {
     try {
       return await this.disk.open(user)
     } catch (error) {
-      // As the start of a real broker, which has peers.
+      // A real broker with peers also replaces a damaged store at startup.
       if (!this.#hasLostData(error)) throw error
       await this.disk.setAside()
       return this.disk.open(user)
     }
   }
 
-  /** The process ended itself. It may where its disk failed, which a supervisor answers with a new start. */
+  /** Handles a process that exited by itself. After an injected fault it restarts; otherwise the run fails. */
   #ended(incarnation: number, error: unknown): void {
     if (this.incarnation !== incarnation) return
     if (isRemoval(error)) this.#hasToLeave(error)
@@ -255,14 +253,14 @@ export class SimulatedBroker {
     })
   }
 
-  /** The cluster removed it: it stops, and an operator starts it again as a new broker, with an empty disk. */
+  /** A removed broker stops, and later returns as a new broker with an empty disk. */
   #removed(incarnation: number): void {
     if (this.incarnation !== incarnation) return
     this.#hasToLeave(new Error(`Broker ${this.id} was removed.`))
     this.shutDown()
   }
 
-  /** Its store is damaged as a whole, and so it should be. */
+  /** Whether injected data loss explains the error. */
   #hasLostData(error: unknown): boolean {
     return error instanceof DamagedStoreError && this.#context.swarm.dataLoss !== 'none'
   }
@@ -291,7 +289,9 @@ export class SimulatedBroker {
     this.#startsAgain = false
   }
 
-  /** Who joins is told of the members: were it told of the founders, one that founded a cluster alone would do so again. */
+  /**
+   * A joiner gets the other brokers as seeds. With the original seeds, a sole founder would bootstrap a second cluster.
+   */
   #seeds(): readonly BrokerId[] {
     const { founders, brokers } = this.#context
     return this.#isJoiner ? [...brokers.keys()].filter((id) => id !== this.id) : founders

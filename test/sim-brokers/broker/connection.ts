@@ -1,26 +1,26 @@
 import { SynodError, type ErrorCode } from '../../../src/errors.ts'
 import { PROBLEMS } from '../../../src/gateway/problem.ts'
 
-/** Nobody listens: the request never left. */
+/** The broker is down, so the request was never sent. */
 export class ConnectionRefused extends Error {
   override readonly name = 'ConnectionRefused'
 }
 
-/** The broker ended with the request in its hands. */
+/** The process ended while it handled the request. */
 export class ConnectionLost extends Error {
   override readonly name = 'ConnectionLost'
 }
 
-/** What a client may conclude from an answer that is no success. */
+/** The facts that a client can derive from an error. */
 export interface Rejection {
   readonly code: ErrorCode | 'refused' | 'lost'
-  /** Nothing was changed, for certain: as `sideEffects` says it. */
+  /** The request certainly had no side effects. */
   readonly isDefinite: boolean
-  /** Where a partition begins that was trimmed. */
+  /** The first offset of a trimmed partition. */
   readonly logStart?: number | undefined
 }
 
-/** Throws what no client should ever be given. */
+/** Rethrows errors that a client must never see. */
 export function rejectionOf(error: unknown): Rejection {
   if (error instanceof ConnectionRefused) return { code: 'refused', isDefinite: true }
   if (error instanceof ConnectionLost) return { code: 'lost', isDefinite: false }

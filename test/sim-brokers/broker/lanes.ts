@@ -13,9 +13,9 @@ import type { Random } from '../../support/random.ts'
 export interface LaneEnd {
   readonly id: BrokerId
   readonly handlers: TransportHandlers
-  /** False for a broker that was a peer and is none any more. */
+  /** False for a former peer. */
   letsIn(from: BrokerId): boolean
-  /** Runs as a part of the process: later while it stands still, never once it has ended. */
+  /** Runs the callback after any pause, or never if the process has ended. */
   inProcess(run: () => void): void
   later(run: () => void, delayMs: number): { cancel(): void }
 }
@@ -24,16 +24,16 @@ interface Pending {
   readonly from: LaneEnd
   readonly to: LaneEnd
   lose(detail: string): void
-  /** Whoever asked is gone. */
+  /** Called when the requesting process ends. */
   abandon(): void
 }
 
-/** Requests under way in a whole run; the brokers' own bounds are far below. */
+/** The limit on requests in flight. The brokers' own limits are far lower. */
 const PENDING_MAX = 100_000
 
 /**
- * Connections over the simulated network. A message is on its own there: it may be lost, repeated or overtaken. A request is
- * carried out once at most; when its connection breaks, nobody knows whether it was, and whoever works on it is told.
+ * Connections over the simulated network. A message may be lost, duplicated or reordered. A request is executed at most
+ * once. If its connection breaks, the outcome is unknown and its handler is aborted.
  */
 export class Lanes {
   readonly #network: Network
@@ -50,7 +50,7 @@ export class Lanes {
     this.#open.set(end.id, end)
   }
 
-  /** The process is gone: whoever waits for it finds its connection broken, sooner or later. */
+  /** Called when a process ends. Requests to it fail now, or time out if the link is cut. */
   close(end: LaneEnd): void {
     if (this.#open.get(end.id) !== end) return
     this.#open.delete(end.id)
@@ -62,7 +62,7 @@ export class Lanes {
     return this.#open.get(broker)
   }
 
-  /** Breaks the connections of these requests, and both ends hear of it. Others wait out their time. */
+  /** Breaks the connections of the matching requests and notifies both ends. */
   breakBetween(isBroken: (one: Pick<Pending, 'from' | 'to'>) => boolean): void {
     for (const one of [...this.#pending])
       if (isBroken(one)) one.from.inProcess(() => one.lose('The lane broke.'))
@@ -72,7 +72,7 @@ export class Lanes {
     this.#network.send(from, to, () => this.#arrive(from, to, deliver))
   }
 
-  /** Errors: as `Transport.request`. */
+  /** Rejects with the same errors as `Transport.request`. */
   request(
     from: LaneEnd,
     to: BrokerId,
@@ -116,7 +116,7 @@ export class Lanes {
       const answer = (settle: () => void): void =>
         this.#network.sendOnce(to, from.id, () => from.inProcess(() => finish(settle)))
       this.#network.sendOnce(from.id, to, () => {
-        // A process that was started since has other connections.
+        // A restarted process does not inherit connections.
         if (this.#open.get(to) !== target) return
         target.inProcess(() => {
           if (controller.signal.aborted) return
@@ -145,7 +145,7 @@ export class Lanes {
   }
 }
 
-/** As the real transport tells it: what is no expected error says nothing of the inside. */
+/** Hides the details of unexpected errors, like the real transport. */
 function asAnswer(error: unknown): SynodError {
   return error instanceof SynodError
     ? error

@@ -1,11 +1,11 @@
 import { SynodError } from '../../../src/errors.ts'
 
-/** A fault of the disk that the run made. */
+/** An injected disk error. */
 export class DiskError extends Error {
   override readonly name = 'DiskError'
 }
 
-/** At a start with a store that is done with. */
+/** Whether a broker failed to start because the cluster had removed it. */
 export function isRemoval(error: unknown): boolean {
   return error instanceof SynodError && /was removed from the cluster/.test(error.message)
 }

@@ -29,7 +29,7 @@ import { BASE_PORT, portOf } from '../../support/test-broker.ts'
 import type { BrokersContext } from '../context.ts'
 import type { LaneEnd } from './lanes.ts'
 
-/** As long as the real transport waits for a founding broker. */
+/** The same timeout as in the real transport. */
 const HELLO_TIMEOUT_MS = 1_000
 
 /** One process's transport over the simulated lanes. */
@@ -39,7 +39,7 @@ export class SimulatedTransport implements Transport {
   readonly #id: BrokerId
   readonly #process: Pick<LaneEnd, 'inProcess' | 'later'>
   #peers: ReadonlyMap<BrokerId, PeerAddress> = new Map()
-  /** Brokers that were peers and are none any more: they are not let in, as by the real transport. */
+  /** Former peers. They are rejected, as in the real transport. */
   readonly #removed = new Set<BrokerId>()
   #end: LaneEnd | undefined
 
@@ -109,18 +109,16 @@ export class SimulatedTransport implements Transport {
     return Promise.resolve()
   }
 
-  /** The process has ended, in whatever way. */
+  /** Called when the process ends for any reason. */
   halt(): void {
     if (this.#end !== undefined) this.#context.lanes.close(this.#end)
     this.#end = undefined
   }
 
-  /** As `askHello` of the real transport. */
   askHello({ port }: PeerAddress): Promise<Hello> {
     return this.#found(brokerId(port - BASE_PORT), (end) => Promise.resolve(end.handlers.onHello(this.#id)))
   }
 
-  /** As `tellFormation` of the real transport. */
   tellFormation({ port }: PeerAddress, formation: ClusterBootstrap): Promise<void> {
     return this.#found(brokerId(port - BASE_PORT), (end) =>
       end.handlers.onForm(this.#id, structuredClone(formation)),

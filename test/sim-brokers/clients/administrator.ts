@@ -7,7 +7,7 @@ import type { Clients } from './clients.ts'
 import { rejectionOf, type Rejection } from '../broker/connection.ts'
 import { sleep } from '../context.ts'
 
-/** Topics that come and go; few, so that a name is used again and again. */
+/** Topics that are created and deleted repeatedly. There are few, so that names are reused. */
 export const TEMPORARY_NAMES: readonly string[] = ['passing-0', 'passing-1']
 
 /** Creates, changes, deletes and looks up topics. Each request is sent once. */
@@ -35,7 +35,7 @@ export class Administrator {
     }
   }
 
-  /** Whether the topic is there now. */
+  /** Returns whether the topic exists now. */
   async create(broker: SimulatedBroker, name: string): Promise<boolean> {
     const { context, topicOracle } = this.#clients
     const { swarm, queue } = context
@@ -53,7 +53,7 @@ export class Administrator {
     if ('value' in answer)
       topicOracle.created(answer.value.topic, answer.value.created, { startMs, endMs: queue.nowMs })
     else if (answer.rejection.code === 'topic-not-found') {
-      // It was made, and deleted before it could be shown: somebody must have asked for that.
+      // The topic was deleted before the response was built, so a client must have requested that.
       context.judge.demand(
         topicOracle.mayBeDeleted(name),
         'metadata',
@@ -75,7 +75,7 @@ export class Administrator {
     const { context, topicOracle } = this.#clients
     const startMs = context.queue.nowMs
     const by = { broker: broker.id, incarnation: broker.incarnation }
-    // Those who look meanwhile may find it gone already.
+    // Concurrent lookups may already miss the topic.
     const settle = topicOracle.beginsToDelete(name, startMs)
     const answer = await this.#ask(broker, `delete ${name}`, (topics) => topics.delete(name, undefined))
     if ('value' in answer) settle({ endMs: context.queue.nowMs, by })

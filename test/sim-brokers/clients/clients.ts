@@ -14,21 +14,21 @@ import { TopicOracle } from '../oracles/topic-oracle.ts'
 import { Trimmer } from './trimmer.ts'
 import { TrimOracle } from '../oracles/trim-oracle.ts'
 
-/** Topics that nobody deletes. */
+/** Topics that are never deleted. */
 export const PERMANENT_NAMES: readonly string[] = ['lasting-0', 'lasting-1']
 export const ALL_NAMES: readonly string[] = [...PERMANENT_NAMES, ...TEMPORARY_NAMES]
 const RETRY_MS = 100
 
-/** All who use the cluster in a run, and what they can know of it together. */
+/** All clients of a run, and the oracles that collect their responses. */
 export class Clients {
   readonly context: BrokersContext
   readonly histories = new Histories()
   readonly topicOracle: TopicOracle
   readonly trims: TrimOracle
   readonly operator: Operator | undefined
-  /** They finish what they do, and begin nothing more. */
+  /** When set, clients finish their current request and stop. */
   isOver = false
-  /** Those who still do something. */
+  /** The names of the clients that are still running. */
   readonly busy = new Set<string>()
   readonly #random: Random
 
@@ -59,12 +59,12 @@ export class Clients {
     if (swarm.trimEveryMs < Infinity) this.#go('trimmer', new Trimmer(this, random.fork('trimmer')).run())
   }
 
-  /** Of one topic everybody can read everything at the end. */
+  /** One topic is never trimmed, so that all its records can be read at the end. */
   mayBeTrimmed(topic: string): boolean {
     return topic !== PERMANENT_NAMES[0]
   }
 
-  /** As the broker that is asked knows it: each request names the topic anew, and its replicas may have moved. */
+  /** Looks the topic up on the broker, as the gateway does for each request. Its replicas may have moved. */
   asKnownTo({ topics }: Ports, topic: Topic): Topic {
     const [known] = topics.list({ prefix: topic.name, after: '', limit: 1 })
     return known?.id === topic.id && known.partitions.length >= topic.partitions.length ? known : topic
@@ -76,7 +76,7 @@ export class Clients {
     return brokers.get(random.pick(ids)) as SimulatedBroker
   }
 
-  /** Undefined when it is not there, or nobody could tell. */
+  /** Returns undefined if the topic does not exist or the lookup fails. */
   anyTopic(random: Random): Promise<Topic | undefined> {
     return this.find(
       this.anyBroker(random),
@@ -84,7 +84,7 @@ export class Clients {
     )
   }
 
-  /** Somebody sees to it that a broker whose store is lost becomes a member again. */
+  /** Starts an operator that makes a broker with a lost store a member again. */
   repair(victim: SimulatedBroker): void {
     if (!this.busy.has('repairer')) this.#go('repairer', repair(this, victim, this.#random.fork('repairer')))
   }
@@ -93,7 +93,7 @@ export class Clients {
     const { queue } = this.context
     const startMs = queue.nowMs
     const linearizable = this.#random.chance(0.3)
-    // A linearizable answer is as good as that of the broker that knows most.
+    // A linearizable response must be up to date on every broker.
     const by = linearizable ? undefined : { broker: broker.id, incarnation: broker.incarnation }
     try {
       const topic = await broker.ask(({ topics }) => topics.find(name, { linearizable }))

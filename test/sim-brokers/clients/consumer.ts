@@ -6,10 +6,10 @@ import { rejectionOf } from '../broker/connection.ts'
 import { seenRecords } from '../oracles/histories.ts'
 import { sleep } from '../context.ts'
 
-/** Reads of one partition before the consumer turns to another one. */
+/** The consumer switches to another partition after this many reads. */
 const READS_MAX = 40
 
-/** Follows partitions from offset to offset, on one broker or another, fast or slowly. */
+/** Reads partitions sequentially, at varying speeds and from varying brokers. */
 export class Consumer {
   readonly #name: string
   readonly #clients: Clients
@@ -109,7 +109,7 @@ export class Consumer {
         histories.reads(topic, reader, { [partition]: logStart })
         return logStart
       }
-      // All below the position was committed: nobody may say that there is less.
+      // All records below the position are committed, so it cannot be out of range.
       context.judge.demand(
         code !== 'offset-out-of-range' && code !== 'offset-trimmed',
         'watermark',

@@ -8,17 +8,16 @@ import type { Clients } from './clients.ts'
 import { rejectionOf } from '../broker/connection.ts'
 import { sleep } from '../context.ts'
 
-/** Replicas of a partition that an operator asks for, at most. */
 const REPLICAS_MAX = 5
 const REACTIVATE_EVERY_MS = 200
 
-/** Moves replicas, drains brokers and takes them back, removes them, and cancels what is under way; each request is sent once. */
+/** Moves replicas, cancels operations, and drains, reactivates and removes brokers. Sends each request once. */
 export class Operator {
   readonly #clients: Clients
   readonly #random: Random
   #isStopping = false
   #keepsUntilMs = 0
-  /** Operations that were answered as begun. */
+  /** Operations that the cluster accepted. */
   readonly #begun = new Map<string, Operation>()
 
   constructor(clients: Clients, random: Random) {
@@ -36,19 +35,18 @@ export class Operator {
   }
 
   /**
-   * Takes no broker away for now. A controller that does not miss a lost store yet would let others go, until the lost one has half
-   * of the votes.
+   * Suspends drains and removals. Until the controller notices a lost store, it would remove other voters, and the lost
+   * store could end up with half of the votes.
    */
   suspendRemovals(durationMs: number): void {
     this.#keepsUntilMs = this.#clients.context.queue.nowMs + durationMs
   }
 
-  /** Begins nothing more. */
   stop(): void {
     this.#isStopping = true
   }
 
-  /** What was begun has ended, as every broker knows. */
+  /** Checks that every broker reports every accepted operation as finished. */
   finish(): void {
     const { context } = this.#clients
     if (this.#begun.size === 0) return
@@ -67,7 +65,7 @@ export class Operator {
     }
   }
 
-  /** Drained brokers are of use again, or partitions of as many replicas as there are brokers could not be made. */
+  /** Reactivates drained brokers. Otherwise a topic with a replica on every broker could not be created. */
   async #reactivate(): Promise<void> {
     const { context } = this.#clients
     for (;;) {
@@ -76,7 +74,7 @@ export class Operator {
         ({ process, isReady }) =>
           (isReady ? process?.composition.control?.group.metadata.brokers() : undefined) ?? [],
       )
-      // Some brokers may have not heard of the last drain yet (seed 83303).
+      // Some brokers may not know of the last drain yet.
       const drained = known.find(({ membership }) => membership === 'draining')
       if (known.length > 0 && drained === undefined) return
       if (drained !== undefined)
@@ -120,14 +118,14 @@ export class Operator {
     )
   }
 
-  /** Never where a disk rots: the broker that goes may hold the last whole copy of what is damaged. */
+  /** Skipped in runs with corruption, because the broker may have the last intact copy of an entry. */
   async #remove(at: SimulatedBroker, broker: BrokerId): Promise<void> {
     if (this.#clients.context.victims.size > 0) return
     await this.#ask(at, `remove ${broker}`, ({ operations }) => operations.remove(broker, false))
   }
 
   async #cancel(at: SimulatedBroker): Promise<void> {
-    // Asynchronous, for a broker that is starting refuses to list them.
+    // A starting broker throws from `list`. The async callback turns that into a rejection.
     await this.#ask(at, 'cancel', async ({ operations }) => {
       const running = operations.list().filter(({ state }) => state === 'running')
       return running.length === 0 ? undefined : operations.cancel(this.#random.pick(running).id)

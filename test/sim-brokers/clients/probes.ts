@@ -6,7 +6,7 @@ import { Producer } from './producer.ts'
 import { topicsOf } from '../oracles/settled.ts'
 import type { BrokersContext } from '../context.ts'
 
-/** While some brokers are away: whether every partition that has a majority without them takes a record, and topics are made. */
+/** Checks that every partition that has a majority without the absent brokers still accepts a record. */
 export class Probes {
   readonly #context: BrokersContext
   readonly #clients: Clients
@@ -27,7 +27,7 @@ export class Probes {
       : `without ${[...this.#context.absent].join(', ')} nothing is stored in ${this.#open.join(', ')}`
   }
 
-  /** One record for each such partition, sent until it is stored. */
+  /** Sends one record to each such partition, and retries until it is stored. */
   #begin(): string[] | undefined {
     const ready = [...this.#context.brokers.values()].find(
       (broker) => broker.isReady && !this.#context.absent.has(broker.id),

@@ -15,9 +15,9 @@ import type { Clients } from './clients.ts'
 
 type Identity = 'key' | 'sequence' | 'none'
 
-/** Sending the same again would come to the same. */
+/** Errors that a retry cannot fix. */
 const FINAL: ReadonlySet<ErrorCode | 'refused' | 'lost'> = new Set(['topic-deleted', 'topic-closed'])
-/** A client that does everything right is never told so. */
+/** Errors that a correct client must never receive. */
 const WRONG: ReadonlySet<ErrorCode | 'refused' | 'lost'> = new Set([
   'producer-fenced',
   'sequence-gap',
@@ -25,7 +25,7 @@ const WRONG: ReadonlySet<ErrorCode | 'refused' | 'lost'> = new Set([
   'offset-mismatch',
   'topic-not-found',
 ])
-/** Tries of a producer whose records nobody could recognise, after certain refusals only. */
+/** The attempts of a producer without deduplication. It retries only after definite rejections. */
 const PLAIN_TRIES_MAX = 4
 
 interface Batch {
@@ -43,14 +43,14 @@ interface Result {
   readonly receipt: AppendReceipt | undefined
 }
 
-/** Sends one batch after the other, each until its outcome is known as well as it can be. */
+/** Sends one batch at a time, and retries it as long as that is safe. */
 export class Producer {
   readonly #name: string
   readonly #clients: Clients
   readonly #random: Random
   readonly #identity: Identity
   #sentCount = 0
-  /** For producers with sequence numbers: the stream that goes on, in one partition. */
+  /** The current partition and sequence number, if the producer uses sequence numbers. */
   #stream: { readonly id: string; readonly topic: Topic; readonly partition: number; seq: number } | undefined
 
   constructor(name: string, identity: Identity, clients: Clients, random: Random) {
@@ -71,7 +71,7 @@ export class Producer {
     }
   }
 
-  /** Sends one batch; resolves when its outcome is known as well as it can be. */
+  /** Sends one batch and records its outcome. */
   async produce(topic: Topic, partition: number): Promise<void> {
     const { context, histories, trims } = this.#clients
     const batch = this.#batch(topic, partition)

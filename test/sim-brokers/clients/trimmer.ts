@@ -4,7 +4,7 @@ import type { Clients } from './clients.ts'
 import { rejectionOf } from '../broker/connection.ts'
 import { sleep } from '../context.ts'
 
-/** Trims partitions as an operator does, and looks where they begin. */
+/** Trims partitions and checks their first offsets. */
 export class Trimmer {
   readonly #clients: Clients
   readonly #random: Random

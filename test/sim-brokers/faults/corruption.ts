@@ -7,12 +7,12 @@ import type { BrokersContext } from '../context.ts'
 import { replicasOf, whyNotConverged } from '../oracles/settled.ts'
 import type { BrokersSwarm } from '../swarm.ts'
 
-/** Passes over a disk that rotted until nothing is found any more. */
+/** A disk must be clean after this many scrub passes. */
 const SCRUBS_MAX = 5
 
 /**
- * Draws the broker whose disk rots in this run: one, in runs in which every partition has three replicas or more, so that no slot
- * is damaged on a majority (the fault atlas): nobody could tell then what stood there. No run has a spoiled store besides.
+ * Picks at most one broker whose disk gets corrupted. Such runs have at least three replicas per partition and no other
+ * data loss, so no slot is ever damaged on a majority.
  */
 export function drawVictims(
   { bitFlipEveryMs, offlineCorruptionsMax, dataLoss }: BrokersSwarm,
@@ -24,7 +24,6 @@ export function drawVictims(
   )
 }
 
-/** What happens to a journal of a broker that does not run. */
 export function offlineCorruptionOf({
   offlineCorruptionsMax,
   corruptsRecords,
@@ -34,7 +33,7 @@ export function offlineCorruptionOf({
     : { valuesMax: offlineCorruptionsMax, corruptsRecords: corruptsRecords }
 }
 
-/** Searches a broker's whole disk; resolves with how much was found damaged, 0 when the broker is not ready. */
+/** Returns the number of damaged entries on the disk, or 0 if the broker is not ready. */
 export async function scrub(broker: SimulatedBroker): Promise<number> {
   const { process } = broker
   if (process === undefined || !broker.isReady) return 0
@@ -46,13 +45,12 @@ export async function scrub(broker: SimulatedBroker): Promise<number> {
   }
 }
 
-/** Entries that were damaged on a broker and that it has got back from others, since it started. */
+/** The number of entries that the current process has repaired. */
 export function repairedCount({ process }: SimulatedBroker): number {
   if (process === undefined) return 0
   return replicasOf(process).reduce((sum, replica) => sum + replica.repairedCount, 0)
 }
 
-/** Everything that rotted on a disk is found and mended. */
 export async function scrubUntilClean(
   context: BrokersContext,
   broker: SimulatedBroker,
@@ -65,7 +63,7 @@ export async function scrubUntilClean(
       'repair',
       () => `broker ${broker.id} still has ${damagedCount} damaged entries`,
     )
-    // The replicas hear of it in their next turns.
+    // Replicas process damage reports in their next turn.
     await runner.pass(POLL_EVERY_MS)
     await runner.until(PROGRESS_MAX_MS, () => whyNotConverged(context))
   }

@@ -8,10 +8,10 @@ import { PROGRESS_MAX_MS, type Runner } from '../../support/simulation/runner.ts
 import { sleep, type BrokersContext } from '../context.ts'
 
 const REPAIR_EVERY_MS = 300
-/** Some heartbeats go to and fro. */
+/** Long enough for several heartbeats. */
 const HEARD_MS = 1_000
 
-/** At some time while the faults last one broker's disk is empty all of a sudden. */
+/** Wipes one broker's disk at a random time during the fault phase. */
 export function wipeOnce(
   context: BrokersContext,
   victim: SimulatedBroker,
@@ -19,7 +19,7 @@ export function wipeOnce(
 ): void {
   const { queue, swarm } = context
   queue.after(random.between(0.3, 0.8) * swarm.faultPhaseMs, () => {
-    // One that has no cluster yet has nothing to lose.
+    // A broker that has not joined a cluster has nothing to lose.
     if (context.isHealed || victim.process?.composition.isReady !== true) return
     if (!isDispensable(context, victim.id)) return
     victim.crash()
@@ -30,7 +30,7 @@ export function wipeOnce(
   })
 }
 
-/** An operator gives up a store that takes no part any more, until its broker is a member again with the one that it has. */
+/** Forces the removal of a lost store, and retries until its broker has rejoined with the new store. */
 export async function repair(clients: Clients, victim: SimulatedBroker, random: Random): Promise<void> {
   const { context } = clients
   while (!victim.isReady) {
@@ -53,8 +53,8 @@ export async function repair(clients: Clients, victim: SimulatedBroker, random: 
 }
 
 /**
- * Takes from a disk what it had confirmed, after all others have heard of it: who has heard tells the broker at its start that it
- * has forgotten. With a whole cluster that forgets at once nobody could tell. Resolves with whether anything was lost.
+ * Removes synced writes from a disk. It first waits until the peers have seen the journal position, because only they
+ * can detect the loss. Returns whether any data was lost.
  */
 export async function loseData(
   context: BrokersContext,

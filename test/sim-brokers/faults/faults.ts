@@ -14,15 +14,12 @@ import { DiskError } from '../broker/process-errors.ts'
 import type { BrokersContext } from '../context.ts'
 import { scrub } from './corruption.ts'
 
-/** Beyond the time after which a leader with a hanging disk is given up. */
+/** Longer than the time after which a leader with a stalled disk is replaced. */
 export const STALL_MAX_MS = 3_000
 
 type Tools = FaultTools<BrokersContext, SimulatedBroker>
 
-/**
- * Every fault there is. One more is an entry here, its rate in `swarm.ts`, and whatever it needs of the broker or its disk;
- * each draws from a stream of its own, so that a new one leaves the others' times as they are.
- */
+/** To add a fault, add an entry here and its rate in swarm.ts. */
 export const FAULTS: readonly Fault<BrokersContext, SimulatedBroker>[] = [
   { name: 'crash', everyMs: (swarm) => swarm.crashEveryMs, inject: crash },
   { name: 'shut down', everyMs: (swarm) => swarm.shutdownEveryMs, inject: shutDown },
@@ -46,13 +43,12 @@ export const FAULTS: readonly Fault<BrokersContext, SimulatedBroker>[] = [
   { name: 'resign', everyMs: (swarm) => swarm.resignEveryMs, inject: resign },
 ]
 
-/** The first one that has not joined yet. */
+/** Starts the first broker that has never run. */
 function addBroker({ context }: Tools): void {
   for (const [id, broker] of context.brokers)
     if (!context.founders.includes(id) && broker.incarnation === 0) return broker.start()
 }
 
-/** In the middle of whatever it does. */
 function crashController(tools: Tools): void {
   for (const broker of tools.context.brokers.values())
     if (broker.process?.composition.control?.group.isController === true) return crash(tools, broker)
@@ -83,7 +79,6 @@ function fillDisk({ context, random, any, note }: Tools): void {
   context.queue.after(random.between(0, 6_000), () => (broker.isDiskFull = false))
 }
 
-/** Of the victims alone: a bit in the body of some entry flips. */
 function flipBit({ context, random, note }: Tools): void {
   if (context.victims.size === 0) return
   const id = random.pick([...context.victims])
@@ -105,7 +100,7 @@ function setClock({ random, any, note }: Tools): void {
   note(`the clock of broker ${broker.id} is set wrong by ${errorMs} ms`)
 }
 
-/** To any broker, whatever its state, of any group that the broker leads: as a client may order it, and the controller's too. */
+/** Transfers a random group, possibly the controller's, to a random broker in any state. */
 function moveLeader({ random, ids, any, note }: Tools): void {
   const broker = any()
   const led = broker.process?.composition.engine.registry.led() ?? []

@@ -7,7 +7,7 @@ import { replaced } from '../../support/simulation/mutant.ts'
 import type { BrokersSwarm } from '../swarm.ts'
 import type { BrokersMutant } from './mutant.ts'
 
-/** One disk rots fast. */
+/** One disk is corrupted frequently. */
 const CORRUPTING: Partial<BrokersSwarm> = {
   brokerCount: 3,
   crashEveryMs: 600,
@@ -18,17 +18,17 @@ const CORRUPTING: Partial<BrokersSwarm> = {
   scrubEveryMs: 300,
 }
 
-/** Bugs in what a broker makes of damage on its disk. */
+/** Bugs in the handling of disk damage. */
 export const DAMAGE_MUTANTS: readonly BrokersMutant[] = [
   {
     name: 'damage-not-reported',
-    about: 'A broker that finds damage on its disk does not announce its replicas.',
+    about: 'A broker does not report disk damage to its replicas.',
     swarm: CORRUPTING,
     install: () => replaced(DamageWatch.prototype, 'met', () => () => {}),
   },
   {
     name: 'no-read-fallback',
-    about: 'A broker that cannot read a page asks no other replica for it.',
+    about: 'A broker that cannot read a page does not try another replica.',
     swarm: CORRUPTING,
     install: () =>
       replaced(
@@ -44,13 +44,13 @@ export const DAMAGE_MUTANTS: readonly BrokersMutant[] = [
   },
   {
     name: 'ignores-fencing',
-    about: 'A broker that is reported that its disk has forgotten goes on as if nothing were.',
+    about: 'A broker ignores the report that its disk has lost writes.',
     swarm: { brokerCount: 3, dataLoss: 'restore' },
     install: () => replaced(VoteEligibility.prototype, 'forgotten', () => () => {}),
   },
   {
     name: 'recovery-ignores-damage',
-    about: 'A start takes damaged entries for whole ones.',
+    about: 'Recovery treats damaged entries as intact.',
     swarm: CORRUPTING,
     install: () =>
       replaced(

@@ -6,7 +6,7 @@ export interface BrokersMutant extends SharedMutant {
   readonly swarm?: Partial<BrokersSwarm>
 }
 
-/** Leaders come and go while much is under way. */
+/** Frequent leader changes under load. */
 export const LEADER_CHURN: Partial<BrokersSwarm> = {
   brokerCount: 3,
   crashEveryMs: 600,

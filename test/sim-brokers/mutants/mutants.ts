@@ -22,7 +22,7 @@ import { LEADER_CHURN, type BrokersMutant } from './mutant.ts'
 import { OPERATION_MUTANTS } from './operation-mutants.ts'
 import { TRIM_MUTANTS } from './trim-mutants.ts'
 
-/** Power fails everywhere at once, again and again. */
+/** Frequent power cuts that hit most brokers at once. */
 const BLACKOUTS: Partial<BrokersSwarm> = {
   brokerCount: 3,
   crashEveryMs: 400,
@@ -38,7 +38,7 @@ export const MUTANTS: readonly BrokersMutant[] = [
   ...OPERATION_MUTANTS,
   {
     name: 'acks-before-append',
-    about: 'A partition acknowledges what it has only begun to store.',
+    about: 'A partition acknowledges records before it has stored them.',
     install: () =>
       replaced(
         Partition.prototype,
@@ -53,7 +53,7 @@ export const MUTANTS: readonly BrokersMutant[] = [
   },
   {
     name: 'position-ahead',
-    about: 'A start says that it holds what it has yet to apply.',
+    about: 'A restarted replica reports a position that it has not applied yet.',
     swarm: { ...BLACKOUTS, turnDelayMsMax: 50, exchangeMs: 100 },
     install: () => {
       const { prototype } = Replica<unknown>
@@ -71,7 +71,7 @@ export const MUTANTS: readonly BrokersMutant[] = [
   },
   {
     name: 'sends-before-durable',
-    about: 'What waits for the disk leaves before it is there.',
+    about: 'Messages do not wait for the writes that they depend on.',
     swarm: BLACKOUTS,
     install: () =>
       replaced(
@@ -89,19 +89,19 @@ export const MUTANTS: readonly BrokersMutant[] = [
   },
   {
     name: 'disk-lies',
-    about: 'The disk says that the journal is synced, and has synced nothing.',
+    about: 'The disk acknowledges syncs of the journal without performing them.',
     swarm: BLACKOUTS,
     isDiskLying: true,
   },
   {
     name: 'index-ahead',
-    about: 'The index hears of a record before the journal holds it.',
+    about: 'The index is updated before the journal record is durable.',
     swarm: BLACKOUTS,
     install: indexBeforeJournal,
   },
   {
-    name: 'lostWrites-at-start',
-    about: 'A start lostWrites what the partition knew of its producers.',
+    name: 'forgets-at-start',
+    about: 'A restart loses the deduplication state.',
     swarm: LEADER_CHURN,
     install: () =>
       replaced(
@@ -114,8 +114,8 @@ export const MUTANTS: readonly BrokersMutant[] = [
       ),
   },
   {
-    name: 'lostWrites-at-takeover',
-    about: 'A leader that takes over lostWrites what the partition knew of its producers.',
+    name: 'forgets-at-takeover',
+    about: 'A new leader loses the deduplication state.',
     swarm: LEADER_CHURN,
     install: () =>
       replaced(
@@ -135,7 +135,7 @@ export const MUTANTS: readonly BrokersMutant[] = [
   },
   {
     name: 'rejects-unknown-outcome',
-    about: 'Who asked for something that is not decided in time is reported that it was not done.',
+    about: 'A proposal that times out is reported as certainly not stored.',
     swarm: {
       brokerCount: 3,
       producerCount: 9,
@@ -163,7 +163,7 @@ export const MUTANTS: readonly BrokersMutant[] = [
   },
   {
     name: 'coalesced-same-offset',
-    about: 'All who were stored in one slot are reported the place of the first of them.',
+    about: 'All batches that share a slot are acknowledged with the offset of the first.',
     swarm: { brokerCount: 3, producerCount: 9, produceEveryMs: 5 },
     install: () =>
       replaced(
@@ -184,7 +184,7 @@ export const MUTANTS: readonly BrokersMutant[] = [
   },
   {
     name: 'sends-twice',
-    about: 'The router sends again what may have been done, though doing it twice does dataLoss.',
+    about: 'The router retries a request that is not idempotent.',
     swarm: { ...LEADER_CHURN, laneBreakEveryMs: 30 },
     install: () =>
       replaced(
@@ -227,13 +227,13 @@ export const MUTANTS: readonly BrokersMutant[] = [
   },
   {
     name: 'responds-before-apply',
-    about: 'A broker answers a change of topics before it knows of it itself.',
+    about: 'A broker responds to a topic change before it has applied the change.',
     swarm: { administratorCount: 2, administerEveryMs: 100 },
     install: () => replaced(AppliedWaiters.prototype, 'reached', () => () => Promise.resolve()),
   },
   {
-    name: 'lostWrites-requests',
-    about: 'A create or alter that is sent again is known only while nobody changed the topic since.',
+    name: 'forgets-requests',
+    about: 'A retried create or alter is recognized only if the topic has not changed since.',
     swarm: {
       brokerCount: 3,
       administratorCount: 5,
@@ -246,7 +246,7 @@ export const MUTANTS: readonly BrokersMutant[] = [
   },
   {
     name: 'no-barrier',
-    about: 'A leader says what there is without asking anybody whether it still leads.',
+    about: 'A leader serves reads without confirming its leadership with a quorum.',
     swarm: {
       ...LEADER_CHURN,
       partitionEveryMs: 400,
@@ -266,7 +266,7 @@ export const MUTANTS: readonly BrokersMutant[] = [
   },
   {
     name: 'drops-rows',
-    about: 'Now and then what a partition knows of its producers does not reach the index.',
+    about: 'Some updates of the deduplication state never reach the index.',
     install: () => {
       let count = 0
       return replaced(
@@ -282,7 +282,7 @@ export const MUTANTS: readonly BrokersMutant[] = [
   },
   {
     name: 'never-stalled',
-    about: 'A broker whose disk hangs goes on to say that all is well.',
+    about: 'A broker with a stalled disk reports that it is healthy.',
     swarm: { brokerCount: 3, absence: 'stalled' },
     install: () =>
       replaced(
@@ -296,7 +296,7 @@ export const MUTANTS: readonly BrokersMutant[] = [
   },
   {
     name: 'leads-with-full-disk',
-    about: 'A broker whose disk is full refuses writes and keeps what it leads.',
+    about: 'A broker with a full disk rejects writes but keeps its leaderships.',
     swarm: { brokerCount: 3, absence: 'full' },
     install: () => replaced(Heartbeats.prototype, 'mayLead', () => () => false),
   },

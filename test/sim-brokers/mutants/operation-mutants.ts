@@ -6,7 +6,7 @@ import { replaced } from '../../support/simulation/mutant.ts'
 import type { BrokersSwarm } from '../swarm.ts'
 import type { BrokersMutant } from './mutant.ts'
 
-/** Replicas move all the time, and controllers die over it. */
+/** Frequent replica moves, interrupted by controller crashes. */
 const MOVES: Partial<BrokersSwarm> = {
   brokerCount: 3,
   joinerCount: 2,
@@ -16,12 +16,12 @@ const MOVES: Partial<BrokersSwarm> = {
   produceEveryMs: 20,
 }
 
-/** Bugs in long changes. */
+/** Bugs in long-running operations. */
 export const OPERATION_MUTANTS: readonly BrokersMutant[] = [
   {
     name: 'operations-not-resumed',
     about:
-      'One process alone carries operations on; when another broker is the controller they lie where they are.',
+      'A new controller does not resume running operations.',
     swarm: MOVES,
     install: () => {
       let isFirst = true
@@ -38,7 +38,7 @@ export const OPERATION_MUTANTS: readonly BrokersMutant[] = [
   },
   {
     name: 'keeps-copies',
-    about: 'A broker keeps the replica that is placed elsewhere now.',
+    about: 'A broker keeps a replica that has moved elsewhere.',
     swarm: MOVES,
     install: () =>
       replaced(
@@ -52,7 +52,7 @@ export const OPERATION_MUTANTS: readonly BrokersMutant[] = [
   },
   {
     name: 'stale-leader-hint',
-    about: 'A broker whose replica moved away believes whoever says that it leads.',
+    about: 'A broker keeps an outdated leader hint after its replica has moved away.',
     swarm: MOVES,
     install: () => {
       const led = new WeakMap<Router, Map<GroupId, BrokerId>>()

@@ -9,7 +9,7 @@ import { LEADER_CHURN, type BrokersMutant } from './mutant.ts'
 
 /** Operators trim often. */
 const TRIMS: Partial<BrokersSwarm> = { trimEveryMs: 40, produceEveryMs: 20, retentionMs: 1_000 }
-/** The first byte of the row that holds where a record machine begins to show its records. */
+/** The first key byte of the row that stores the first visible offset. */
 const SHOWN_ROW = 3
 /** Brokers miss enough changes of topics to need a checkpoint of the metadata. */
 const RESETS: Partial<BrokersSwarm> = {
@@ -58,7 +58,7 @@ export const TRIM_MUTANTS: readonly BrokersMutant[] = [
   {
     name: 'replica-local-trim',
     about:
-      'Where records are shown from after a trim by age depends on what each replica has trimmed of its own log.',
+      'After a trim by age, the first visible offset differs between replicas.',
     swarm: TRIMS,
     install: () =>
       replaced(
@@ -74,7 +74,7 @@ export const TRIM_MUTANTS: readonly BrokersMutant[] = [
   },
   {
     name: 'acks-trim-early',
-    about: 'A leader answers a trim before the log holds it.',
+    about: 'A leader acknowledges a trim before it is in the log.',
     swarm: { ...LEADER_CHURN, ...TRIMS },
     install: () =>
       replaced(
@@ -89,7 +89,7 @@ export const TRIM_MUTANTS: readonly BrokersMutant[] = [
   },
   {
     name: 'forgets-trim',
-    about: 'A start lostWrites what an operator trimmed, as far as the log still holds it.',
+    about: 'A restart exposes trimmed records that are still in the log.',
     swarm: { ...LEADER_CHURN, ...TRIMS },
     install: () =>
       replaced(

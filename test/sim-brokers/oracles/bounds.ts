@@ -4,13 +4,13 @@ import type { SimulatedBroker } from '../broker/broker.ts'
 import { replicasOf } from './settled.ts'
 import type { BrokersContext } from '../context.ts'
 
-/** Undecided entries and the tail for followers, together, as `DEFAULT_TUNING` bounds them. */
+/** The limit of `DEFAULT_TUNING` for undecided entries plus the in-memory tail. */
 const GROUP_BYTES_MAX = 34 * 1024 * 1024
 
-/** Looks into the brokers now and then: what they hold in memory is bounded, and what is committed never becomes less. */
+/** Checks periodically that memory use stays bounded and that watermarks never decrease. */
 export class Bounds {
   readonly #context: BrokersContext
-  /** A replica that was deleted and made anew begins anew. */
+  /** Keyed by object, so that a recreated replica starts from zero. */
   readonly #seen = new WeakMap<Partition, { readonly highWatermark: number; readonly logStart: number }>()
 
   constructor(context: BrokersContext) {

@@ -15,17 +15,17 @@ import { replicasOf, topicsOf, whyNotConverged } from './settled.ts'
 const ALL = 1_000_000_000
 const MARKS_MAX = 1_000_000
 
-/** Holds the replicas of every group against each other: entries, offsets, and the rows of what they made of them. */
+/** Compares the entries, offsets and state machine rows of all replicas of each group. */
 export async function compareReplicas(context: BrokersContext): Promise<void> {
   for (;;) {
     const commits = commitsOf(context)
     const difference = await findDifference(context)
-    // Records grow old meanwhile, and the mark that trims them is not everywhere in the same moment.
+    // Retention may trim during the comparison, so the result counts only if nothing was committed meanwhile.
     if (whyNotConverged(context) === undefined && commits === commitsOf(context)) {
       context.judge.demand(difference === undefined, 'replicas', () => difference ?? '')
       return
     }
-    // Events go on in turns of the host's loop.
+    // Let the simulation advance.
     await new Promise<void>((resolve) => void setImmediate(resolve))
   }
 }
@@ -60,14 +60,14 @@ async function findDifference(context: BrokersContext): Promise<string | undefin
     let first: { readonly id: number; readonly facts: Facts } | undefined
     for (const { broker, paxos, machine } of copies) {
       const { id } = broker
-      // Users see the same first offset everywhere, also where a log is kept longer.
+      // Clients must see the same first offset on every replica, even if one keeps its log longer.
       if (machine instanceof RecordMachine && machine.shownFrom < paxos.logStart.offset)
         return `group ${group} of broker ${id} has trimmed up to ${paxos.logStart.offset}, and its log hides only what is below ${machine.shownFrom}`
       const facts = await factsOf(broker.process as BrokerProcess, group, {
         commit: paxos.commit,
         from: newest,
       })
-      // Who lacks the checkpoint that a trim names keeps its log longer: after a crash, or because it came later than the others.
+      // A replica keeps its log longer if it lacks the trim's checkpoint, because it crashed or joined late.
       const start = startOf(paxos.logStart.slot < newest.slot ? newest : paxos.logStart)
       const all = { ...facts, start }
       first ??= { id, facts: all }
@@ -82,7 +82,7 @@ async function findDifference(context: BrokersContext): Promise<string | undefin
 const PARTS = ['start', 'entries', 'marks', 'rows'] as const
 type Facts = Readonly<Record<(typeof PARTS)[number], string>>
 
-/** What a replica holds, its log from a place on that all of its group still have. */
+/** Reads a replica's state, starting at a checkpoint that all replicas of the group still cover. */
 async function factsOf(
   { store }: BrokerProcess,
   group: GroupId,
@@ -113,7 +113,7 @@ function startOf({
   logBytes,
   configuration,
 }: Checkpoint): string {
-  // A replica that was made to learn did not know the first configuration by its number.
+  // A replica that started as a learner knows the first configuration as number 0.
   const number = Math.max(1, configuration.number)
   return [slot, chain, partCount, offset, lastAppendedAtMs, logBytes, number].join(' ')
 }
@@ -122,7 +122,7 @@ function hex(bytes: Uint8Array): string {
   return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString('hex')
 }
 
-/** Reads every partition of every topic at every broker to its end, as one more reader each. */
+/** Reads every partition to its end on every broker, and adds the reads to the histories. */
 export async function readEverything(context: BrokersContext, clients: Clients): Promise<void> {
   const { histories, topicOracle } = clients
   for (const broker of context.brokers.values()) {
@@ -168,7 +168,7 @@ export async function readEverything(context: BrokersContext, clients: Clients):
   }
 }
 
-/** What is there, or where the log begins by now: it may be trimmed at any moment. */
+/** Returns the records, or the new first offset if the partition was trimmed meanwhile. */
 async function readFrom(
   broker: SimulatedBroker,
   place: { readonly topic: Topic; readonly partition: number },
@@ -192,7 +192,7 @@ async function readFrom(
   }
 }
 
-/** Where the partition begins at this broker, which has applied all: as trimmed as anybody was told, and no more than it may be. */
+/** Returns the partition's first offset on this broker, and checks it against the acknowledged trims. */
 async function beginOf(
   broker: SimulatedBroker,
   topic: Topic,

@@ -6,13 +6,13 @@ import type { AnomalyName } from '../../history/findings.ts'
 import type { ProduceOperation, SeenRecord } from '../../history/operation.ts'
 import type { Judge } from '../../support/simulation/judge.ts'
 
-/** Of a topic that may be deleted nobody can read all at the end, so that what was not seen proves nothing. */
+/** Anomalies that are ignored for a topic that may have been deleted, because it cannot be read at the end. */
 const UNSEEN: ReadonlySet<AnomalyName> = new Set(['lost-write', 'unseen', 'offset-gap'])
 
-/** What producers were told and readers were given, by topic; the checker of test/history judges it at the end. */
+/** Records the responses to producers and consumers, by topic. The checker in test/history verifies them at the end. */
 export class Histories {
   readonly #checkers = new Map<TopicId, HistoryChecker>()
-  /** The highest end that anybody was told, by topic and partition. */
+  /** The highest end offset that any client has seen, by topic and partition. */
   readonly #watermarks = new Map<string, number>()
   producedCount = 0
 
@@ -23,7 +23,7 @@ export class Histories {
     this.#of(topic.id).add(operation)
   }
 
-  /** From where on in which partitions. */
+  /** Records a reader's start offset for each partition. */
   reads(topic: Topic, reader: string, next: Readonly<Record<number, number>>): void {
     this.#of(topic.id).add({ type: 'seek', reader, next })
   }
@@ -37,12 +37,12 @@ export class Histories {
     this.#watermarks.set(place, Math.max(this.#watermarks.get(place) ?? 0, highWatermark))
   }
 
-  /** Where the partition ends at least, as somebody was told. */
+  /** The highest end offset that any client has seen. */
   knownEnd(topic: Topic, partition: number): number {
     return this.#watermarks.get(`${topic.id} ${partition}`) ?? 0
   }
 
-  /** The reader has read everything that a healed cluster has of these partitions. */
+  /** Records that the reader has reached the end of each partition in the healed cluster. */
   ends(topic: Topic, reader: string, ends: readonly number[], judge: Judge): void {
     const partitions = ends.map((_, partition) => partition)
     this.#of(topic.id).add({ type: 'end', reader, partitions })
@@ -57,7 +57,7 @@ export class Histories {
     }
   }
 
-  /** What is below may be gone. */
+  /** Records below the offset may be missing. */
   trimmed(topic: TopicId, partition: number, below: number): void {
     this.#of(topic).add({ type: 'trim', partition, below })
   }
@@ -79,7 +79,7 @@ export class Histories {
   }
 }
 
-/** The records of batches from an offset on, as the history has them. A value's padding is left out. */
+/** Converts the records from an offset on into history entries, without the padding of their values. */
 export function seenRecords(
   partition: number,
   batches: readonly CommittedBatch[],

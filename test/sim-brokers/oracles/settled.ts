@@ -6,17 +6,17 @@ import type { BrokerProcess } from '../broker/broker.ts'
 import type { BrokersContext } from '../context.ts'
 import { changesMembers } from '../swarm.ts'
 
-/** More than a run makes. */
+/** More than a run creates. */
 const TOPICS_MAX = 1_000_000
 /**
- * Heartbeat, look at the free space, comparison with other brokers, note of what is known of stores, two kinds of the
- * controller's rounds, look whether others are heard, look at the clock, check of the seeds.
+ * The timers of an idle broker: heartbeats, disk space, consistency checks, saving the peers' journal positions, two
+ * controller loops, peer reachability, the clock check and the seed check.
  */
 const TIMERS_MAX = 9
-/** What the metadata's learner asks for, and brokers that were removed lately: they hear of it for a while. */
+/** Additional timers after membership changes: polling by a metadata learner, and notifying removed brokers. */
 const CHANGE_TIMERS_MAX = 5
 
-/** The topics as the metadata of one broker has them. */
+/** The topics in one broker's metadata. */
 export function topicsOf(process: BrokerProcess): readonly Topic[] {
   return process.composition.ports.topics.list({ prefix: '', after: '', limit: TOPICS_MAX })
 }
@@ -28,7 +28,7 @@ export function replicasOf({ composition }: BrokerProcess): readonly AnyReplica[
   return controller === undefined ? partitions : [controller, ...partitions]
 }
 
-/** Who votes in a group, by the newest configuration that any broker knows; undefined when none has a replica of it. */
+/** The voters of the newest configuration that any broker knows. Undefined if no broker has a replica of the group. */
 export function votersOf(context: BrokersContext, group: GroupId): readonly BrokerId[] | undefined {
   let newest: Configuration | undefined
   for (const { process } of context.brokers.values()) {
@@ -39,8 +39,7 @@ export function votersOf(context: BrokersContext, group: GroupId): readonly Brok
 }
 
 /**
- * Whether each group that this broker votes in has two other voters at least that stay: with fewer the loss of its disk can be a loss
- * for good.
+ * Whether the broker's disk can be lost safely: each group in which it votes has two other voters that are not leaving.
  */
 export function isDispensable(context: BrokersContext, id: BrokerId): boolean {
   const groups = new Set<GroupId>()
@@ -57,7 +56,7 @@ export function isDispensable(context: BrokersContext, id: BrokerId): boolean {
   })
 }
 
-/** Undefined when nothing changes any more who holds replicas, and each broker holds exactly what is placed on it. */
+/** Returns undefined if no operation is running and each broker has exactly its assigned replicas. */
 export function whyNotPlaced(context: BrokersContext): string | undefined {
   for (const { id, process, isReady } of context.brokers.values()) {
     if (process === undefined || !isReady) return `broker ${id} is not ready`
@@ -75,7 +74,7 @@ export function whyNotPlaced(context: BrokersContext): string | undefined {
   return undefined
 }
 
-/** Undefined when every replica of every group holds and has applied the same log; else what is missing. */
+/** Returns undefined if all replicas of each group have committed the same log. */
 export function whyNotConverged(context: BrokersContext): string | undefined {
   const lastSlots = new Map<GroupId, number>()
   const leaderCounts = new Map<GroupId, number>()
@@ -100,12 +99,12 @@ export function whyNotConverged(context: BrokersContext): string | undefined {
   return undefined
 }
 
-/** Undefined when nobody has anything left to do: an idle group costs no timer and next to no memory. */
+/** Returns undefined if all brokers are idle. An idle group has no timer and no entries in memory. */
 export function whyNotIdle(context: BrokersContext): string | undefined {
   for (const broker of context.brokers.values()) {
     const { process } = broker
     if (process === undefined) return `broker ${broker.id} does not run`
-    // Who does not vote on the metadata asks for what is new, again and again.
+    // A metadata learner polls permanently.
     const all = replicasOf(process)
     const voting = all.filter(({ paxos }) => paxos.isVoter)
     for (const { group, paxos } of voting)

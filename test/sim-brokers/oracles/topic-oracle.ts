@@ -2,7 +2,7 @@ import type { TopicId } from '../../../src/types/ids.ts'
 import type { Topic } from '../../../src/types/topic.ts'
 import type { Judge } from '../../support/simulation/judge.ts'
 
-/** When a request was sent, and when its answer came; Infinity while nobody knows whether it is carried out. */
+/** The times of a request and its response. `endMs` is Infinity while the outcome is unknown. */
 interface Span {
   readonly startMs: number
   readonly endMs: number
@@ -15,30 +15,30 @@ interface Deletion extends Span {
 interface KnownTopic {
   readonly id: TopicId
   readonly name: string
-  /** It was there by then, for certain. */
+  /** The topic certainly existed at this time. */
   knownMs: number
-  /** Nobody can have deleted it before. */
+  /** A deletion that ended before this time cannot have affected the topic. */
   createStartMs: number
   revision: number
 }
 
-/** Who answered: a broker's process remembers its own answers, another one may be a little behind. */
+/** The process that responded. It must reflect its own earlier responses, while other processes may lag. */
 export interface Responder {
   readonly broker: number
   readonly incarnation: number
 }
 
 /**
- * What may be known of topics, from the answers alone: a topic that was created is found everywhere until somebody may have
- * deleted it; one that was deleted is not found any more where the deletion was answered, and in the end nowhere.
+ * Checks topic lookups against earlier responses. A created topic must be found everywhere until it may have been
+ * deleted. A deleted topic must not be found on the broker that confirmed the deletion, and eventually on none.
  */
 export class TopicOracle {
   readonly #judge: Judge
   readonly #topics = new Map<TopicId, KnownTopic>()
   readonly #deletions = new Map<string, Deletion[]>()
-  /** Creations that may have made a topic, by name. */
+  /** The number of create requests that may have succeeded, by name. */
   readonly #creationCounts = new Map<string, number>()
-  /** Alterations that may have changed a topic, by name. */
+  /** The number of alter requests that may have succeeded, by name. */
   readonly #alterationCounts = new Map<string, number>()
   readonly #createdIds = new Set<TopicId>()
 
@@ -46,7 +46,7 @@ export class TopicOracle {
     this.#judge = judge
   }
 
-  /** A creation was answered with a topic, which it made or found. */
+  /** Records that a create request returned a new or existing topic. */
   created(topic: Topic, isNew: boolean, { startMs, endMs }: Span): void {
     const { id, name } = topic
     if (isNew) {
@@ -57,17 +57,17 @@ export class TopicOracle {
     this.#note(topic, endMs, isNew ? startMs : 0)
   }
 
-  /** Nobody knows whether it was created. */
+  /** Records a create request with an unknown outcome. */
   maybeCreated(name: string): void {
     this.#mayHaveCreated(name)
   }
 
-  /** Each alteration makes one revision at most. */
+  /** Each alter request adds at most one revision. */
   maybeAltered(name: string): void {
     this.#alterationCounts.set(name, (this.#alterationCounts.get(name) ?? 0) + 1)
   }
 
-  /** Returns how to tell what became of it: deleted, or certainly not; while nobody tells, nobody knows. */
+  /** Returns a callback for the outcome, which takes undefined for a rejection. Until then the outcome is unknown. */
   beginsToDelete(
     name: string,
     startMs: number,
@@ -81,7 +81,7 @@ export class TopicOracle {
     }
   }
 
-  /** `by`: undefined for a linearizable answer, and when all has healed: nothing older may be told then. */
+  /** `by` is undefined if the response must be up to date: for linearizable lookups, and after healing. */
   found(name: string, topic: Topic | undefined, { startMs, endMs }: Span, by: Responder | undefined): void {
     if (topic === undefined) return this.#foundNothing(name, startMs, endMs)
     const known = this.#topics.get(topic.id)
@@ -101,7 +101,7 @@ export class TopicOracle {
     this.#note(topic, endMs, 0)
   }
 
-  /** Whether nobody can have deleted it. */
+  /** Whether the topic certainly still exists. */
   isKept(id: TopicId): boolean {
     const known = this.#topics.get(id)
     return known !== undefined && !this.#mayBeDeleted(known, Infinity)
@@ -111,7 +111,7 @@ export class TopicOracle {
     return this.#deletionsOf(name).length > 0
   }
 
-  /** No more topics of a name than somebody may have created, and no more revisions of them than somebody may have made. */
+  /** Checks that every topic and revision can be explained by a request that was not rejected. */
   finish(): void {
     const counts = new Map<string, number>()
     const revisionCounts = new Map<string, number>()

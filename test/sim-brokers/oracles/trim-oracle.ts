@@ -5,30 +5,29 @@ import type { Histories } from './histories.ts'
 
 export interface TrimOracleOptions {
   readonly judge: Pick<Judge, 'demand'>
-  /** Epoch milliseconds: no clock of any broker was ever beyond it. */
+  /** An upper bound on every broker's clock so far, in epoch milliseconds. */
   readonly latestWallMs: () => number
-  /** How long a topic's records are kept at least; null: for ever. */
+  /** The minimum time that a topic keeps its records. Null means forever. */
   readonly retentionMs: (topic: string) => number | null
 }
 
 type TrimmedTopic = Pick<Topic, 'id' | 'name'>
 
-/** What is known of one partition. */
 interface PartitionState {
   readonly topic: TopicId
   readonly partition: number
-  /** When acknowledged records were stored, by offset; epoch milliseconds. */
+  /** The append times of acknowledged records, by offset, in epoch milliseconds. */
   readonly storedMs: Map<number, number>
-  /** Up to where somebody asked that nothing be shown, and up to where that was answered as done. */
+  /** The highest offset of any requested trim (`ordered`) and of any acknowledged trim (`done`). */
   ordered: number
   done: number
-  /** The highest first offset that anybody was told. */
+  /** The highest first offset that any client has seen. */
   reported: number
 }
 
 /**
- * What may be gone of a partition, from the answers alone: records that an operator ordered to be trimmed, and those that were
- * older than the topic's retention by the most hasty clock there was. What was trimmed stays so.
+ * Checks that a record disappears only if a client requested its trim, or if it has expired according to the fastest
+ * clock. Trimmed records must not reappear.
  */
 export class TrimOracle {
   readonly #options: TrimOracleOptions
@@ -44,30 +43,30 @@ export class TrimOracle {
     if (offset < state.reported) this.#mayBeGone(topic, state, offset)
   }
 
-  /** Somebody asks for it; whether it is done nobody may ever know. */
+  /** Records a trim request, whose outcome may remain unknown. */
   ordered(topic: TrimmedTopic, partition: number, beforeOffset: number): void {
     const state = this.#state(topic, partition)
     state.ordered = Math.max(state.ordered, beforeOffset)
   }
 
-  /** It was answered with the first offset that is shown. */
+  /** Records an acknowledged trim and the resulting first offset. */
   done(topic: TrimmedTopic, partition: number, logStart: number): void {
     this.reported(topic, partition, logStart)
     const state = this.#state(topic, partition)
     state.done = Math.max(state.done, logStart)
   }
 
-  /** Who asks now and is told the newest state must not be shown anything below. */
+  /** A linearizable read that starts now must not return records below this offset. */
   shownFrom(topic: TrimmedTopic, partition: number): number {
     return this.#state(topic, partition).done
   }
 
-  /** When a record was stored, epoch milliseconds; undefined when nobody was told that it was. */
+  /** A record's append time in epoch milliseconds. Undefined if the record was not acknowledged. */
   storedMs(topic: TrimmedTopic, partition: number, offset: number): number | undefined {
     return this.#state(topic, partition).storedMs.get(offset)
   }
 
-  /** Somebody was told that the partition begins there. */
+  /** Records and checks a first offset that a client has seen. */
   reported(topic: TrimmedTopic, partition: number, logStart: number): void {
     const state = this.#state(topic, partition)
     const from = Math.max(state.reported, state.ordered)
@@ -75,7 +74,7 @@ export class TrimOracle {
     for (let offset = from; offset < logStart; offset++) this.#mayBeGone(topic, state, offset)
   }
 
-  /** Tells the histories what nobody has to have seen; returns what trimmed anything. */
+  /** Passes the trimmed ranges to the histories. Returns the causes of the trims that occurred. */
   finish(histories: Pick<Histories, 'trimmed'>): ReadonlySet<'trim' | 'retention'> {
     const reasons = new Set<'trim' | 'retention'>()
     for (const { topic, partition, reported, ordered } of this.#partitions.values()) {

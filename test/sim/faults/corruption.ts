@@ -1,7 +1,7 @@
 import type { BrokerId, GroupId } from '../../../src/types/ids.ts'
 import type { CoreContext } from '../context.ts'
 
-/** Searches a disk; resolves with how much was found damaged, 0 when the broker does not run. */
+/** Returns the number of damaged entries on the disk, or 0 if the broker is down. */
 export async function scrub(context: CoreContext, id: BrokerId): Promise<number> {
   const broker = context.brokers.get(id)
   const store = broker?.process?.store
@@ -14,7 +14,7 @@ export async function scrub(context: CoreContext, id: BrokerId): Promise<number>
   }
 }
 
-/** Every entry of a replica that takes part, as its disk gives it back, is held against what was chosen. */
+/** Reads an active replica's log from disk and compares it with the chosen entries. */
 export async function readBack(context: CoreContext, id: BrokerId, group: GroupId): Promise<void> {
   const broker = context.brokers.get(id)
   const replica = broker?.replica(group)

@@ -4,9 +4,8 @@ import type { SimulatedBroker } from '../broker/broker.ts'
 import type { CoreContext } from '../context.ts'
 
 /**
- * Spoils the disk of one broker, once: it loses the end of what it had confirmed, an old copy is put in its place, or it is
- * empty. What is lost is always known to so many others that a majority remembers it: with fewer, nobody could tell. Where voters
- * change it is known to all others, for any of them may be asked.
+ * Makes one broker lose synced data, once. The loss is detectable only if peers saw the lost journal positions, so it
+ * is limited to positions that a majority has seen. With reconfiguration, all peers must have seen them.
  */
 export class DataLossInjector {
   private readonly context: CoreContext
@@ -31,7 +30,7 @@ export class DataLossInjector {
     })
   }
 
-  /** A copy is made of a broker that stands still. */
+  /** Takes a backup while the broker is down. */
   private copy(): void {
     this.victim.crash()
     this.victim.disk.copy()
@@ -69,7 +68,7 @@ export class DataLossInjector {
     this.context.queue.after(this.random.exponential(100), () => this.victim.start())
   }
 
-  /** The highest number of the victim's journal that so many know that no half of the other voters is without one of them. */
+  /** The highest position of the victim's journal that some peer in every possible majority has seen. */
   private knownToMajority(): number {
     const { brokers, swarm } = this.context
     const known: number[] = []

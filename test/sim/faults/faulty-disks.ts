@@ -3,13 +3,13 @@ import type { Random } from '../../support/random.ts'
 import type { Swarm } from '../swarm.ts'
 
 /**
- * Whose disks are spoiled in a run. They are a minority of every configuration that there is or may be: beyond that no copy of a
- * slot would have to be left, and too few would vote to go on.
+ * The brokers with faulty disks. They must be a minority in every possible configuration. Otherwise a slot could lose
+ * its last copy, or a group its quorum.
  */
 export class FaultyDisks {
-  /** Disks that rot, and are repaired. */
+  /** Disks that are corrupted and later repaired. */
   readonly corrupted: ReadonlySet<BrokerId>
-  /** The disk that forgets: it never votes again. */
+  /** The disk that loses synced writes. Its store never votes again. */
   readonly lossy: BrokerId | undefined
 
   constructor(corrupted: ReadonlySet<BrokerId>, lossy: BrokerId | undefined) {
@@ -23,7 +23,7 @@ export class FaultyDisks {
   }
 }
 
-/** Draws the brokers whose disks rot, of those that vote at the beginning. */
+/** Picks the initial voters whose disks get corrupted. */
 export function drawCorrupted(
   swarm: Swarm,
   ids: readonly BrokerId[],
@@ -39,6 +39,6 @@ export function drawCorrupted(
     { length: count },
     () => left.splice(random.integer(left.length), 1)[0] as BrokerId,
   )
-  // Where voters change small configurations are to be possible.
+  // With reconfiguration, pick only one, so that small configurations remain possible.
   return new Set(swarm.reconfigureEveryMs === Infinity ? drawn : drawn.slice(0, 1))
 }

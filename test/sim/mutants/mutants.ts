@@ -124,8 +124,8 @@ const BUGS: readonly Mutant[] = [
     swarm: CORRUPTING,
   },
   {
-    name: 'lostWrites-stop-sign',
-    about: 'A restart lostWrites that the stop-sign of the current configuration is chosen.',
+    name: 'forgets-stop-sign',
+    about: 'A restart forgets that the stop-sign of the current configuration is chosen.',
     install: rule('knownChosen', ({ commit }) => commit),
     swarm: RECONFIGURING,
   },
@@ -187,8 +187,8 @@ const BUGS: readonly Mutant[] = [
     swarm: { dataLoss: 'truncate', brokerCount: 3 },
   },
   {
-    name: 'lostWrites-starts',
-    about: 'A broker lostWrites its earlier starts, so new writes can hide lost ones.',
+    name: 'forgets-starts',
+    about: 'A broker forgets its earlier starts, so new writes can hide lost ones.',
     forgetsStarts: true,
     swarm: CRASH_LOOP,
   },

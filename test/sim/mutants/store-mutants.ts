@@ -9,7 +9,7 @@ import type { MemoryKeyValue } from '../../../src/storage/memory-key-value.ts'
 import type { Slot } from '../../../src/types/ids.ts'
 import { replaced } from '../../support/simulation/mutant.ts'
 
-/** J1: puts rows in for the index batches that are missing, by whose gap a start would see it. */
+/** Inserts placeholders for missing index batches, so that recovery sees no gap. */
 export async function hideIndexGaps(index: MemoryKeyValue): Promise<void> {
   const pairs = await index.scan({
     ...tagRange(INDEX_TAG.BATCH, INDEX_TAG.BATCH + 1),
@@ -32,7 +32,7 @@ export async function hideIndexGaps(index: MemoryKeyValue): Promise<void> {
   }
 }
 
-/** J2: the index hears of a record when it is queued. */
+/** Indexes a record when it is queued instead of when it is durable. */
 export function indexBeforeJournal(): () => void {
   const { push } = JournalWriter.prototype
   JournalWriter.prototype.push = function (item: JournalItem): void {
@@ -44,7 +44,7 @@ export function indexBeforeJournal(): () => void {
   }
 }
 
-/** J3: a state record is garbage as soon as the index knows it. */
+/** Marks a state record as garbage as soon as it is indexed. */
 export function collectNewestStates(): () => void {
   const { recordPersist } = LogIndex.prototype
   LogIndex.prototype.recordPersist = function (group, born, persist): void {
@@ -56,7 +56,7 @@ export function collectNewestStates(): () => void {
   }
 }
 
-/** J4: deletion goes on, its floor does not reach the disk. */
+/** Drops the write of the journal's floor, but keeps the deletions. */
 export function withoutFloor(operations: readonly Operation[]): readonly Operation[] {
   return operations.filter((operation) => Buffer.compare(operation.key, FLOOR_KEY) !== 0)
 }

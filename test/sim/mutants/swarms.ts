@@ -1,7 +1,7 @@
 import type { Rule } from '../../support/simulation/judge.ts'
 import type { Swarm } from '../swarm.ts'
 
-/** Everything that notices a fault of the disk or of a quorum at once: without them harm itself has to show. */
+/** The rules that detect a durability or quorum bug before a client is affected. */
 export const EARLY_RULES: ReadonlySet<Rule> = new Set<Rule>([
   'durable',
   'commit',
@@ -15,7 +15,7 @@ export const EARLY_RULES: ReadonlySet<Rule> = new Set<Rule>([
   'recovery',
 ])
 
-/** Many leaders that lead for a moment only. */
+/** Many short-lived leaders. */
 export const LEADER_CHURN: Partial<Swarm> = {
   brokerCount: 3,
   producerCount: 8,
@@ -29,7 +29,7 @@ export const LEADER_CHURN: Partial<Swarm> = {
   isOneLeftDown: false,
 }
 
-/** Power cuts that take several at once, on disks that take their time. */
+/** Slow disks, and power cuts that hit several brokers at once. */
 export const BLACKOUTS: Partial<Swarm> = {
   ...LEADER_CHURN,
   diskMeanMs: 40,
@@ -42,7 +42,7 @@ export const BLACKOUTS: Partial<Swarm> = {
   lossRate: 0,
 }
 
-/** One disk of three that rots with each of many restarts. */
+/** One disk of three is corrupted at each of many restarts. */
 export const CORRUPTING: Partial<Swarm> = {
   ...LEADER_CHURN,
   crashEveryMs: 120,
@@ -54,7 +54,7 @@ export const CORRUPTING: Partial<Swarm> = {
   indexLossWeights: [0, 0, 0, 1, 1],
 }
 
-/** Logs that are trimmed all the time, under followers that come and go. */
+/** Frequent trims while followers are often unreachable. */
 export const TRIMMING: Partial<Swarm> = {
   brokerCount: 3,
   trimEveryMs: 60,
@@ -65,7 +65,7 @@ export const TRIMMING: Partial<Swarm> = {
   produceEveryMs: 10,
 }
 
-/** Journals that are swept at once, and an index that loses much. */
+/** Immediate garbage collection in the journal, and crashes that lose much of the index. */
 export const INDEX_LOSS: Partial<Swarm> = {
   crashEveryMs: 300,
   indexLossWeights: [0, 1, 2, 2, 2],
@@ -78,10 +78,9 @@ export const INDEX_LOSS: Partial<Swarm> = {
   },
 }
 
-/** Voters change all the time. */
 export const RECONFIGURING: Partial<Swarm> = { spareCount: 2, brokerCount: 3, reconfigureEveryMs: 150 }
 
-/** Few voters that often change, with slow disks and many ends. */
+/** Few voters that change often, with slow disks and many crashes. */
 export const RAPID_RECONFIGURATION: Partial<Swarm> = {
   brokerCount: 1,
   spareCount: 2,
@@ -98,16 +97,14 @@ export const RAPID_RECONFIGURATION: Partial<Swarm> = {
   downMeanMs: 100,
 }
 
-/**
- * Neither brokers that compare what they hold nor the rules of configurations see the harm before a user does.
- */
+/** Disables consistency checks and reconfiguration, which could expose a bug before a client is affected. */
 export const NO_CROSS_CHECKS: Partial<Swarm> = {
   digestEveryMs: Infinity,
   quietMs: 0,
   reconfigureEveryMs: Infinity,
 }
 
-/** A disk that forgets under a broker that starts again and again, while witnesses come and go. */
+/** A broker loses writes and restarts repeatedly, while the peers that could detect it are often unreachable. */
 export const CRASH_LOOP: Partial<Swarm> = {
   ...LEADER_CHURN,
   reconfigureEveryMs: Infinity,

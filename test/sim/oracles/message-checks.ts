@@ -4,7 +4,7 @@ import type { BrokerId } from '../../../src/types/ids.ts'
 import type { Judge } from '../../support/simulation/judge.ts'
 import type { ProtocolOracle } from './protocol-oracle.ts'
 
-/** What only a store may say that remembers all it said before. */
+/** Messages that only a store without lost writes may send. */
 const VOTES: ReadonlySet<MessageKind> = new Set<MessageKind>([
   'preVote',
   'preVoteGranted',
@@ -26,8 +26,8 @@ interface Sender {
 }
 
 /**
- * A message leaves its broker. Table of docs/protocol.md#messages: what it promises is on disk, what it calls chosen is chosen,
- * and one ballot says one value a slot (I2).
+ * Checks an outgoing message (docs/protocol.md#messages): its promises are durable, the slots that it reports as chosen
+ * are chosen, and its ballot proposes only one value per slot.
  */
 export function checkMessage(sender: Sender, message: Message): void {
   const { broker, protocol, judge } = sender
@@ -73,7 +73,7 @@ export function checkMessage(sender: Sender, message: Message): void {
   })
 }
 
-/** Nobody counts on, or is told to have, what the disk cannot give back and may have been the only one to hold. */
+/** A replica must not vote with an entry that it cannot read, because it may have had the only copy. */
 function mustBeIntact({ broker, damaged: slots, judge }: Sender, message: Message): void {
   if (slots === undefined || slots.size === 0) return
   const isCounted =
@@ -86,7 +86,7 @@ function mustBeIntact({ broker, damaged: slots, judge }: Sender, message: Messag
   )
 }
 
-/** Only voters of a ballot's configuration ask for promises, promise or accept in it (docs/protocol.md#reconfiguration step 5). */
+/** Only voters of a ballot's configuration may prepare, promise or accept (docs/protocol.md#reconfiguration). */
 function mustVote({ broker, protocol, judge }: Sender, message: Message): void {
   const { kind } = message
   if (kind !== 'prepare' && kind !== 'promise' && kind !== 'accepted' && kind !== 'acceptSync') return
@@ -116,7 +116,7 @@ function mustBeDurable({ broker, protocol, judge }: Sender, message: Message): v
   }
   if (message.kind !== 'accepted') return
   const order = compareBallots(durable.accepted, message.ballot)
-  // A learned entry that differs cuts the log without a higher ballot (I5c): then the writes in memory are as short.
+  // Learning a conflicting entry truncates the log without a higher ballot. The written log is then shorter too.
   const isCut = protocol.writtenOf(broker).lastSlot < message.lastSlot
   const isHeld = order > 0 || (order === 0 && (durable.lastSlot >= message.lastSlot || isCut))
   judge.demand(
@@ -126,7 +126,7 @@ function mustBeDurable({ broker, protocol, judge }: Sender, message: Message): v
   )
 }
 
-/** The configuration in which a message says something. */
+/** The configuration that a message belongs to. */
 function configOf(message: Message): number {
   if ('ballot' in message) return message.ballot.config
   if ('configNumber' in message) return message.configNumber

@@ -13,14 +13,14 @@ import { ProtocolOracle } from './protocol-oracle.ts'
 import { describeRecovery, isFound, shadowOf } from './recovered-state.ts'
 import { ShadowLog } from './shadow-log.ts'
 
-/** What became of one slot when it was applied first; every other replica must get the same. */
+/** The result of first applying a slot. Every other replica must get the same result. */
 interface Outcome {
   readonly chain: number
   readonly result: string
   readonly nextOffset: number
 }
 
-/** What is demanded of one group by those who use it, beside what `Truth` demands of the protocol. */
+/** The client-visible history of one group, and its protocol oracle. */
 class GroupOracle {
   readonly protocol: ProtocolOracle
   readonly outcomes: (Outcome | undefined)[] = [undefined]
@@ -28,9 +28,9 @@ class GroupOracle {
   readonly stored = new Map<number, number>()
   readonly refused = new Set<number>()
   readonly lastSeq = new Map<string, number>()
-  /** Slots above what was applied that a start found damaged, by broker, as long as the disk holds no whole copy. */
+  /** For each broker, the unapplied slots that recovery found damaged and that are not repaired yet. */
   readonly damaged = new Map<BrokerId, Set<number>>()
-  /** What was written first of each checkpoint. */
+  /** The first written version of each checkpoint. */
   readonly checkpoints = new Map<string, string>()
 
   constructor(first: Configuration, brokers: readonly BrokerId[], judge: Judge) {
@@ -38,14 +38,11 @@ class GroupOracle {
   }
 }
 
-/**
- * Independent checks of what brokers write, send, apply and answer. They know nothing of how the core reaches its decisions:
- * they see its effects only.
- */
+/** Checks everything that brokers write, send, apply and respond. The checks use no internal state of the core. */
 export class Oracles {
   private readonly groups = new Map<GroupId, GroupOracle>()
   private readonly judge: Judge
-  /** How often a replica went on from another's checkpoint. */
+  /** How often a replica was reset to a peer's checkpoint. */
   resetCount = 0
 
   constructor(groups: readonly GroupId[], first: Configuration, brokers: readonly BrokerId[], judge: Judge) {
@@ -57,12 +54,11 @@ export class Oracles {
     return this.groups.get(group) as GroupOracle
   }
 
-  /** Its disk has lost what it had confirmed. */
   hasLostWrites(broker: BrokerId): boolean {
     return [...this.groups.values()].some(({ protocol }) => protocol.hasLostWrites(broker))
   }
 
-  /** The highest slot that anybody applied. */
+  /** The highest slot that any replica has applied. */
   appliedThrough(group: GroupId): number {
     return this.of(group).outcomes.length - 1
   }
@@ -79,7 +75,7 @@ export class Oracles {
     }
   }
 
-  /** A checkpoint and the rows beside it are a function of the log: every replica writes the same. */
+  /** Checkpoints and their rows depend only on the log, so all replicas must write the same ones. */
   private mustAgree(oracle: GroupOracle, what: string, value: string): void {
     const known = oracle.checkpoints.get(what) ?? value
     oracle.checkpoints.set(what, known)
@@ -109,7 +105,7 @@ export class Oracles {
     checkMessage({ broker, protocol, damaged: damaged.get(broker), judge: this.judge }, message)
   }
 
-  /** A broker finds, or is told, that its disk has forgotten: it must be so. */
+  /** A broker may be fenced only if it really lost writes. */
   fenced(broker: BrokerId): void {
     for (const [group, { protocol }] of this.groups)
       this.judge.demand(
@@ -119,7 +115,7 @@ export class Oracles {
       )
   }
 
-  /** A broker tells what it holds: it is chosen, and gives the offset that it gave everywhere. */
+  /** A position in a consistency check must match the result of applying the chosen log. */
   reported(broker: BrokerId, place: AppliedPosition): void {
     const outcome = this.of(place.group).outcomes[place.slot]
     const matches =
@@ -132,8 +128,8 @@ export class Oracles {
   }
 
   /**
-   * What a start found must be what was durable, and of the persists under way any prefix (effects.ts, H3). `pending` are
-   * those that had not been confirmed when the broker stopped.
+   * Recovery must find the durable state plus a prefix of `pending`, the persists that were in flight at the crash
+   * (docs/protocol.md#effects).
    */
   recovered(broker: BrokerId, found: RecoveredGroup, pending: readonly (readonly Write[])[]): void {
     const { judge } = this
@@ -160,7 +156,7 @@ export class Oracles {
     })
   }
 
-  /** Nothing of a group was found: legal only when nothing of it had become durable. */
+  /** A group may be missing after recovery only if it had no durable promise or entry. */
   foundNothing(broker: BrokerId, group: GroupId): void {
     const { protocol } = this.of(group)
     if (protocol.adoptAfterLoss(broker, new ShadowLog())) return
@@ -173,7 +169,7 @@ export class Oracles {
     protocol.started(broker)
   }
 
-  /** Its replica is gone, durably. */
+  /** Records that a replica was deleted durably. */
   dropped(broker: BrokerId, group: GroupId): void {
     this.of(group).protocol.dropped(broker)
   }
@@ -210,7 +206,7 @@ export class Oracles {
     else this.addedNothing(oracle, entry, batch, before === nextOffset)
   }
 
-  /** A state machine goes on from a checkpoint: its offset is what applying all below would have given. */
+  /** After a reset to a checkpoint, the offset must equal the result of applying all earlier entries. */
   resetTo({ group, slot, nextOffset: offset }: AppliedPosition): void {
     this.resetCount++
     const outcome = this.of(group).outcomes[slot]
@@ -267,7 +263,7 @@ export class Oracles {
     })
   }
 
-  /** A client is told that its records are stored at this offset. */
+  /** An acknowledged request must be stored at the acknowledged offset. */
   acknowledged(group: GroupId, request: Request, baseOffset: number | undefined): void {
     const stored = this.of(group).stored.get(request.id)
     this.judge.demand(stored !== undefined && (baseOffset ?? stored) === stored, 'acknowledged', () => {
@@ -275,7 +271,7 @@ export class Oracles {
     })
   }
 
-  /** A client is told that nothing was stored, for certain, and does not send the request again. */
+  /** A request that was rejected and is not retried must never be stored. */
   refused(group: GroupId, request: Request): void {
     const oracle = this.of(group)
     this.judge.demand(
@@ -286,7 +282,7 @@ export class Oracles {
     oracle.refused.add(request.id)
   }
 
-  /** What a disk gives back at the end is what was chosen, byte for byte. */
+  /** The entries on disk must equal the chosen entries byte for byte. */
   stored(
     broker: BrokerId,
     group: GroupId,
@@ -304,7 +300,7 @@ export class Oracles {
     }
   }
 
-  /** A linearizable read covers all that anybody had applied when it was asked (docs/protocol.md#reads). */
+  /** A linearizable read must cover every slot that was applied before it started (docs/protocol.md#reads). */
   read(appliedWhenAsked: number, slot: number): void {
     this.judge.demand(
       slot >= appliedWhenAsked,
@@ -316,6 +312,6 @@ export class Oracles {
 
 function factsOf(checkpoint: Checkpoint): string {
   const { chain, configuration, partCount, offset, lastAppendedAtMs, logBytes } = checkpoint
-  // A replica that was made to learn did not know the first configuration by its number.
+  // A replica that started as a learner knows the first configuration as number 0.
   return [chain, Math.max(1, configuration.number), partCount, offset, lastAppendedAtMs, logBytes].join(' ')
 }

@@ -7,36 +7,33 @@ import type { BrokerId, Replica, StoreId } from '../../../src/types/ids.ts'
 import type { Judge } from '../../support/simulation/judge.ts'
 import { ShadowLog, type Chosen } from './shadow-log.ts'
 
-/** The log that the leader of one ballot told others: at most one value a slot (I2). */
+/** The log that the leader of one ballot has proposed. It has at most one value per slot. */
 interface Ledger {
   readonly ballot: Ballot
-  /** What phase 1 made it adopt ends here; own proposals follow without gap. */
+  /** The last slot adopted in phase 1. The leader's own proposals follow without a gap. */
   readonly adopted: number
   readonly chains: Map<number, number>
-  /** How far each voter's store ever held it on disk at this ballot: what it accepts later takes no vote back. */
+  /** The highest slot that each voter has accepted durably at this ballot. Later ballots do not revoke these votes. */
   readonly held: Map<string, number>
-  /** The entries that were held and are not chosen yet. */
+  /** Accepted entries that are not chosen yet. */
   readonly entries: Map<number, Entry>
 }
 
 /**
- * What is true of one group, seen from above: it knows what is on every disk, so it knows that a slot is chosen before
- * any replica does. The rules I1 to I4 and I8 of docs/protocol.md#invariants are checked here, at the moment when they would break.
+ * Checks the invariants of one group (docs/protocol.md#invariants) at every write. It sees all disks, so it knows that
+ * a slot is chosen before any replica does.
  */
 export class ProtocolOracle {
   readonly chosen: (Chosen | undefined)[] = [undefined]
   private readonly written = new Map<BrokerId, ShadowLog>()
   private readonly durable = new Map<BrokerId, ShadowLog>()
-  /**
-   * Brokers whose disk has forgotten: what they write is held against it, and counts for nothing unless it is another store
-   * that was given a vote.
-   */
+  /** Brokers that have lost writes. Their later writes are checked, but count only if a new store is given a vote. */
   private readonly fenced = new Map<
     BrokerId,
     { written: ShadowLog; durable: ShadowLog; isNew: boolean; store: StoreId | undefined }
   >()
   private readonly ledgers = new Map<string, Ledger>()
-  /** By number; a configuration is here when its stop-sign is chosen. */
+  /** The configurations whose stop-sign is chosen, by number. */
   private readonly configurations = new Map<number, Configuration>()
   private readonly judge: Judge
   /** The configuration whose stop-sign was chosen last. */
@@ -72,10 +69,7 @@ export class ProtocolOracle {
     return this.fenced.get(broker)?.written ?? (this.written.get(broker) as ShadowLog)
   }
 
-  /**
-   * The disk of a broker loses something. What it confirmed before counts as it did, because it votes no more; whatever it
-   * is found to hold now is taken as it is.
-   */
+  /** Records that a disk lost data. Its earlier votes still count, and the next recovery may find any state. */
   lostWrites(broker: BrokerId, replacedBy?: StoreId): void {
     this.fenced.set(broker, {
       written: new ShadowLog(),
@@ -85,12 +79,12 @@ export class ProtocolOracle {
     })
   }
 
-  /** A store that came in place of a lost one has a vote of its own in this configuration. */
+  /** Whether the configuration names this exact store as a voter. */
   private isGivenVote({ broker, store }: Replica, configuration: number): boolean {
     return this.votersOf(configuration).some((voter) => voter.broker === broker && voter.store === store)
   }
 
-  /** It may say nothing that counts: it has forgotten, and nobody gave its new store a vote in the configuration. */
+  /** Whether the broker has lost writes and has no new store that votes in this configuration. */
   isFenced(broker: BrokerId, configuration: number): boolean {
     const fenced = this.fenced.get(broker)
     if (fenced === undefined) return false
@@ -101,7 +95,7 @@ export class ProtocolOracle {
     return this.fenced.has(broker)
   }
 
-  /** The first start on such a disk. False for every other start, which has to find what was durable. */
+  /** Accepts the state of the first recovery after a data loss. Returns false for every other recovery. */
   adoptAfterLoss(broker: BrokerId, found: ShadowLog): boolean {
     const fenced = this.fenced.get(broker)
     if (fenced?.isNew !== true) return false
@@ -109,13 +103,13 @@ export class ProtocolOracle {
     return true
   }
 
-  /** Whether a ballot of the configuration has led: a majority of its voters holds it on disk then. */
+  /** Whether the configuration has had a leader. A majority of its voters has then stored it. */
   hasLed(configuration: number): boolean {
     for (const { ballot } of this.ledgers.values()) if (ballot.config === configuration) return true
     return false
   }
 
-  /** Its replica is gone: nothing of it is on the disk, and what it is made of anew is written first. */
+  /** Records that a replica was deleted. A later replica starts with an empty log. */
   dropped(broker: BrokerId): void {
     const fenced = this.fenced.get(broker)
     if (fenced !== undefined) {
@@ -127,14 +121,14 @@ export class ProtocolOracle {
     this.durable.set(broker, new ShadowLog())
   }
 
-  /** A start: what is written is what was found. */
+  /** A restart discards the writes that did not become durable. */
   started(broker: BrokerId): void {
     const fenced = this.fenced.get(broker)
     if (fenced !== undefined) fenced.written = fenced.durable.copy()
     else this.written.set(broker, this.durableOf(broker).copy())
   }
 
-  /** A replica handed a persist to its store. */
+  /** Checks a persist that a replica passes to its store. */
   wrote(broker: BrokerId, writes: readonly Write[]): void {
     const { judge } = this
     const shadow = this.writtenOf(broker)
@@ -158,7 +152,7 @@ export class ProtocolOracle {
       () => `broker ${broker} lowers its accepted ballot`,
     )
     const isRaised = !sameBallot(accepted, before)
-    // Who learns takes up configurations as well, by a ballot that nobody campaigns with.
+    // A learner also adopts configurations, with round 0. That is not a vote.
     const isVote = isRaised && accepted.round > 0
     judge.demand(!isVote || !this.isFenced(broker, accepted.config), 'fenced', () => {
       return `broker ${broker}, which has forgotten, accepts ${formatBallot(accepted)}`
@@ -173,7 +167,7 @@ export class ProtocolOracle {
     for (const write of writes) if (write.kind === 'entry') this.checkEntry(ledger, broker, write.entry)
   }
 
-  /** A configuration is taken up when its stop-sign is chosen and held, and never left for an older one. */
+  /** A replica may adopt a configuration only if its stop-sign is chosen and in the replica's log. */
   private checkConfiguration(broker: BrokerId, writes: readonly Write[]): void {
     const { lastSlot } = this.writtenOf(broker)
     for (const write of writes) {
@@ -189,7 +183,7 @@ export class ProtocolOracle {
     }
   }
 
-  /** A persist became durable: slots may be chosen by it. */
+  /** Records a durable persist, which may cause slots to be chosen. */
   madeDurable(broker: BrokerId, writes: readonly Write[]): void {
     const shadow = this.durableOf(broker)
     shadow.apply(writes, this.judge, this.chosen)
@@ -202,7 +196,7 @@ export class ProtocolOracle {
     return this.chosen[entry.slot]?.entry.chain === entry.chain
   }
 
-  /** Is the entry this ballot's value at its slot? */
+  /** Whether the ballot proposed this entry for its slot. */
   isProposed(ballot: Ballot, entry: Entry): boolean {
     const ledger = this.ledgers.get(formatBallot(ballot))
     return ledger !== undefined && this.chainOf(ledger, entry.slot) === entry.chain
@@ -232,7 +226,7 @@ export class ProtocolOracle {
     })
   }
 
-  /** What a replica writes is its ballot's log, or chosen. */
+  /** A written entry must be chosen, or proposed by the replica's accepted ballot. */
   private checkEntry(ledger: Ledger | undefined, broker: BrokerId, entry: Entry): void {
     if (this.isChosen(entry)) return
     const reported = ledger === undefined ? undefined : this.chainOf(ledger, entry.slot)
@@ -250,7 +244,7 @@ export class ProtocolOracle {
     return slot === 0 ? FIRST_CHAIN : ledger.chains.get(slot)
   }
 
-  /** Counts the disks that hold, or once held, the ledger's log at its ballot: what a majority accepted is chosen. */
+  /** Marks the slots as chosen that a majority has accepted durably at the ledger's ballot. */
   private count(ledger: Ledger): void {
     const { ballot, held } = ledger
     const voters = this.votersOf(ballot.config)
@@ -270,11 +264,11 @@ export class ProtocolOracle {
       this.choose(ledger.entries.get(slot) as Entry, ballot)
   }
 
-  /** What the voter's disk holds now, if that is of this ballot. */
+  /** Records the voter's durable log if it was accepted at the ledger's ballot. */
   private note(ledger: Ledger, voter: Replica): void {
     const { ballot, held, entries } = ledger
     const fenced = this.fenced.get(voter.broker)
-    // A disk that forgot since had it when it said so: that vote was counted, and its store casts no other.
+    // A vote remains valid if the disk loses data afterwards, because that store never votes again.
     const shadow =
       fenced?.store === voter.store ? fenced.durable : (this.durable.get(voter.broker) as ShadowLog)
     const { accepted, lastSlot } = shadow

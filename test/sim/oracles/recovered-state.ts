@@ -24,7 +24,7 @@ function lastSlotOf({ applied, tail, damaged }: RecoveredGroup): number {
   return applied.slot + tail.length + damaged.filter(({ slot }) => slot > applied.slot).length
 }
 
-/** What a start found, as a shadow of its own: what is applied is chosen. */
+/** Converts a recovered group into a shadow log. Applied slots are taken from the chosen log. */
 export function shadowOf(found: RecoveredGroup, protocol: ProtocolOracle): ShadowLog {
   const { state, applied, tail } = found
   const shadow = new ShadowLog()

@@ -10,15 +10,15 @@ export interface Chosen {
   readonly ballot: Ballot
 }
 
-/** A replica's log as its writes make it: of the writes handed to the store, or of those that are durable. */
+/** A model of a replica's log, built from either its submitted or its durable writes. */
 export class ShadowLog {
   promised: Ballot = NO_BALLOT
   accepted: Ballot = NO_BALLOT
-  /** Undefined before the first record: a start may find that one though nobody was told that it is durable. */
+  /** Undefined until the first state record, which recovery may find even if its write was never confirmed. */
   configuration: number | undefined
   /** By slot; index 0 is unused. */
   entries: (Entry | undefined)[] = [undefined]
-  /** Slots of the checkpoint at which the log begins and of those behind it. */
+  /** The slots of the checkpoint at the log start and of all later checkpoints. */
   checkpoints: readonly number[] = [1]
 
   get lastSlot(): number {
@@ -29,7 +29,7 @@ export class ShadowLog {
     return slot === 0 ? FIRST_CHAIN : this.entries[slot]?.chain
   }
 
-  /** A state record cuts the log, an entry drops what stands above its slot (docs/protocol.md#replica-state, rule J5). */
+  /** A state record truncates the log, and an entry drops all entries above it (docs/protocol.md#replica-state). */
   apply(writes: readonly Write[], judge: Judge, chosen: readonly (Chosen | undefined)[]): void {
     for (const write of writes) {
       if (write.kind === 'state') {
@@ -58,7 +58,7 @@ export class ShadowLog {
     }
   }
 
-  /** What is trimmed stays known here. A log that goes on from a checkpoint holds by it all that is chosen below. */
+  /** The model keeps trimmed entries. A checkpoint counts as holding all chosen entries below it. */
   private begin(
     { logStart, checkpoints }: StateRecord,
     judge: Judge,

@@ -48,7 +48,7 @@ export async function runCommand(
   return failedCount > 0 ? 1 : 0
 }
 
-/** Reads `SEED [COUNT] [--trace] [--mutant NAME] [--processes N]`; anything else ends the program with what there is. */
+/** Parses the arguments. If they are invalid, prints the usage and exits. */
 function seedArguments(usage: string, mutants: readonly SharedMutant[]): SeedArguments {
   try {
     const { values, positionals } = parseArgs({
@@ -66,17 +66,17 @@ function seedArguments(usage: string, mutants: readonly SharedMutant[]): SeedArg
     if (first !== undefined && areWhole && count >= 1 && processCount >= 1 && mutant !== undefined)
       return { first, count, mutant, isTraced: values.trace, processCount }
   } catch {
-    // An option that nobody knows: what there is is said below.
+    // An unknown option. The usage is printed below.
   }
   const names = mutants.map(({ name, about }) => `\n  ${name.padEnd(36)} ${about}`).join('')
   console.error(`${usage} -- SEED [COUNT] [--trace] [--mutant NAME] [--processes N]\nmutants: ${names}`)
   process.exit(2)
 }
 
-/** Garbage is collected by threads that the other processes miss: with so much room a twelfth of the time is spared. */
+/** GC threads compete with the other processes for cores. A larger young generation saves about 8 % of the time. */
 const YOUNG_GENERATION = ['--min-semi-space-size=64', '--max-semi-space-size=64']
 
-/** Runs this same program for a share of the seeds in each of some processes; 1 if one of them failed. */
+/** Splits the seeds among child processes. Returns a nonzero exit code if any of them fails. */
 async function inProcesses({ first, count, mutant, isTraced, processCount }: SeedArguments): Promise<number> {
   const codes: number[] = []
   const ends: Promise<void>[] = []

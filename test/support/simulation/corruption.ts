@@ -6,19 +6,19 @@ import type { MemoryKeyValue } from '../../../src/storage/memory-key-value.ts'
 import { readIndex } from '../../../src/storage/recovery/stored-index.ts'
 import type { Random } from '../random.ts'
 
-/** The newest records of a journal: what stands there is most likely not applied yet. */
+/** Corruption favors this many newest records, because they are probably not applied yet. */
 const NEWEST_COUNT = 6
 
-/** One value of a journal as time has changed it; undefined: it is gone. */
+/** A corrupted journal value. Undefined means that the record is lost. */
 export interface Corruption {
   readonly key: Uint8Array
   readonly value: Uint8Array | undefined
 }
 
-/** What happens to a journal between a crash and a start. */
+/** Corruption of a journal while its broker is down. */
 export interface OfflineCorruption {
   readonly valuesMax: number
-  /** Whole records, too. */
+  /** Whether headers and whole records are affected too, and not only entry bodies. */
   readonly corruptsRecords: boolean
 }
 
@@ -34,8 +34,8 @@ export async function corruptBody(journal: MemoryKeyValue, random: Random): Prom
 }
 
 /**
- * Damages the head of a record, or takes all of it, where the index has seen it for good: only then is it known what was lost.
- * Above that it might have been a promise, and the whole store would be damaged.
+ * Corrupts a record's header or deletes the record. It picks only durably indexed records, because the index shows what
+ * was lost. Any other record could have been a promise, and its loss would invalidate the whole store.
  */
 export async function corruptRecord(
   { journal, index }: { readonly journal: MemoryKeyValue; readonly index: MemoryKeyValue },
@@ -46,11 +46,11 @@ export async function corruptRecord(
   const { trusted, isRebuilt, isDamaged } = await readIndex(index, floor?.lsn ?? 0)
   if (isRebuilt || isDamaged) return undefined
   const all = await records(journal)
-  // The newest one stays: a journal that ends early has lost its tail.
+  // Keep the newest record. Losing the end of the journal is a different fault.
   const known = all.slice(0, -1).filter(({ key }) => numberOf(key) <= trusted.lsn)
   const pair = pick(known, random)
   const record = pair === undefined ? undefined : decodeRecord(pair.key, pair.value)
-  // A checkpoint is not repaired: the next ones take its place.
+  // Checkpoints are not repaired; later ones replace them.
   if (pair === undefined || record?.kind !== 'persist') return undefined
   if (random.chance(0.5)) return { key: pair.key, value: undefined }
   const headLength = record.entries[0]?.bodyAt ?? pair.value.length
@@ -70,7 +70,7 @@ function pick(pairs: readonly Pair[], random: Random): Pair | undefined {
   return random.pick(random.chance(0.5) ? pairs : pairs.slice(-NEWEST_COUNT))
 }
 
-/** A copy: entries in memory may be views of what a store was given. */
+/** Works on a copy, because entries in memory may be views of the stored value. */
 function flipped({ key, value }: Pair, at: number, random: Random): Corruption {
   const copy = Buffer.from(value)
   copy[at] = (copy[at] ?? 0) ^ (1 << random.integer(8))

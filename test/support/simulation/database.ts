@@ -8,46 +8,42 @@ import {
 } from '../../../src/storage/key-value.ts'
 import type { MemoryKeyValue } from '../../../src/storage/memory-key-value.ts'
 
-/** When things happen to a database, and to whom they must not happen. */
 export interface DatabaseTiming {
-  /** Runs when the disk is through with a write of this moment; in order. */
+  /** Runs the callback when a write submitted now completes. Writes complete in order. */
   afterWrite(run: () => void): void
-  /** Lets the process go on; not while it is paused. */
+  /** Runs the callback in the process, after any pause. */
   resume(run: () => void): void
 }
 
 export interface DatabaseOptions {
-  /** After so many later bytes a batch is in a synced table; Infinity: only syncs make safe. */
+  /** An unsynced batch becomes durable after this many further bytes. With Infinity, only a sync makes it durable. */
   readonly settleBytes: number
-  /** A deliberate fault: it says that it has synced, and has not. */
+  /** For mutants: acknowledges syncs without performing them. */
   readonly isLying: boolean
-  /** A deliberate fault: it writes something else than it was given. */
+  /** For mutants: changes a batch before it is written. */
   readonly alters?: ((operations: readonly Operation[]) => readonly Operation[]) | undefined
 }
 
-/** What lies on the disk beyond any power cut. */
+/** The data that survives any power cut. */
 export interface DurableData {
   contents: MemoryKeyValue
 }
 
-/**
- * One process's view of a database on a disk that may lose its power: the process reads all that it wrote, but of what was
- * not synced a crash keeps only some.
- */
+/** A database as one process sees it. The process reads all its writes, but a crash may lose the unsynced ones. */
 export class FaultyDatabase implements KeyValue {
   private readonly durable: DurableData
   private readonly live: MemoryKeyValue
-  /** Batches that are not safe yet, in order; the last ones may still be under way. */
+  /** Batches that are not durable yet, in order. The last ones may still be in flight. */
   private unsafe: { readonly operations: readonly Operation[]; readonly bytes: number }[] = []
   private unsafeBytes = 0
-  /** So many of them are through. */
+  /** The number of those batches whose write has completed. */
   private writtenCount = 0
   private readonly timing: DatabaseTiming
   private readonly options: DatabaseOptions
-  /** The power is gone: what is left of the process can do no more. */
+  /** After a power cut, no write ever completes. */
   private isDead = false
   private failure: Error | undefined
-  /** A write was told so. */
+  /** A write has been rejected with `failure`. */
   private hasFailed = false
 
   constructor(durable: DurableData, timing: DatabaseTiming, options: DatabaseOptions) {
@@ -75,7 +71,7 @@ export class FaultyDatabase implements KeyValue {
         if (this.failure !== undefined) return this.reject(reject)
         void this.live.batch(operations, { sync })
         this.writtenCount++
-        // A synced write makes everything safe that was written to the same log before it.
+        // A synced write also makes all earlier writes durable.
         if (sync && !options.isLying) this.settle(this.unsafe.indexOf(written) + 1)
         while (this.unsafe[0] !== undefined && this.unsafeBytes - this.unsafe[0].bytes >= options.settleBytes)
           this.settle(1)
@@ -100,7 +96,7 @@ export class FaultyDatabase implements KeyValue {
     return this.live.sizeOf(range)
   }
 
-  /** Writing new tables makes everything safe that had been written when it began. */
+  /** A compaction makes all writes durable that completed before it started. */
   compact(): Promise<void> {
     const { timing, writtenCount } = this
     if (this.isDead) return new Promise(() => {})
@@ -117,23 +113,23 @@ export class FaultyDatabase implements KeyValue {
 
   async close(): Promise<void> {}
 
-  /** A value on the disk changes by itself. */
+  /** Silently changes or deletes an existing value. */
   async corrupt(operation: Operation): Promise<void> {
     for (const database of [this.durable.contents, this.live])
       if ((await database.get(operation.key)) !== undefined) await database.batch([operation], { sync: true })
   }
 
-  /** Every write that is not through yet fails, and what it wrote is as unsafe as at a power cut. */
+  /** Fails all pending and future writes. Their data may or may not survive, as in a power cut. */
   breakWith(error: Error): void {
     this.failure = error
   }
 
-  /** Writes that are not through yet go through, unless one has failed: then the store has stopped for good. */
+  /** Undoes `breakWith`, unless a write has already failed and stopped the store. */
   cancelFailure(): void {
     if (!this.hasFailed) this.failure = undefined
   }
 
-  /** A power cut: of what was not safe the batches stay that `isKept` names. */
+  /** Cuts the power. Of the batches that are not durable, only those selected by `isKept` survive. */
   crash(isKept: (index: number) => boolean): void {
     const { contents } = this.durable
     this.unsafe.forEach(({ operations }, index) => {

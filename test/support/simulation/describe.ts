@@ -1,7 +1,7 @@
 import { formatBallot } from '../../../src/paxos/ballot.ts'
 import type { Message } from '../../../src/paxos/messages.ts'
 
-/** One line for a person who reads a trace. */
+/** Formats a message for the trace. */
 export function describeMessage(message: Message): string {
   const words: string[] = [message.kind]
   for (const [name, value] of Object.entries(message)) {
@@ -16,7 +16,7 @@ export function describeMessage(message: Message): string {
   return words.join(' ')
 }
 
-/** A number that tells messages apart well enough for the hash of a run. */
+/** A cheap fingerprint of a message for the trace hash. */
 export function digestMessage(message: Message): number {
   let digest = message.kind.length * 31 + message.kind.charCodeAt(2)
   if ('ballot' in message) digest = digest * 31 + message.ballot.round * 8 + message.ballot.broker

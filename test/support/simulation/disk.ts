@@ -13,19 +13,18 @@ import type { SharedMutant } from './mutant.ts'
 import type { SharedSwarm } from './swarm.ts'
 import { TRACED, type Trace } from './trace.ts'
 
-/** What a disk needs of the run that it is part of. */
 export interface DiskContext {
   readonly queue: EventQueue
   readonly trace: Trace
   readonly swarm: SharedSwarm
   readonly mutant: SharedMutant
-  /** The phase of faults is over for this disk. */
+  /** The fault phase is over for this disk. */
   readonly isHealed: boolean
-  /** How a disk rots between a crash and a start; left out: not at all. */
+  /** How a broker's disk is corrupted while the broker is down. By default it is not. */
   readonly corruptionOf?: (broker: BrokerId) => OfflineCorruption | undefined
 }
 
-/** What the disk needs of the process that uses it. */
+/** The process that uses a disk. */
 export interface DiskUser {
   nowMs(): number
   schedule(run: () => void, delayMs: number): void
@@ -33,15 +32,15 @@ export interface DiskUser {
   onIdle(): void
   onDamaged(report: DamageReport): void
   whenAwake(run: () => void): void
-  /** As the file system tells it; default: as much as anybody could want. */
+  /** Reports the free space. By default it is unlimited. */
   space?(): Promise<{ readonly freeBytes: number; readonly full: boolean }>
 }
 
 const INDEX_LOSSES = ['nothing', 'end', 'holes', 'unsynced', 'everything'] as const
 
 /**
- * One broker's disk, with the real storage code on it. The journal loses at a power cut any end of what was not synced, the
- * index any of its batches that are not in a synced table (consensus 2, rules J1 and J2). Flipped bits come later, here.
+ * One broker's disk, used by the real storage code. In a power cut, the journal may lose any suffix of its unsynced
+ * batches, and the index may lose any batches that are not in a synced table.
  */
 export class Disk {
   private readonly self: Replica
@@ -57,7 +56,7 @@ export class Disk {
     | { readonly journal: MemoryKeyValue; readonly index: MemoryKeyValue; readonly notes: MemoryNotes }
     | undefined
   private wipeCount = 0
-  /** Drawn when it was formatted. */
+  /** Changes when the disk is wiped. */
   storeId: StoreId
 
   constructor(self: Replica, context: DiskContext, random: Random) {
@@ -100,12 +99,12 @@ export class Disk {
     )
   }
 
-  /** Writes of the next `durationMs` come to their end after it. */
+  /** Delays the completion of new writes until `durationMs` has passed. */
   stall(durationMs: number): void {
     this.stalledUntilMs = Math.max(this.stalledUntilMs, this.context.queue.nowMs + durationMs)
   }
 
-  /** A bit flips in some body that is on the disk. */
+  /** Flips a bit in the body of a random entry. */
   flipBit(): void {
     const { databases, journal, random } = this
     void corruptBody(journal.contents, random).then((corrupted) => {
@@ -133,14 +132,14 @@ export class Disk {
     )
   }
 
-  /** Writes fail from now on, until the process ends; false when no process uses the disk. */
+  /** Fails all writes until the process ends. Returns false if no process uses the disk. */
   breakWith(error: Error): boolean {
     this.databases?.journal.breakWith(error)
     this.databases?.index.breakWith(error)
     return this.databases !== undefined
   }
 
-  /** A disk that was to fail a write and has not yet does so no more: after healing nothing new breaks. */
+  /** Ends a stall, and cancels a write error that has not occurred yet. */
   heal(): void {
     this.stalledUntilMs = 0
     this.databases?.journal.cancelFailure()
@@ -164,7 +163,7 @@ export class Disk {
     if (loss === 'everything') this.index.contents = new MemoryKeyValue()
   }
 
-  /** The disk is empty and gets a new identity, unless a mutant lets it keep the old one. */
+  /** Erases the disk. It gets a new store id, unless a mutant keeps the old one. */
   wipe(keepsStoreId: boolean): void {
     this.journal.contents = new MemoryKeyValue()
     this.index.contents = new MemoryKeyValue()
@@ -175,30 +174,30 @@ export class Disk {
     this.storeId = storeId(`${'f'.repeat(14)}${number}${this.storeId.slice(16)}`)
   }
 
-  /** As the start of a broker does: a store that was found to have forgotten is not used again, an empty one takes its place. */
+  /** Replaces a fenced store with an empty one, as a real broker does at startup. */
   async setAsideFenced(): Promise<void> {
     const { storeId: replaced } = this
     const { storeId: fenced } = ((await this.notes.read('fenced')) ?? {}) as { readonly storeId?: string }
     if (fenced === replaced) await this.setAside()
   }
 
-  /** An empty store takes the place of this one, and knows that it must not found a cluster. */
+  /** Replaces the store with an empty one that is not allowed to bootstrap a cluster. */
   async setAside(): Promise<void> {
     const { storeId: replaced } = this
     this.wipe(false)
     await this.notes.write('replaces', { storeId: replaced })
   }
 
-  /** Remembers what lies on it now. */
+  /** Takes a backup for `restore`. */
   copy(): void {
     const { journal, index, notes } = this
     this.copied = { journal: journal.contents.copy(), index: index.contents.copy(), notes: notes.copy() }
   }
 
-  /** Puts the copy back, when it is older than what others know. */
+  /** Restores the backup if its journal ends before `known`. Returns whether it did. */
   async restore(known: number): Promise<boolean> {
     const { copied } = this
-    // A copy from before the disk was formatted is an empty disk: that is another harm, `wipe`.
+    // A backup of an unformatted disk would amount to `wipe`, which is a different fault.
     if (copied === undefined || copied.journal.pairCount === 0) return false
     if ((await lastRecord(copied.journal)) >= known) return false
     this.journal.contents = copied.journal
@@ -207,7 +206,7 @@ export class Disk {
     return true
   }
 
-  /** Of the journal only records up to `keptLsn` are there, though more were confirmed; the index may be as it was. */
+  /** Deletes the journal records above `keptLsn`, and optionally the index. Returns whether any record was lost. */
   async loseEnd(keptLsn: number, losesIndex: boolean): Promise<boolean> {
     const { contents } = this.journal
     if (keptLsn < 1 || (await lastRecord(contents)) <= keptLsn) return false
@@ -227,7 +226,7 @@ export class Disk {
 
   private drawIndexLoss(): (typeof INDEX_LOSSES)[number] {
     const { indexLossWeights } = this.context.swarm
-    // Which records rotted is known from the index alone: without it the whole store would be damaged.
+    // Only the index identifies corrupted records. Losing it too would invalidate the whole store.
     const mayLoseAll = this.context.corruptionOf?.(this.self.broker)?.corruptsRecords !== true
     let left = this.random.next() * indexLossWeights.reduce((sum, weight) => sum + weight, 0)
     for (const [place, loss] of INDEX_LOSSES.entries()) {

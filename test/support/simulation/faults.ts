@@ -63,7 +63,7 @@ export function crash(tools: FaultTools, broker = tools.any()): void {
   broker.crash()
   refuse(tools, broker)
   startLater(tools, broker)
-  // A power cut takes several at once.
+  // A power cut can hit several brokers at once.
   if (random.chance(context.swarm.togetherRate)) crash(tools)
 }
 
@@ -73,7 +73,7 @@ export function startLater({ context, random }: FaultTools, broker: Target): voi
   })
 }
 
-/** Peers that can reach the machine find that nobody listens there. */
+/** Peers that can reach the machine see refused connections. */
 function refuse({ context, random }: FaultTools, broker: Target): void {
   for (const peer of context.brokers.values()) {
     if (peer === broker || context.network.isCut(peer.id, broker.id) || random.chance(0.3)) continue
@@ -83,7 +83,7 @@ function refuse({ context, random }: FaultTools, broker: Target): void {
   }
 }
 
-/** One broker alone, two sides, some links, or a chain in which each reaches its neighbours only. */
+/** Isolates one broker, splits the cluster, cuts random links, or leaves only a chain of neighbors. */
 export function partition({ context, random, ids, note }: FaultTools): void {
   const { network } = context
   network.reconnect()

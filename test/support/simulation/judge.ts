@@ -1,4 +1,4 @@
-/** What a user would notice. */
+/** Guarantees that a client can observe. */
 type ClientRule =
   | 'agreement'
   | 'acknowledged'
@@ -11,7 +11,7 @@ type ClientRule =
   | 'idle'
   | 'repair'
 
-/** What the protocol promises itself (docs/protocol.md#invariants); a break is seen before anybody is harmed by it. */
+/** Protocol invariants (docs/protocol.md#invariants). They break before any client is affected. */
 type ProtocolRule =
   | 'fenced'
   | 'ballot-order'
@@ -25,10 +25,10 @@ type ProtocolRule =
   | 'holes'
   | 'configuration'
 
-/** What a host and its disk owe the core, and what must not happen to any program. */
+/** Obligations of the host and its store, and general program health. */
 type HostRule = 'durable' | 'recovery' | 'spin' | 'exception'
 
-/** What the clients of whole brokers see, and what whole brokers owe each other. */
+/** Rules that only the simulator of whole brokers checks. */
 type BrokerRule =
   | 'history'
   | 'operation'
@@ -42,7 +42,7 @@ type BrokerRule =
 
 export type Rule = ClientRule | ProtocolRule | HostRule | BrokerRule
 
-/** An oracle found what must not be. */
+/** A broken rule. */
 export class Violation extends Error {
   override readonly name = 'Violation'
   readonly rule: Rule
@@ -53,7 +53,7 @@ export class Violation extends Error {
   }
 }
 
-/** Throws at the first broken rule. A mutant test may ignore early ones to see what the fault leads to. */
+/** Throws at the first broken rule. A mutant can disable rules to test the detection of later consequences. */
 export class Judge {
   private readonly ignored: ReadonlySet<Rule>
 
@@ -61,7 +61,7 @@ export class Judge {
     this.ignored = ignored
   }
 
-  /** `detail` is made only when the rule is broken. */
+  /** Calls `detail` only if the rule is broken. */
   demand(isKept: boolean, rule: Rule, detail: () => string): void {
     if (!isKept && !this.ignored.has(rule)) throw new Violation(rule, detail())
   }

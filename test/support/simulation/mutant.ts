@@ -19,7 +19,7 @@ export interface SharedMutant {
 
 export const NO_MUTANT: SharedMutant = { name: 'none', about: 'The unmodified code.' }
 
-/** Puts another method in place of one; returns how to put it back. */
+/** Replaces a method. Returns a function that restores it. */
 export function replaced<Owner extends object, Name extends keyof Owner>(
   prototype: Owner,
   name: Name,

@@ -7,14 +7,14 @@ interface Held {
   readonly deliver: () => void
 }
 
-/** Broker numbers start at 1 and stay below this. */
+/** Broker ids must be below this number. */
 const STRIDE = 16
-/** Messages that one partition may hold back; more are lost. */
+/** A partition delays at most this many messages, and drops the rest. */
 const HELD_MAX = 200
 
 /**
- * Messages between brokers, by one-way links: they may be lost, repeated, overtaken, held back or cut off. A message is
- * checked against partitions when it leaves and when it arrives.
+ * One-way links between brokers, which can lose, duplicate, reorder and delay messages. A cut link affects a message at
+ * the time when it would arrive.
  */
 export class Network {
   private readonly cutLinks = new Set<number>()
@@ -40,7 +40,7 @@ export class Network {
     if (!this.isHealed && random.chance(this.swarm.duplicateRate)) this.travel(link, deliver)
   }
 
-  /** As `send`, for what a connection carries: never repeated, and lost only when the connection is. */
+  /** Like `send`, but for data on a connection: it is never duplicated, and is lost less often. */
   sendOnce(from: number, to: number, deliver: () => void): void {
     if (this.isHealed || !this.random.chance(this.swarm.lossRate / 4))
       this.travel(from * STRIDE + to, deliver)
@@ -54,7 +54,7 @@ export class Network {
     this.cutLinks.add(from * STRIDE + to)
   }
 
-  /** Ends every partition; what they held back is on its way again. */
+  /** Ends all partitions and releases the messages that they delayed. */
   reconnect(): void {
     this.cutLinks.clear()
     const held = this.held
@@ -66,7 +66,7 @@ export class Network {
     this.clogUntilMs.set(from * STRIDE + to, this.queue.nowMs + durationMs)
   }
 
-  /** From now on nothing is lost or repeated, and delays are short; but what a clogged link held up comes when the clog ends. */
+  /** Ends loss, duplication and long delays. Messages already in a clogged link still arrive late. */
   heal(): void {
     this.isHealed = true
     this.clogUntilMs.clear()

@@ -4,10 +4,10 @@ import type { SimulationContext } from './context.ts'
 import { Violation, type Rule } from './judge.ts'
 import type { SharedMutant } from './mutant.ts'
 
-/** A healed majority stores new records, and a healed cluster agrees on everything, within this. */
+/** The time limit for making progress and converging after healing. */
 export const PROGRESS_MAX_MS = 30_000
 export const POLL_EVERY_MS = 100
-/** Events of a run before it counts as endless. */
+/** A run with more events counts as a livelock. */
 const EVENTS_MAX = 1_000_000
 
 export interface RunOptions<Mutant> {
@@ -23,20 +23,20 @@ export interface RunResult {
   readonly lines: readonly string[]
 }
 
-/** Lets virtual time pass, and ends the run when something is wrong meanwhile. */
+/** Advances virtual time, and ends the run at the first failure. */
 export class Runner {
   readonly #context: SimulationContext
   readonly #poll: () => void
   #failure: { readonly error: unknown } | undefined
   #eventCount = 0
 
-  /** `look` is called now and then. */
+  /** `poll` is called every `POLL_EVERY_MS` for periodic checks. */
   constructor(context: SimulationContext, poll: () => void) {
     this.#context = context
     this.#poll = poll
   }
 
-  /** Something threw where nobody can catch it. */
+  /** Ends the run with an error that no caller can catch. */
   failed(error: unknown): void {
     this.#failure ??= { error }
   }
@@ -50,7 +50,7 @@ export class Runner {
     return { violation, hash, lines, eventCount: this.#eventCount }
   }
 
-  /** Until `whyNot` has nothing to say any more; it is asked now and then. */
+  /** Runs until `whyNot` returns undefined. If the time runs out first, its last result is reported as a violation. */
   async until(
     withinMs: number,
     whyNot: () => string | undefined,
@@ -77,7 +77,7 @@ export class Runner {
     await this.until(2 * ms, () => (queue.nowMs >= untilMs ? undefined : 'time passes'))
   }
 
-  /** Until the promise is settled. */
+  /** Runs until the promise is settled. */
   async finish<T>(work: Promise<T>): Promise<T> {
     let isOpen = true
     const settle = (): void => void (isOpen = false)
@@ -92,12 +92,12 @@ export class Runner {
   }
 }
 
-/** Events between two rounds of the host's event loop, which cost more than an event. */
+/** Events per iteration of Node's event loop. An iteration costs more than an event. */
 const BURST = 64
 
 /**
- * Lets events happen, each in a turn of its own, so that every promise that one settles has done its work before the next:
- * the order of a run is the queue's alone. Resolves when `isOver` says so, which is asked before each event.
+ * Runs events until `isOver` returns true. Each event gets its own `setImmediate` callback, so all promise callbacks
+ * run before the next event, and the queue alone determines the order.
  */
 function drive(queue: EventQueue, isOver: () => boolean): Promise<void> {
   return new Promise((resolve, reject) => {
@@ -124,7 +124,7 @@ function drive(queue: EventQueue, isOver: () => boolean): Promise<void> {
   })
 }
 
-/** An invariant of the code under test that breaks is a finding like an oracle's. */
+/** An exception from the code under test also counts as a violation. */
 function asViolation(error: unknown): Violation {
   if (error instanceof Violation) return error
   const text =

@@ -9,15 +9,15 @@ export interface SharedSwarm {
   readonly delayMeanMs: number
   readonly lossRate: number
   readonly duplicateRate: number
-  /** Whether messages of one link arrive in the order in which they left. */
+  /** Whether each link preserves the order of its messages. */
   readonly isOrdered: boolean
-  /** Share of the messages caught by a partition that arrive when it ends; the others are lost. */
+  /** The fraction of messages on a cut link that arrive when the partition ends. The others are lost. */
   readonly heldRate: number
 
-  /** Mean time between faults of a kind, Infinity for never. */
+  /** Each `...EveryMs` is the mean time between two such faults. Infinity means never. */
   readonly crashEveryMs: number
   readonly downMeanMs: number
-  /** How often a power cut takes another broker too. */
+  /** The probability that a power cut hits another broker too. */
   readonly togetherRate: number
   readonly partitionEveryMs: number
   readonly partitionMeanMs: number
@@ -27,25 +27,27 @@ export interface SharedSwarm {
   readonly clogMaxMs: number
   readonly stallEveryMs: number
   readonly resignEveryMs: number
-  /** Leaders are ordered to hand over to any other broker, whatever its state. */
+  /** Leader transfers to a random broker in any state. */
   readonly transferEveryMs: number
-  /** The failure detector is made to err: some broker is told that another one is dead or alive. */
+  /** Wrong verdicts of the failure detector. Only the core simulator injects them. */
   readonly wrongViewEveryMs: number
 
   readonly diskMeanMs: number
   readonly diskMaxMs: number
   readonly storeTuning: Partial<StoreTuning> & Pick<StoreTuning, 'indexSettleBytes'>
-  /** What a power cut takes of the index: nothing, its end, some batches, all since the start, the whole folder. */
+  /**
+   * Weights of the index losses in a power cut: nothing, a suffix, random batches, all unsynced batches, everything.
+   */
   readonly indexLossWeights: readonly number[]
 
-  /** Bits flip in the journals of a minority of the brokers: in bodies while they run, and with each start of theirs. */
+  /** Bit flips in entry bodies on a minority of the running brokers. */
   readonly bitFlipEveryMs: number
-  /** So many bodies at most, and whole records, rot while such a broker is down. */
+  /** At most this many journal values are corrupted while such a broker is down. */
   readonly offlineCorruptionsMax: number
   readonly corruptsRecords: boolean
   readonly scrubEveryMs: number
 
-  /** Clocks run this much faster or slower than each other, as a share. */
+  /** The maximum relative error of a clock's speed. */
   readonly clockDrift: number
 
   /** Models a busy CPU: a turn of the loop starts up to this late, so messages and timers can come first. */
@@ -53,7 +55,7 @@ export interface SharedSwarm {
   readonly dataLoss: DataLoss
 }
 
-/** Draws the mean time between faults of a kind; Infinity when the run does without. */
+/** Draws the mean time between faults of a kind, or Infinity if the run does not use them. */
 export type DrawEvery = (probability: number, low: number, high: number) => number
 
 export function drawNetwork(random: Random, pace: number) {

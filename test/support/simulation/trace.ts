@@ -1,8 +1,8 @@
 import type { EventQueue } from '../event-queue.ts'
 
 /**
- * What happened in a run: a running hash of it always, the lines themselves only when somebody wants to read them.
- * Two runs of one seed have equal hashes, or something in them is not a function of the seed.
+ * The events of a run. It always computes their hash, which must be equal for two runs of the same seed. It keeps the
+ * text only on request.
  */
 export class Trace {
   readonly lines: string[] = []
@@ -17,7 +17,7 @@ export class Trace {
     this.isKept = isKept
   }
 
-  /** Counts an event by numbers. `line` is called only when lines are kept. */
+  /** Adds an event to the hash. Calls `line` only if the text is kept. */
   note(kind: number, broker: number, detail: number, line: () => string): void {
     const { nowMs } = this.queue
     this.eventCount++
@@ -43,7 +43,7 @@ export class Trace {
   }
 }
 
-/** What a trace line is about. The numbers go into the hash. */
+/** The kinds of events. Their numbers are part of the hash. */
 export const TRACED = {
   DELIVER: 1,
   CRASH: 4,
