@@ -63,7 +63,7 @@ test('bug 2: a broker that may have lost promises does not start, keeps its data
     const broker = await cluster.open(leader)
     await cluster.until(() => assert.fail(`Broker ${broker.id} runs.`), { withinMs: 500 })
   }, DamagedStoreError)
-  assert.equal((await recordsOf(journal)).length, length, 'What it holds is still there.')
+  assert.equal((await recordsOf(journal)).length, length, 'Its data is still there.')
   await cluster.kill(leader)
   await electedAmong(fixture, fixture.followers, 5_000)
   await assertStored(fixture, ['a', 'b', 'c'])

@@ -133,7 +133,7 @@ test('bug 14: a crash at any write boundary leads to the same state as no crash'
   await whole.start()
   for await (const _ of whole.goOn(log));
   const expected = await whole.digest()
-  assert.match(expected, /^8 /, 'Eight records of twelve batches are none twice.')
+  assert.match(expected, /^8 /, 'Twelve batches contain eight distinct records.')
   let crashCount = 0
   for (let boundary = 0; boundary < 2 * log.length; boundary++) {
     const replica = new Replica(memoryDisk())
@@ -151,7 +151,7 @@ test('bug 14: a crash at any write boundary leads to the same state as no crash'
       }
       const again = new Replica(left)
       await again.start()
-      assert.equal(again.stored, replica.stored, 'What was synced is there.')
+      assert.equal(again.stored, replica.stored, 'The synced entries are recovered.')
       for await (const _ of again.goOn(log));
       assert.equal(await again.digest(), expected, `Crash at step ${boundary}, lost index batch ${lost}.`)
       crashCount++

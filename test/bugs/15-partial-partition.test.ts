@@ -46,7 +46,7 @@ for (const [name, size, reach] of SHAPES) {
     cluster.propose(Number(elected[0]), 'under it')
     detected.run(QUIET_MS)
     assert.deepEqual(leading(), elected)
-    assert.equal(round(), after, 'Nobody campaigns against a leader that can lead.')
+    assert.equal(round(), after, 'No replica campaigns against a working leader.')
     assert.deepEqual(cluster.replica(Number(elected[0])).applied, ['under it'])
     detected.reach = () => true
     detected.run(ELECTED_MS)

@@ -29,27 +29,23 @@ test(
     const absences = ['down', 'isolated', 'stalled', 'paused']
     const outcomes = ['trim', 'retention', 'repair']
     for (const name of [...FAULTS.map((fault) => fault.name), ...absences, ...outcomes])
-      assert.ok(injected.has(name), `Nothing was heard of '${name}'.`)
+      assert.ok(injected.has(name), `No seed injected '${name}'.`)
     assert.ok(storedCount > 600, `Only ${storedCount} records were stored.`)
   },
 )
 
-test(
-  'a broker rejoins after each kind of data loss',
-  { skip: SKIPPED_WITH_FEW_SEEDS },
-  async () => {
-    for (const dataLoss of ['wipe', 'truncate', 'restore'] as const) {
-      const faulty = {
-        ...NO_MUTANT,
-        swarm: { brokerCount: 3, dataLoss, bitFlipEveryMs: Infinity, offlineCorruptionsMax: 0 },
-      }
-      const injected = new Set<string>()
-      for (const seed of seedsFrom(1, 3)) {
-        const report = await runBrokers(seed, { mutant: faulty })
-        assert.equal(report.violation?.message, undefined, `seed ${seed}, ${dataLoss}`)
-        for (const name of report.injected) injected.add(name)
-      }
-      assert.ok(injected.has(dataLoss), `Nothing was heard of '${dataLoss}'.`)
+test('a broker rejoins after each kind of data loss', { skip: SKIPPED_WITH_FEW_SEEDS }, async () => {
+  for (const dataLoss of ['wipe', 'truncate', 'restore'] as const) {
+    const faulty = {
+      ...NO_MUTANT,
+      swarm: { brokerCount: 3, dataLoss, bitFlipEveryMs: Infinity, offlineCorruptionsMax: 0 },
     }
-  },
-)
+    const injected = new Set<string>()
+    for (const seed of seedsFrom(1, 3)) {
+      const report = await runBrokers(seed, { mutant: faulty })
+      assert.equal(report.violation?.message, undefined, `seed ${seed}, ${dataLoss}`)
+      for (const name of report.injected) injected.add(name)
+    }
+    assert.ok(injected.has(dataLoss), `No seed injected '${dataLoss}'.`)
+  }
+})

@@ -115,7 +115,7 @@ export class Membership {
     const record = this.record(group)
     record.change = { voters, giveUpAtMs: context.queue.nowMs + random.between(500, 4_000), isOrdered: false }
     for (const { broker } of learners) record.holders.add(broker)
-    context.trace.fault(`group ${group} is to have ${voters.map((voter) => voter.broker).join(' ')}`)
+    context.trace.fault(`group ${group} should have voters ${voters.map((voter) => voter.broker).join(' ')}`)
     this.announce(group, learners)
     this.poll(group)
   }
@@ -207,7 +207,7 @@ export class Membership {
   private drop(group: GroupId, broker: BrokerId): void {
     const { context } = this
     this.record(group).holders.delete(broker)
-    context.trace.fault(`the replica of group ${group} on broker ${broker} is to go`)
+    context.trace.fault(`the replica of group ${group} on broker ${broker} will be deleted`)
     context.queue.after(context.isHealed ? 1 : this.random.exponential(50), () =>
       context.brokers.get(broker)?.run((process) => process.applyPlacement(group)),
     )

@@ -73,7 +73,7 @@ test('a request returns the response or error, is unreachable over a cut link, a
   const { network, one, handlersTwo } = await pair()
   handlersTwo.onRequestDo = (_from, request) => Promise.resolve(request.body)
   assert.equal(Buffer.from(await one.request(TWO, ASK, { timeoutMs: 1_000 })).toString(), 'x')
-  handlersTwo.onRequestDo = () => Promise.reject(new SynodError('no-leader', 'Nobody leads.'))
+  handlersTwo.onRequestDo = () => Promise.reject(new SynodError('no-leader', 'No broker leads.'))
   await assert.rejects(one.request(TWO, ASK, { timeoutMs: 1_000 }), SynodError)
   handlersTwo.onRequestDo = () => new Promise(() => undefined)
   await assert.rejects(one.request(TWO, ASK, { timeoutMs: 10 }), PeerLost)

@@ -242,7 +242,7 @@ export class SimulatedBroker {
     if (this.incarnation !== incarnation) return
     if (isRemoval(error)) this.#hasToLeave(error)
     else if (!isDiskError(error) && !this.#hasLostData(error)) return this.#context.failed(error)
-    this.#note(TRACED.CRASH, incarnation, `broker ${this.id} ends itself: ${String(error)}`)
+    this.#note(TRACED.CRASH, incarnation, `broker ${this.id} exits: ${String(error)}`)
     this.#end()
     this.#startLater(100)
   }

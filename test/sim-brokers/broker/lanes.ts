@@ -106,7 +106,7 @@ export class Lanes {
           }),
         abandon: () => {
           this.#pending.delete(pending)
-          target.inProcess(() => controller.abort(new Error('Whoever asked is gone.')))
+          target.inProcess(() => controller.abort(new Error('The requester has ended.')))
         },
       }
       const timer = from.later(() => pending.lose('No answer in time.'), options.timeoutMs)

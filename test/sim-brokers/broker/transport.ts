@@ -100,7 +100,7 @@ export class SimulatedTransport implements Transport {
     options: { readonly timeoutMs: number; readonly signal?: AbortSignal | undefined },
   ): Promise<Uint8Array> {
     if (this.#end === undefined || !this.#peers.has(to))
-      return Promise.reject(new PeerUnreachable(`Broker ${to} is no peer.`))
+      return Promise.reject(new PeerUnreachable(`Broker ${to} is not a peer.`))
     return this.#context.lanes.request(this.#end, to, request, options)
   }
 

@@ -57,7 +57,7 @@ export class Administrator {
       context.judge.demand(
         topicOracle.mayBeDeleted(name),
         'metadata',
-        () => `'${name}' was created and not found, though nobody deletes it`,
+        () => `'${name}' was created and not found, although no client deleted it`,
       )
       topicOracle.maybeCreated(name)
     } else if (!answer.rejection.isDefinite) topicOracle.maybeCreated(name)

@@ -100,7 +100,7 @@ export class Consumer {
         context.judge.demand(
           topicOracle.mayBeDeleted(topic.name),
           'metadata',
-          () => `${reader} was reported that ${topic.name} is deleted, which nobody asked for`,
+          () => `${reader} received an error that ${topic.name} is deleted, but no client deleted it`,
         )
         return undefined
       }
@@ -113,7 +113,7 @@ export class Consumer {
       context.judge.demand(
         code !== 'offset-out-of-range' && code !== 'offset-trimmed',
         'watermark',
-        () => `${reader} at ${position} of ${topic.name}/${partition} was reported ${code}`,
+        () => `${reader} at ${position} of ${topic.name}/${partition} received ${code}`,
       )
       return position
     }

@@ -118,7 +118,7 @@ export class Producer {
         tries,
         () => `${this.#name}: ${batch.values[0]} in ${batch.topic.name}/${batch.partition}: ${code}`,
       )
-      context.judge.demand(!WRONG.has(code), 'rejection', () => `${this.#name} was reported ${code}`)
+      context.judge.demand(!WRONG.has(code), 'rejection', () => `${this.#name} received ${code}`)
       isPerhapsStored ||= !isDefinite
       const isOver = FINAL.has(code) || (this.#identity === 'none' && isPerhapsStored)
       if (isOver || tries >= batch.tryCountMax)

@@ -40,7 +40,7 @@ export async function repair(clients: Clients, victim: SimulatedBroker, random: 
         TRACED.CLIENT,
         at.id,
         how.length,
-        () => `give up the store of broker ${victim.id} at broker ${at.id}: ${how}`,
+        () => `force the removal of the store of broker ${victim.id} at broker ${at.id}: ${how}`,
       )
     try {
       if (at !== victim)
@@ -79,7 +79,7 @@ export async function loseData(
       ? disk.restore(known)
       : disk.loseEnd(known - 1 - random.integer(3), random.chance(0.7)),
   )
-  const what = `broker ${victim.id} lostWrites (${dataLoss})${hasLostData ? '' : ' nothing'}`
+  const what = `broker ${victim.id} loses data (${dataLoss})${hasLostData ? '' : ' without effect'}`
   context.trace.note(TRACED.FAULT, victim.id, what.length, () => what)
   const { storeId } = disk
   victim.start()
@@ -87,7 +87,7 @@ export async function loseData(
   await runner.until(PROGRESS_MAX_MS, () =>
     disk.storeId !== storeId || victim.process?.composition.engine.voteEligibility.hasLostWrites === true
       ? undefined
-      : 'nobody has noticed',
+      : 'the data loss is undetected',
   )
   victim.crash()
   victim.start()

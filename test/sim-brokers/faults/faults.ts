@@ -89,7 +89,7 @@ function flipBit({ context, random, note }: Tools): void {
 function scrubDisk({ context, random, note }: Tools): void {
   if (context.victims.size === 0) return
   const id = random.pick([...context.victims])
-  note(`the disk of broker ${id} is searched`)
+  note(`the disk of broker ${id} is scrubbed`)
   scrub(context.brokers.get(id) as SimulatedBroker).catch((error: unknown) => context.failed(error))
 }
 
@@ -108,7 +108,7 @@ function moveLeader({ random, ids, any, note }: Tools): void {
   const replica = random.pick(led)
   const to = random.pick(ids)
   replica.transfer(to).catch(() => {})
-  note(`broker ${broker.id} is reported to hand group ${replica.group} to ${to}`)
+  note(`broker ${broker.id} is asked to transfer group ${replica.group} to ${to}`)
 }
 
 function resign({ context, random, note }: Tools): void {

@@ -37,7 +37,7 @@ export const DAMAGE_MUTANTS: readonly BrokersMutant[] = [
         (at) =>
           function (this: CallTable, broker, call, request, context) {
             if (call.name === 'read' && (request as { isAnyReplica: boolean }).isAnyReplica)
-              return Promise.reject(new PeerUnreachable('Nobody is asked.'))
+              return Promise.reject(new PeerUnreachable('The mutant skips this request.'))
             return at.call(this, broker, call, request, context) as never
           },
       ),

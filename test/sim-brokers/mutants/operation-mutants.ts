@@ -20,8 +20,7 @@ const MOVES: Partial<BrokersSwarm> = {
 export const OPERATION_MUTANTS: readonly BrokersMutant[] = [
   {
     name: 'operations-not-resumed',
-    about:
-      'A new controller does not resume running operations.',
+    about: 'A new controller does not resume running operations.',
     swarm: MOVES,
     install: () => {
       let isFirst = true

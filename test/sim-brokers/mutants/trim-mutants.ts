@@ -57,8 +57,7 @@ export const TRIM_MUTANTS: readonly BrokersMutant[] = [
   },
   {
     name: 'replica-local-trim',
-    about:
-      'After a trim by age, the first visible offset differs between replicas.',
+    about: 'After a trim by age, the first visible offset differs between replicas.',
     swarm: TRIMS,
     install: () =>
       replaced(

@@ -95,7 +95,7 @@ export class TrimOracle {
       'retention',
       () =>
         `${topic.name}/${state.partition} begins at ${state.reported}, though ${offset} was stored at ${storedMs} and is kept for ${keptMs} ms; ` +
-        `nobody trims beyond ${state.ordered}, and no clock is beyond ${latestWallMs()}`,
+        `no trim was requested beyond ${state.ordered}, and no clock is beyond ${latestWallMs()}`,
     )
   }
 

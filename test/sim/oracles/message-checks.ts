@@ -35,7 +35,7 @@ export function checkMessage(sender: Sender, message: Message): void {
     judge.demand(
       message.commit <= protocol.chosenThrough,
       'commit',
-      () => `broker ${broker} tells ${message.commit}, chosen is ${protocol.chosenThrough}`,
+      () => `broker ${broker} reports commit index ${message.commit}, chosen is ${protocol.chosenThrough}`,
     )
   }
   if (message.kind === 'syncChunk') {
@@ -55,7 +55,7 @@ export function checkMessage(sender: Sender, message: Message): void {
     judge.demand(
       message.ballot.broker === broker,
       'one-value-per-ballot',
-      () => `broker ${broker} proposes at another's ballot`,
+      () => `broker ${broker} proposes at another broker's ballot`,
     )
     for (const entry of message.entries) {
       judge.demand(
@@ -69,7 +69,7 @@ export function checkMessage(sender: Sender, message: Message): void {
   mustBeDurable(sender, message)
   mustBeIntact(sender, message)
   judge.demand(!VOTES.has(message.kind) || !protocol.isFenced(broker, configOf(message)), 'fenced', () => {
-    return `broker ${broker}, which has forgotten what it confirmed, sends ${message.kind}`
+    return `broker ${broker}, which has lost writes, sends ${message.kind}`
   })
 }
 
@@ -82,7 +82,8 @@ function mustBeIntact({ broker, damaged: slots, judge }: Sender, message: Messag
   judge.demand(
     !isCounted,
     'durable',
-    () => `${message.kind} of broker ${broker} leaves, though slot ${[...slots].join(', ')} is damaged there`,
+    () =>
+      `${message.kind} of broker ${broker} is sent although slot ${[...slots].join(', ')} is damaged there`,
   )
 }
 
@@ -111,7 +112,7 @@ function mustBeDurable({ broker, protocol, judge }: Sender, message: Message): v
     judge.demand(
       isHeld,
       'durable',
-      () => `${message.kind} of broker ${broker} leaves before ${formatBallot(promised)} is on disk`,
+      () => `${message.kind} of broker ${broker} is sent before ${formatBallot(promised)} is on disk`,
     )
   }
   if (message.kind !== 'accepted') return
@@ -122,7 +123,7 @@ function mustBeDurable({ broker, protocol, judge }: Sender, message: Message): v
   judge.demand(
     isHeld,
     'durable',
-    () => `accepted of broker ${broker} leaves before slot ${message.lastSlot} is on disk`,
+    () => `accepted of broker ${broker} is sent before slot ${message.lastSlot} is on disk`,
   )
 }
 

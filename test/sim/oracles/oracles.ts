@@ -111,7 +111,7 @@ export class Oracles {
       this.judge.demand(
         protocol.hasLostWrites(broker),
         'fenced',
-        () => `broker ${broker} is fenced in g${group}, and has forgotten nothing`,
+        () => `broker ${broker} is fenced in g${group} but has lost no writes`,
       )
   }
 
@@ -123,7 +123,7 @@ export class Oracles {
     this.judge.demand(
       matches,
       'deterministic-apply',
-      () => `broker ${broker} tells another place at slot ${place.slot}`,
+      () => `broker ${broker} reports a wrong position at slot ${place.slot}`,
     )
   }
 
@@ -226,7 +226,7 @@ export class Oracles {
     const { slot } = entry
     const request = requestOf(entry)
     const count = request?.recordCount ?? 0
-    judge.demand(count > 0, 'offsets', () => `slot ${slot} appends records that nobody produced`)
+    judge.demand(count > 0, 'offsets', () => `slot ${slot} appends records that no client produced`)
     judge.demand(baseOffset === before && nextOffset === before + count, 'offsets', () => {
       return `slot ${slot} appends ${count} records at ${baseOffset} up to ${nextOffset}, the offset before is ${before}`
     })
@@ -291,12 +291,12 @@ export class Oracles {
   ): void {
     const { protocol } = this.of(group)
     this.judge.demand(entries.length === to + 1 - from, 'repair', () => {
-      return `broker ${broker} gives back ${entries.length} of the slots ${from} to ${to}`
+      return `broker ${broker} can read only ${entries.length} of the slots ${from} to ${to}`
     })
     for (const { slot, chain, body } of entries) {
       const chosen = protocol.chosen[slot]?.entry
       const isSame = chosen?.chain === chain && Buffer.compare(chosen.body, body) === 0
-      this.judge.demand(isSame, 'repair', () => `broker ${broker} gives back another slot ${slot}`)
+      this.judge.demand(isSame, 'repair', () => `broker ${broker} reads a different entry in slot ${slot}`)
     }
   }
 

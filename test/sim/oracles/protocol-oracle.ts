@@ -155,7 +155,7 @@ export class ProtocolOracle {
     // A learner also adopts configurations, with round 0. That is not a vote.
     const isVote = isRaised && accepted.round > 0
     judge.demand(!isVote || !this.isFenced(broker, accepted.config), 'fenced', () => {
-      return `broker ${broker}, which has forgotten, accepts ${formatBallot(accepted)}`
+      return `broker ${broker}, which has lost writes, accepts ${formatBallot(accepted)}`
     })
     if (isRaised && accepted.broker === broker) this.adopt(accepted, shadow)
     const ledger = this.ledgers.get(formatBallot(accepted))
@@ -178,7 +178,7 @@ export class ProtocolOracle {
       this.judge.demand(
         isSame && lastSlot >= fromSlot,
         'configuration',
-        () => `broker ${broker} takes up configuration ${number} of ${describe(voters)} at slot ${fromSlot}`,
+        () => `broker ${broker} adopts configuration ${number} of ${describe(voters)} at slot ${fromSlot}`,
       )
     }
   }
@@ -236,7 +236,7 @@ export class ProtocolOracle {
       this.judge.demand(
         reported === entry.chain,
         'accepted-prefix',
-        () => `broker ${broker} writes slot ${entry.slot}, neither reported nor chosen`,
+        () => `broker ${broker} writes slot ${entry.slot}, neither proposed nor chosen`,
       )
   }
 
@@ -286,7 +286,8 @@ export class ProtocolOracle {
     this.judge.demand(
       ballot.config === this.newest.number,
       'configuration',
-      () => `slot ${slot} is chosen in configuration ${ballot.config}, in force is ${this.newest.number}`,
+      () =>
+        `slot ${slot} is chosen in configuration ${ballot.config}, the current one is ${this.newest.number}`,
     )
     const next = configurationOf(entry)
     if (next !== undefined) this.begin(next)

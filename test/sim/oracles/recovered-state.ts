@@ -47,6 +47,6 @@ export function describeRecovery(
   const { state } = found
   return (
     `broker ${broker} finds ${shape(state.promised, state.acceptedBallot, lastSlotOf(found))}; ` +
-    `durable was ${shape(durable.promised, durable.accepted, durable.lastSlot)}, ${pendingCount} persists were under way`
+    `durable was ${shape(durable.promised, durable.accepted, durable.lastSlot)}, ${pendingCount} persists were in flight`
   )
 }

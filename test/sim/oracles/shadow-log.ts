@@ -70,7 +70,7 @@ export class ShadowLog {
     judge.demand(
       below === logStart.chain,
       'chosen',
-      () => `the checkpoint at ${logStart.slot} is not of what is chosen`,
+      () => `the checkpoint at ${logStart.slot} does not match the chosen log`,
     )
     if (this.chainAt(last) === logStart.chain) return
     this.entries = chosen.slice(0, logStart.slot).map((one) => one?.entry)

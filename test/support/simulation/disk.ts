@@ -128,7 +128,7 @@ export class Disk {
       TRACED.FAULT,
       self.broker,
       corruptedCount,
-      () => `${corruptedCount} values corruption on the disk of broker ${self.broker}`,
+      () => `${corruptedCount} values are corrupted on the disk of broker ${self.broker}`,
     )
   }
 

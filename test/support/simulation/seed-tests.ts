@@ -57,7 +57,9 @@ export function testMutants(simulate: Simulate, mutants: readonly SharedMutant[]
     test(`catches ${mutant.name}: ${mutant.about}`, LONG, async (t) => {
       for (const seed of seedsFrom(1, seedsMax)) {
         const { violation } = await simulate(seed, { mutant })
-        if (violation !== undefined) return t.diagnostic(`seed ${seed}, rule '${violation.rule}'`)
+        // An exception ends the run even if its rule is disabled, but then it does not count.
+        if (violation !== undefined && !mutant.ignored?.has(violation.rule))
+          return t.diagnostic(`seed ${seed}, rule '${violation.rule}'`)
       }
       assert.fail(`None of ${seedsMax} seeds catches ${mutant.name}.`)
     })
