@@ -12,7 +12,7 @@ import { VERSION } from '../version.ts'
 import { controllerDuties } from './controller-duties.ts'
 import type { Engine } from './engine.ts'
 import type { PeerAddresses } from './membership/peer-addresses.ts'
-import type { Watches } from './monitors/watches.ts'
+import type { Watches } from './monitors/monitors.ts'
 import { buildServices, type Services } from './services.ts'
 
 interface ControlPlaneOptions {

@@ -1,6 +1,6 @@
 import type { Metrics } from '../observability/metrics.ts'
 import type { HttpTransport } from '../transport/http-transport.ts'
-import type { DiskWatch } from './monitors/disk-watch.ts'
+import type { DiskWatch } from './monitors/disk-monitor.ts'
 import type { Engine } from './engine.ts'
 
 export function describeMetrics(

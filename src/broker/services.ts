@@ -11,7 +11,7 @@ import { GroupAdmin } from '../partition/routing/group-admin.ts'
 import { Inspector } from '../partition/routing/inspect.ts'
 import { storeId, type BrokerId } from '../types/ids.ts'
 import type { Engine } from './engine.ts'
-import type { Watches } from './monitors/watches.ts'
+import type { Watches } from './monitors/monitors.ts'
 
 export type Services = Readonly<ReturnType<typeof buildServices>>
 

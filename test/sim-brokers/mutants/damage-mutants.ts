@@ -1,5 +1,5 @@
 import { VoteEligibility } from '../../../src/broker/membership/vote-eligibility.ts'
-import { DamageWatch } from '../../../src/broker/monitors/damage-watch.ts'
+import { DamageWatch } from '../../../src/broker/monitors/damage-monitor.ts'
 import { CallTable } from '../../../src/partition/routing/call-table.ts'
 import { JournaledStore } from '../../../src/storage/journaled-store.ts'
 import { PeerUnreachable } from '../../../src/transport/transport.ts'

@@ -1,9 +1,9 @@
-import { ClockWatch } from './clock-watch.ts'
-import { DamageWatch } from './damage-watch.ts'
-import { DiskWatch } from './disk-watch.ts'
+import { ClockWatch } from './clock-monitor.ts'
+import { DamageWatch } from './damage-monitor.ts'
+import { DiskWatch } from './disk-monitor.ts'
 import type { Engine } from '../engine.ts'
 import { FullDisk } from './full-disk.ts'
-import { SeedWatch, type SeedParts } from './seed-watch.ts'
+import { SeedWatch, type SeedParts } from './seed-monitor.ts'
 
 export type Watches = Readonly<ReturnType<typeof buildWatches>>
 

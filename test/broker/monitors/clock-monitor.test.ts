@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { ClockWatch } from '../../../src/broker/monitors/clock-watch.ts'
+import { ClockWatch } from '../../../src/broker/monitors/clock-monitor.ts'
 import { ClusterTime } from '../../../src/detector/cluster-time.ts'
 import { brokerId } from '../../../src/types/ids.ts'
 import { VirtualClock } from '../../support/virtual-clock.ts'

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { DiskWatch } from '../../../src/broker/monitors/disk-watch.ts'
+import { DiskWatch } from '../../../src/broker/monitors/disk-monitor.ts'
 import { turns, VirtualClock } from '../../support/virtual-clock.ts'
 
 function open() {
