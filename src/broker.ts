@@ -139,7 +139,7 @@ class Broker implements RunningBroker {
     const { engine, disk, damage } = this.#composition
     storeEvents.on('failure', (error) => this.#composition.fail(error))
     storeEvents.on('idle', () => this.#composition.writerIdle())
-    storeEvents.on('damage', (report) => damage.met(report))
+    storeEvents.on('damage', (report) => damage.onDamage(report))
     this.#gateway = this.#buildGateway()
     describeMetrics(this.#metrics, { engine, transport, disk })
   }

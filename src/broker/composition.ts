@@ -10,8 +10,8 @@ import { DamagedStoreError } from '../storage/storage-errors.ts'
 import type { TransportHandlers } from '../transport/transport.ts'
 import { ControlPlane } from './control-plane.ts'
 import { groupKinds } from './group-kinds.ts'
-import type { DamageWatch } from './monitors/damage-monitor.ts'
-import type { DiskWatch } from './monitors/disk-monitor.ts'
+import type { DamageMonitor } from './monitors/damage-monitor.ts'
+import type { DiskMonitor } from './monitors/disk-monitor.ts'
 import { buildEngine, type Engine, type Environment } from './engine.ts'
 import { handOverAll } from './membership/hand-over.ts'
 import { heldMetadata } from './recovery/held-metadata.ts'
@@ -20,7 +20,7 @@ import { ownAddress } from './membership/peer-addresses.ts'
 import { gatewayPorts, startupPhase } from './gateway-ports.ts'
 import { Registration } from './membership/registration.ts'
 import { DuplicateIdDetector } from './monitors/duplicate-id-detector.ts'
-import { buildWatches, type Watches } from './monitors/monitors.ts'
+import { buildMonitors, type Monitors } from './monitors/monitors.ts'
 
 export interface CompositionOptions extends Environment {
   /** The requests with which seeds bootstrap a cluster. */
@@ -46,9 +46,9 @@ export class Composition {
   readonly engine: Engine
   readonly hosting: Hosting
   readonly membership: Membership
-  readonly disk: DiskWatch
-  readonly damage: DamageWatch
-  readonly #watches: Watches
+  readonly disk: DiskMonitor
+  readonly damage: DamageMonitor
+  readonly #monitors: Monitors
   readonly #duplicateId = new DuplicateIdDetector()
   readonly ports: Ports
   readonly #options: CompositionOptions
@@ -75,19 +75,19 @@ export class Composition {
       isStopped: () => this.#isStopped,
       pause: (delayMs) => sleep(options.clock, delayMs),
     })
-    this.#watches = buildWatches(this.engine, {
+    this.#monitors = buildMonitors(this.engine, {
       seeds: this.membership.seedAddresses,
       askHello: options.founding.askHello,
       warn,
     })
-    this.disk = this.#watches.disk
-    this.damage = this.#watches.damage
+    this.disk = this.#monitors.disk
+    this.damage = this.#monitors.damage
     this.ports = gatewayPorts({
       self: config.brokerId,
       clusterId: () => store.identity.clusterId,
       services: () => this.#control?.services,
       health: () => this.#health(),
-      conflict: () => this.#watches.seeds.conflict,
+      conflict: () => this.#monitors.seeds.conflict,
     })
   }
 
@@ -139,12 +139,18 @@ export class Composition {
     await hosting.load(partitions, topicOf, () => this.#isStopped)
     if (this.#isStopped) return
     await voteEligibility.begin()
-    const { seeds } = this.#watches
+    const { seeds } = this.#monitors
     // A sole voter needs no other broker to accept writes, so it checks its seeds first.
     if (start.recovered.state.configuration.voters.length === 1) await seeds.check()
     if (this.#isStopped) return
     const { addresses } = this.membership
-    const control = new ControlPlane(start, { engine, hosting, watches: this.#watches, addresses, onRemoved })
+    const control = new ControlPlane(start, {
+      engine,
+      hosting,
+      monitors: this.#monitors,
+      addresses,
+      onRemoved,
+    })
     this.#control = control
     control.open()
     heartbeats.start()
@@ -155,7 +161,7 @@ export class Composition {
     if (this.#isStopped || this.#isRemoved) return
     this.#isReady = true
     this.damage.start()
-    this.#watches.clock.start()
+    this.#monitors.clock.start()
     hosting.reconcileOrphans()
   }
 
@@ -193,7 +199,7 @@ export class Composition {
     this.engine.heartbeats.stop()
     this.engine.voteEligibility.halt()
     this.engine.consistencyChecks.stop()
-    for (const watch of Object.values(this.#watches)) watch.stop()
+    for (const monitor of Object.values(this.#monitors)) monitor.stop()
   }
 
   /** Transfers all leaderships, and keeps serving requests until the new leaders are in place. */
@@ -207,7 +213,7 @@ export class Composition {
       await sleep(this.engine.clock, DRAIN_MS)
     }
     this.#isStopped = true
-    for (const watch of Object.values(this.#watches)) watch.stop()
+    for (const monitor of Object.values(this.#monitors)) monitor.stop()
   }
 
   /** Rejects all pending calls and closes the store. Call it after the gateway has closed. */
@@ -242,13 +248,13 @@ export class Composition {
       ready: reason === undefined,
       started: isStarted,
       reason,
-      clockWarning: this.#watches.clock.warning,
+      clockWarning: this.#monitors.clock.warning,
     }
   }
 
   #whyNotReady(): string | undefined {
     if (this.#isStopped || this.#isDraining) return 'The broker is shutting down.'
-    const reason = this.engine.voteEligibility.reason ?? this.#watches.seeds.conflict
+    const reason = this.engine.voteEligibility.reason ?? this.#monitors.seeds.conflict
     if (reason !== undefined) return reason
     if (this.#isReady) return undefined
     if (this.#registration !== undefined) return this.#registration.whyWaiting

@@ -12,13 +12,13 @@ import { VERSION } from '../version.ts'
 import { controllerDuties } from './controller-duties.ts'
 import type { Engine } from './engine.ts'
 import type { PeerAddresses } from './membership/peer-addresses.ts'
-import type { Watches } from './monitors/monitors.ts'
+import type { Monitors } from './monitors/monitors.ts'
 import { buildServices, type Services } from './services.ts'
 
 interface ControlPlaneOptions {
   readonly engine: Engine
   readonly hosting: Hosting
-  readonly watches: Watches
+  readonly monitors: Monitors
   /** The cluster removed this broker, which must now stop. */
   onRemoved(): void
   readonly addresses: PeerAddresses
@@ -40,7 +40,7 @@ export class ControlPlane {
 
   constructor(stored: StoredGroup, options: ControlPlaneOptions) {
     this.#options = options
-    const { engine, watches } = options
+    const { engine, monitors } = options
     const { self, host, registry, metadata, config } = engine
     const onLeaderChange = () => {
       registry.leaderChanges.wake(this.group.replica.group)
@@ -53,7 +53,7 @@ export class ControlPlane {
       (event) => this.#carryOut(event),
       config.overrides?.checkpointEntries,
     )
-    this.services = buildServices(engine, this.group, watches)
+    this.services = buildServices(engine, this.group, monitors)
     this.#duties = controllerDuties(engine, this.group, this.services)
   }
 

@@ -78,7 +78,7 @@ export function buildEngine(environment: Environment, fatal: (error: unknown) =>
     send: (to, heartbeat) => transport.sendHeartbeat(to, heartbeat),
   })
   const voteEligibility = new VoteEligibility({ ...shared, heartbeats })
-  heartbeats.events.on('fenced', () => voteEligibility.forgotten())
+  heartbeats.events.on('fenced', () => voteEligibility.onLostWrites())
 
   const router = new Router({
     ...shared,

@@ -1,11 +1,11 @@
 import type { Metrics } from '../observability/metrics.ts'
 import type { HttpTransport } from '../transport/http-transport.ts'
-import type { DiskWatch } from './monitors/disk-monitor.ts'
+import type { DiskMonitor } from './monitors/disk-monitor.ts'
 import type { Engine } from './engine.ts'
 
 export function describeMetrics(
   metrics: Metrics,
-  parts: { readonly engine: Engine; readonly transport: HttpTransport; readonly disk: DiskWatch },
+  parts: { readonly engine: Engine; readonly transport: HttpTransport; readonly disk: DiskMonitor },
 ): void {
   const { engine, transport, disk } = parts
   const { registry, store } = engine

@@ -11,12 +11,12 @@ import { GroupAdmin } from '../partition/routing/group-admin.ts'
 import { Inspector } from '../partition/routing/inspect.ts'
 import { storeId, type BrokerId } from '../types/ids.ts'
 import type { Engine } from './engine.ts'
-import type { Watches } from './monitors/monitors.ts'
+import type { Monitors } from './monitors/monitors.ts'
 
 export type Services = Readonly<ReturnType<typeof buildServices>>
 
 /** The services of a broker that belongs to a cluster. Each one adds its own calls to `router.calls`. */
-export function buildServices(engine: Engine, group: MetadataGroup, { disk, fullDisk }: Watches) {
+export function buildServices(engine: Engine, group: MetadataGroup, { disk, fullDisk }: Monitors) {
   const { self, config, metadata, heartbeats, store, router } = engine
   const health = {
     /** A broker counts only if it runs on its registered store. */

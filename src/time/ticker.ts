@@ -2,7 +2,7 @@ import type { Clock, Timer } from './clock.ts'
 
 /**
  * Runs a task periodically. The interval begins when a run ends, so runs of an asynchronous task never overlap.
- * A task that fails is not scheduled again; its rejection goes to `onError`.
+ * A task that fails is not scheduled again; its rejection goes to `onError`, or is unhandled without one.
  */
 export class Ticker {
   readonly #clock: Pick<Clock, 'later'>
@@ -43,7 +43,7 @@ export class Ticker {
     const running = this.#task()
     if (!(running instanceof Promise)) return this.start()
     this.#isRunning = true
-    running.then(() => {
+    void running.then(() => {
       this.#isRunning = false
       this.start()
     }, this.#onError)

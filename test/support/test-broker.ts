@@ -3,7 +3,7 @@ import { Composition } from '../../src/broker/composition.ts'
 import type { ControlPlane } from '../../src/broker/control-plane.ts'
 import type { Engine } from '../../src/broker/engine.ts'
 import type { Membership } from '../../src/broker/membership/membership.ts'
-import type { DiskWatch } from '../../src/broker/monitors/disk-monitor.ts'
+import type { DiskMonitor } from '../../src/broker/monitors/disk-monitor.ts'
 import type { Services } from '../../src/broker/services.ts'
 import type { BrokerConfig } from '../../src/config.ts'
 import { memoryShares } from '../../src/config/memory.ts'
@@ -83,7 +83,7 @@ export class TestBroker {
       schedule: (run, delayMs) => void clock.later(run, delayMs),
       onFailure: (error) => opened.broker?.failures.push(error),
       onWarning: (sentence) => void opened.broker?.warnings.push(sentence),
-      onDamaged: (report) => opened.broker?.composition.damage.met(report),
+      onDamaged: (report) => opened.broker?.composition.damage.onDamage(report),
       onIdle: () => opened.broker?.composition.writerIdle(),
       space: async () => opened.broker?.space ?? { freeBytes: 0, full: false },
       ...(options.tuning === undefined ? {} : { tuning: options.tuning }),
@@ -125,7 +125,7 @@ export class TestBroker {
     return this.composition.engine
   }
 
-  get disk(): DiskWatch {
+  get disk(): DiskMonitor {
     return this.composition.disk
   }
 

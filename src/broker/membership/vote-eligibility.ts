@@ -71,7 +71,7 @@ export class VoteEligibility {
   }
 
   /** A peer or the store itself has detected lost writes. */
-  forgotten(): void {
+  onLostWrites(): void {
     if (this.#reason !== undefined) return
     const { store, error, fatal } = this.#options
     const { storeId } = store.identity

@@ -23,7 +23,7 @@ interface Fault {
 }
 
 /** Reports clock faults: once each in the log, and as `warning` for `synod doctor`. */
-export class ClockWatch {
+export class ClockMonitor {
   readonly #ticker: Ticker
   readonly #parts: Parts
   #fault: Fault | undefined

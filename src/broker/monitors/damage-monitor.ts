@@ -19,7 +19,7 @@ interface Parts {
 }
 
 /** Scrubs the store periodically, and reports corrupt entries to their replicas and to the operator. */
-export class DamageWatch {
+export class DamageMonitor {
   readonly #ticker: Ticker
   readonly #parts: Parts
   #warnedMs = -Infinity
@@ -38,7 +38,7 @@ export class DamageWatch {
   }
 
   /** A read or a scrub found damage. If the replica is not running yet, a later one will find it again. */
-  met(report: DamageReport): void {
+  onDamage(report: DamageReport): void {
     const { registry } = this.#parts
     const { group, entries, isStateLost } = report
     registry.replica(group)?.damaged(report)

@@ -12,7 +12,7 @@ interface Parts {
 }
 
 /** Polls the free disk space, so that the broker can reject writes before the disk does. */
-export class DiskWatch {
+export class DiskMonitor {
   readonly #ticker: Ticker
   readonly #parts: Parts
   freeBytes: number | undefined

@@ -1,21 +1,21 @@
-import { ClockWatch } from './clock-monitor.ts'
-import { DamageWatch } from './damage-monitor.ts'
-import { DiskWatch } from './disk-monitor.ts'
+import { ClockMonitor } from './clock-monitor.ts'
+import { DamageMonitor } from './damage-monitor.ts'
+import { DiskMonitor } from './disk-monitor.ts'
 import type { Engine } from '../engine.ts'
 import { FullDisk } from './full-disk.ts'
-import { SeedWatch, type SeedParts } from './seed-monitor.ts'
+import { SeedMonitor, type SeedParts } from './seed-monitor.ts'
 
-export type Watches = Readonly<ReturnType<typeof buildWatches>>
+export type Monitors = Readonly<ReturnType<typeof buildMonitors>>
 
 /** The periodic checks of a broker's environment. Each owns a `Ticker` and declares the parts that it uses. */
-export function buildWatches(engine: Engine, options: Pick<SeedParts, 'seeds' | 'askHello' | 'warn'>) {
+export function buildMonitors(engine: Engine, options: Pick<SeedParts, 'seeds' | 'askHello' | 'warn'>) {
   const parts = { ...engine, ...options, fatal: engine.host.fatal }
   const fullDisk = new FullDisk(parts)
   return {
-    disk: new DiskWatch({ ...parts, fullDisk }),
+    disk: new DiskMonitor({ ...parts, fullDisk }),
     fullDisk,
-    damage: new DamageWatch({ ...parts, scrubIntervalMs: engine.config.scrubIntervalHours * 3_600_000 }),
-    clock: new ClockWatch(parts),
-    seeds: new SeedWatch(parts),
+    damage: new DamageMonitor({ ...parts, scrubIntervalMs: engine.config.scrubIntervalHours * 3_600_000 }),
+    clock: new ClockMonitor(parts),
+    seeds: new SeedMonitor(parts),
   }
 }

@@ -19,7 +19,7 @@ export interface SeedParts extends Pick<Engine, 'store' | 'heartbeats'> {
  * Detects seeds that belong to another cluster. This broker stops accepting writes only if they outnumber its live
  * peers, so one stray broker never takes a healthy cluster out of service.
  */
-export class SeedWatch {
+export class SeedMonitor {
   readonly #ticker: Ticker
   readonly #parts: SeedParts
   /** Based on their last response, so the conflict persists while such a seed restarts. */

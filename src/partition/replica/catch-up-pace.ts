@@ -40,8 +40,8 @@ export class CatchUpPace implements TurnTaker {
    * obsolete request is harmless: it only fetches entries that are already here.
    */
   ask(group: GroupId, request: Extract<Message, { kind: 'syncRequest' }>, send: () => void): void {
-    // Parts of a checkpoint are not written before all of them are there,
-    // and if one came too late the core would begin anew with another replica's.
+    // Never delay checkpoint parts. They are written only once all have arrived, and a late part would make the core
+    // start over with another replica.
     if (request.resetSlot !== NO_SLOT) {
       this.#waiting.delete(group)
       return send()

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { ClockWatch } from '../../../src/broker/monitors/clock-monitor.ts'
+import { ClockMonitor } from '../../../src/broker/monitors/clock-monitor.ts'
 import { ClusterTime } from '../../../src/detector/cluster-time.ts'
 import { brokerId } from '../../../src/types/ids.ts'
 import { VirtualClock } from '../../support/virtual-clock.ts'
@@ -13,13 +13,13 @@ test('a wrong clock is told once, until it is right again', () => {
   time.setPeers(peers)
   const setPeersAhead = (ms: number) => peers.forEach((peer) => time.heard(peer, wallMs() + ms))
   const warnings: string[] = []
-  const watch = new ClockWatch({
+  const monitor = new ClockMonitor({
     time,
     clock,
     registry: { partitions: () => [] },
     warn: (sentence) => void warnings.push(sentence),
   })
-  watch.start()
+  monitor.start()
   clock.advance(30_000)
   assert.deepEqual(warnings, [])
   setPeersAhead(-7_200_000)
@@ -31,6 +31,6 @@ test('a wrong clock is told once, until it is right again', () => {
   setPeersAhead(6_000)
   clock.advance(10_000)
   assert.match(warnings[1]!, /5 s behind/)
-  watch.stop()
+  monitor.stop()
   assert.equal(clock.timerCount, 0)
 })

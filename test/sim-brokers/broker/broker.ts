@@ -222,7 +222,7 @@ export class SimulatedBroker {
         if (this.incarnation === incarnation) this.#process?.composition.writerIdle()
       },
       onDamaged: (report) => {
-        if (this.incarnation === incarnation) this.#process?.composition.damage.met(report)
+        if (this.incarnation === incarnation) this.#process?.composition.damage.onDamage(report)
       },
       whenAwake: (run) => this.machine.inProcess(incarnation, run),
       space: () => Promise.resolve({ freeBytes: this.isDiskFull ? 0 : 2 ** 40, full: this.isDiskFull }),

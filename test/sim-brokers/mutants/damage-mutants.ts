@@ -1,5 +1,5 @@
 import { VoteEligibility } from '../../../src/broker/membership/vote-eligibility.ts'
-import { DamageWatch } from '../../../src/broker/monitors/damage-monitor.ts'
+import { DamageMonitor } from '../../../src/broker/monitors/damage-monitor.ts'
 import { CallTable } from '../../../src/partition/routing/call-table.ts'
 import { JournaledStore } from '../../../src/storage/journaled-store.ts'
 import { PeerUnreachable } from '../../../src/transport/transport.ts'
@@ -24,7 +24,7 @@ export const DAMAGE_MUTANTS: readonly BrokersMutant[] = [
     name: 'damage-not-reported',
     about: 'A broker does not report disk damage to its replicas.',
     swarm: CORRUPTING,
-    install: () => replaced(DamageWatch.prototype, 'met', () => () => {}),
+    install: () => replaced(DamageMonitor.prototype, 'onDamage', () => () => {}),
   },
   {
     name: 'no-read-fallback',
@@ -46,7 +46,7 @@ export const DAMAGE_MUTANTS: readonly BrokersMutant[] = [
     name: 'ignores-fencing',
     about: 'A broker ignores the report that its disk has lost writes.',
     swarm: { brokerCount: 3, dataLoss: 'restore' },
-    install: () => replaced(VoteEligibility.prototype, 'forgotten', () => () => {}),
+    install: () => replaced(VoteEligibility.prototype, 'onLostWrites', () => () => {}),
   },
   {
     name: 'recovery-ignores-damage',
