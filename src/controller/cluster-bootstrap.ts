@@ -1,19 +1,18 @@
 import type { BrokerId } from '../types/ids.ts'
 import { majority } from '../types/majority.ts'
 
-/** What a seed says of its store. */
 export interface SeedStatus {
   readonly brokerId: BrokerId
   readonly storeId: string
   readonly clusterId: string
   readonly empty: boolean
-  /** Who votes on the metadata, from a member of a cluster. */
+  /** The voters of the metadata group, if the seed belongs to a cluster. */
   readonly controllers?: FirstConfiguration['voters'] | undefined
   /** The broker that this seed expects to form the cluster. */
   readonly founder?: BrokerId
 }
 
-/** The first configuration of the controller's group, and the cluster's name. */
+/** The cluster's id and the first voters of the metadata group. */
 export interface FirstConfiguration {
   readonly clusterId: string
   readonly voters: readonly { readonly broker: BrokerId; readonly store: string }[]
@@ -21,20 +20,20 @@ export interface FirstConfiguration {
 
 export interface ClusterBootstrapOptions {
   readonly self: SeedStatus
-  /** All seeds, this broker among them. */
+  /** Includes this broker. */
   readonly seeds: readonly BrokerId[]
   ask(seed: BrokerId): Promise<SeedStatus>
   tell(seed: BrokerId, configuration: FirstConfiguration): Promise<void>
-  /** Makes the first configuration durable here, then the cluster's id. */
+  /** Persists the first configuration, then the cluster's id. */
   adopt(configuration: FirstConfiguration): Promise<void>
-  /** Makes durable that this broker belongs to a cluster that exists and learns its metadata from these; then the cluster's id. */
+  /** Like `adopt`, for a broker that joins an existing cluster and learns the metadata from these voters. */
   adoptAsLearner(cluster: FirstConfiguration): Promise<void>
   drawClusterId(): string
-  /** False for a store that took another one's place. */
+  /** False if this store replaced a damaged one. */
   mayFound(): boolean
   pause(delayMs: number): Promise<void>
-  /** Said when something keeps the cluster from forming; once a sentence. */
-  warn(sentence: string): void
+  /** Reports why the cluster cannot form, once per distinct message. */
+  warn(message: string): void
   isStopped(): boolean
 }
 
@@ -43,12 +42,13 @@ const RETRY_MS = 200
 const QUIET_ROUNDS = 15
 
 /**
- * Forms a cluster once, out of empty stores only (docs/protocol.md#lost-writes, 'Bootstrap'), or joins one that exists. The seed with the lowest id decides, and only
- * when *all* seeds answer 'empty': were a majority enough, two wiped brokers could form an empty cluster over the third's data.
+ * Forms a cluster from empty stores, or joins an existing one (docs/protocol.md#bootstrap). The seed with the lowest id
+ * forms it, and only if all seeds are empty. If a majority were enough, two wiped brokers could form an empty cluster
+ * that overwrites the third broker's data.
  */
 export class ClusterBootstrap {
   readonly #options: ClusterBootstrapOptions
-  readonly #said = new Set<string>()
+  readonly #warned = new Set<string>()
   #adopted: FirstConfiguration | undefined
   #isAdopting = false
   #founder: BrokerId
@@ -79,7 +79,7 @@ export class ClusterBootstrap {
     }
   }
 
-  /** A founder told this broker what was formed. Throws a sentence when this store is not part of it. */
+  /** Adopts the configuration that a founder sent. Throws if it does not include this store. */
   async accept(configuration: FirstConfiguration): Promise<void> {
     const { self, adopt } = this.#options
     if (this.#adopted?.clusterId === configuration.clusterId) return
@@ -91,13 +91,13 @@ export class ClusterBootstrap {
         `Store ${self.storeId} of broker ${self.brokerId} is not part of cluster ${configuration.clusterId}.`,
       )
     if (!self.empty || this.#isAdopting)
-      throw new Error(`Broker ${self.brokerId} is not empty: it takes no other cluster.`)
+      throw new Error(`Broker ${self.brokerId} is not empty, so it cannot join another cluster.`)
     this.#isAdopting = true
     await adopt(configuration)
     this.#adopted = configuration
   }
 
-  /** One round of asking the seeds. Returns what stands in the way. */
+  /** Polls the seeds once. Returns the reason if this broker cannot join yet. */
   async #tryToJoin(): Promise<string | undefined> {
     const { self, seeds, adopt, drawClusterId, mayFound } = this.#options
     const others = seeds.filter((seed) => seed !== self.brokerId)
@@ -105,7 +105,7 @@ export class ClusterBootstrap {
     if (this.#isAdopting) return undefined
     const statuses = answers.filter((answer) => answer !== undefined)
     const members = statuses.filter(({ clusterId }) => clusterId !== '')
-    if (members.length > 0) return this.#meetMembers(members)
+    if (members.length > 0) return this.#joinExisting(members)
     if (!mayFound())
       return 'This broker replaced a damaged store and waits for a member of its cluster. Start one; if every store was set aside, restore the damaged-… folders or a backup.'
     const silent = others.filter((_, index) => answers[index] === undefined)
@@ -132,11 +132,10 @@ export class ClusterBootstrap {
   }
 
   /**
-   * A cluster exists, and this store is not in it: it must not vote, whatever its broker's id was. It joins without a vote and
-   * learns what was decided: as a broker of which nobody knew before, or to be given the votes of the store that its id had
-   * (docs/protocol.md#lost-writes, 'Identity').
+   * Joins an existing cluster as a learner. This store must not vote even if its broker id does, because it does not
+   * remember the previous store's promises (docs/protocol.md#lost-writes).
    */
-  async #meetMembers(members: readonly SeedStatus[]): Promise<string | undefined> {
+  async #joinExisting(members: readonly SeedStatus[]): Promise<string | undefined> {
     const { self, adoptAsLearner } = this.#options
     const member = members.find(
       (one) =>
@@ -148,7 +147,7 @@ export class ClusterBootstrap {
     const isVoter = controllers?.some(
       ({ broker, store }) => broker === self.brokerId && store === self.storeId,
     )
-    // A voter of a cluster that was formed just now is about to be told so.
+    // A voter of a newly formed cluster is about to receive the first configuration.
     if (controllers === undefined || isVoter !== false)
       return `Waiting for broker ${member.brokerId} to pass on the configuration of cluster ${clusterId}.`
     const cluster = { clusterId, voters: controllers }
@@ -171,10 +170,10 @@ export class ClusterBootstrap {
     return undefined
   }
 
-  #warn(sentence: string): void {
-    if (this.#said.has(sentence) || this.#said.size >= 100) return
-    this.#said.add(sentence)
-    this.#options.warn(sentence)
+  #warn(message: string): void {
+    if (this.#warned.has(message) || this.#warned.size >= 100) return
+    this.#warned.add(message)
+    this.#options.warn(message)
   }
 }
 
@@ -183,8 +182,8 @@ function lowest(ids: readonly BrokerId[]): BrokerId {
 }
 
 /**
- * Keeps telling the other voters of the first configuration until each has it: the broker that formed the cluster may have
- * stopped in the middle of telling, or have lost its disk. Ends when all have, or when the broker stops.
+ * Sends the first configuration to its other voters until all have it or this broker stops. Every founder does so,
+ * because the broker that formed the cluster may fail before it reaches them all.
  */
 export async function spreadConfiguration(
   configuration: FirstConfiguration,
@@ -205,7 +204,7 @@ export async function spreadConfiguration(
         else if (status.clusterId !== '' || status.storeId !== store) waiting.delete(broker)
         else if (status.empty) await options.tell(broker, configuration)
       } catch {
-        // Not there yet: asked again after the pause.
+        // Unreachable: retry after the pause.
       }
     }
     if (waiting.size > 0) await options.pause(pauseMs)

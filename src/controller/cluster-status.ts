@@ -7,18 +7,18 @@ import type { Router } from '../partition/routing/router.ts'
 import type { Leaderships } from './leaderships.ts'
 import type { MetadataGroup } from './metadata/metadata-group.ts'
 
-/** A broker with what this one knows of its present state. */
+/** A member with its live state, as this broker sees it. */
 export interface BrokerStatus extends Member {
-  /** 'draining' is one that is about to stop; what it holds moves away when its membership says so. */
+  /** 'draining' means shutting down here. Only `membership` says whether its replicas move away. */
   readonly state: 'alive' | 'draining' | 'dead' | 'fenced'
-  /** Why it is fenced: a sentence. */
+  /** Why the broker is fenced. */
   readonly reason: string | undefined
   readonly leaderCount: number
   readonly replicaCount: number
   readonly diskFreeBytes: number | undefined
   /** From its heartbeats; undefined for a dead broker. */
   readonly disk: 'ok' | 'full' | 'stalled' | undefined
-  /** Of its replica that is furthest behind, as far as this broker leads those partitions; undefined when it leads none of them. */
+  /** The lag of its slowest replica among the partitions that this broker leads; undefined if there is none. */
   readonly lag: BrokerLag | undefined
 }
 
@@ -35,16 +35,16 @@ export interface Health {
   readonly reason: string | undefined
 }
 
-/** What a look at every partition shows. */
-interface Counted {
+/** The cached result of a scan of all partitions. */
+interface Scan {
   readonly leaderCounts: ReadonlyMap<BrokerId, number>
   readonly lags: ReadonlyMap<BrokerId, BrokerLag>
   readonly untilMs: number
 }
 
-/** With 10,000 partitions a look takes some 30 ms, and `synod dev` asks each second: it is good for so many times as long. */
+/** A scan is cached for this multiple of its duration. It takes about 30 ms for 10,000 partitions. */
 const CACHE_FACTOR = 100
-/** A broker that stands still is not missed yet for so long, and who looks at the cluster should not wait for it. */
+/** Short, so that a stalled broker that is not yet suspected does not delay the response. */
 const ASK_TIMEOUT_MS = 500
 
 /** The cluster as this broker sees it: members from the metadata, their state from the failure detector. */
@@ -58,7 +58,7 @@ export class ClusterStatus {
   readonly #clock: Clock
   readonly #diskFreeBytes: () => number | undefined
   readonly #fencedReason: () => string | undefined
-  #counted: Counted | undefined
+  #lastScan: Scan | undefined
 
   constructor(options: {
     self: BrokerId
@@ -69,7 +69,7 @@ export class ClusterStatus {
     leaderships: Leaderships
     clock: Clock
     diskFreeBytes: () => number | undefined
-    /** Of this broker. */
+    /** Why this broker itself is fenced. */
     fencedReason: () => string | undefined
   }) {
     this.#self = options.self
@@ -83,7 +83,7 @@ export class ClusterStatus {
     this.#fencedReason = options.fencedReason
   }
 
-  /** Undefined when this broker misses it: without a majority a replica goes on following a leader that is dead. */
+  /** Undefined if the controller is unreachable. Without a majority, a replica keeps following a dead leader. */
   controller(): BrokerId | undefined {
     const { group, paxos } = this.#group.replica
     return this.#router.reachesLeader(group) ? paxos.leader : undefined
@@ -111,7 +111,7 @@ export class ClusterStatus {
     })
   }
 
-  /** The same, with what each broker says itself that it leads: this one hears of the partitions that it holds only. */
+  /** Like `brokers`, but asks each broker for its leader count, which local hints cover only in part. */
   async describe(): Promise<readonly BrokerStatus[]> {
     return Promise.all(
       this.brokers().map(async (broker) => ({
@@ -127,27 +127,27 @@ export class ClusterStatus {
     try {
       return (await this.#leaderships.of(id, ASK_TIMEOUT_MS)).ledCount
     } catch {
-      // It went away just now: what is known here has to do.
+      // Fall back to the local hints.
       return undefined
     }
   }
 
-  /** Why a broker that is there votes in nothing. */
+  /** Why a reachable broker is excluded from voting. */
   #reasonOf({ id, store }: BrokerInfo): string | undefined {
     if (id === this.#self) return this.#fencedReason()
     const peer = this.#heartbeats.view?.peers.get(id)
     if (peer === undefined || !peer.alive || peer.store === undefined) return undefined
     if (peer.store.isFenced)
-      return `The disk of broker ${id} (store ${peer.store.storeId}) has lost writes that it had confirmed. It takes part in no vote.`
+      return `The disk of broker ${id} (store ${peer.store.storeId}) has lost writes that it had confirmed. The broker does not vote.`
     if (peer.store.storeId === store) return undefined
-    return `Broker ${id} runs on store ${peer.store.storeId} and is registered with store ${store}: it takes part in no vote until its store is replaced.${this.#whoReplaces(id)}`
+    return `Broker ${id} runs on store ${peer.store.storeId} and is registered with store ${store}. It does not vote until its store is replaced.${this.#replacementProgress(id)}`
   }
 
-  #whoReplaces(broker: BrokerId): string {
+  #replacementProgress(broker: BrokerId): string {
     const operation = this.#group.metadata.operationOn(broker)
     if (operation?.subject.kind !== 'replace-store') return ''
     const { id, stepsDone, stepsTotal } = operation
-    return ` Operation ${id} does that: ${stepsDone} of ${stepsTotal} groups have changed.`
+    return ` Operation ${id} is replacing it: ${stepsDone} of ${stepsTotal} groups are done.`
   }
 
   #stateOf(broker: BrokerId): BrokerStatus['state'] {
@@ -165,16 +165,16 @@ export class ClusterStatus {
     return this.#heartbeats.isFull(broker) ? 'full' : 'ok'
   }
 
-  #count(): Counted {
+  #count(): Scan {
     const beganMs = this.#clock.nowMs()
-    if (this.#counted !== undefined && beganMs < this.#counted.untilMs) return this.#counted
+    if (this.#lastScan !== undefined && beganMs < this.#lastScan.untilMs) return this.#lastScan
     const [leaderCounts, lags] = [this.#leaderCounts(), this.#lags()]
     const endedMs = this.#clock.nowMs()
-    this.#counted = { leaderCounts, lags, untilMs: endedMs + (endedMs - beganMs) * CACHE_FACTOR }
-    return this.#counted
+    this.#lastScan = { leaderCounts, lags, untilMs: endedMs + (endedMs - beganMs) * CACHE_FACTOR }
+    return this.#lastScan
   }
 
-  /** A leader knows how far all replicas of its partitions are; nobody knows it of the partitions of others. */
+  /** Only a partition's leader knows the progress of its replicas. */
   #lags(): ReadonlyMap<BrokerId, BrokerLag> {
     const lags = new Map<BrokerId, BrokerLag>()
     const moment = this.#clock.moment()
@@ -188,7 +188,7 @@ export class ClusterStatus {
     return lags
   }
 
-  /** By this broker's hints: of partitions it holds no replica of, only those that it has lately talked to. */
+  /** Covers the partitions that this broker hosts or has recently contacted. */
   #leaderCounts(): ReadonlyMap<BrokerId, number> {
     const counts = new Map<BrokerId, number>()
     for (const topic of this.#group.metadata.topics()) {

@@ -10,7 +10,7 @@ import type { MetadataGroup } from './metadata/metadata-group.ts'
 import type { MetadataOutcome } from './metadata/outcomes.ts'
 import { place } from './placement/placement.ts'
 import { checkAdmission } from './operations/operation-admission.ts'
-import { presentOf, type BrokerHealth } from './operations/operation-obstacles.ts'
+import { liveViewOf, type BrokerHealth } from './operations/operation-obstacles.ts'
 import type { ControllerAnswer, ControllerRequest } from './requests.ts'
 import {
   configError,
@@ -30,7 +30,7 @@ export interface ControllerOptions extends BrokerHealth {
   readonly random: () => number
 }
 
-/** What the broker that leads the metadata does for all: checks, places, and puts commands into the log. */
+/** Runs on the leader of the metadata group. Validates requests, places partitions and proposes commands. */
 export class Controller {
   readonly #options: ControllerOptions
 
@@ -38,16 +38,16 @@ export class Controller {
     this.#options = options
   }
 
-  /** Errors: 'no-leader' when this broker is not the controller (any more), and what the request itself deserves. */
+  /** Errors: 'no-leader' if this broker is not the controller, and the errors of the request itself. */
   async handle(request: ControllerRequest): Promise<ControllerAnswer> {
     const { group } = this.#options
-    // A controller that was elected just now may not have applied all that was decided before it.
+    // A newly elected controller may not have applied all chosen commands yet.
     const known = await group.replica.readBarrier()
     if (request.kind === 'position') return { slot: known, created: false, topicId: undefined }
     await group.reached(known, COMMAND_TIMEOUT_MS)
-    const before = this.#before(request, known)
+    const before = this.#earlierResponse(request, known)
     if (before !== undefined) return before
-    await this.#nameCluster()
+    await this.#formCluster()
     const { outcome, slot } = await group.submit(this.#command(request), COMMAND_TIMEOUT_MS)
     throwIfRefused(outcome)
     return {
@@ -59,10 +59,10 @@ export class Controller {
   }
 
   /**
-   * The answer to a request that was carried out before: it is not checked again, for what it asks for may be impossible by now,
-   * and then its second copy would say that nothing was done.
+   * The response to a request that was already executed. Validating the retry could fail by now, which would wrongly
+   * report that nothing happened.
    */
-  #before(request: ControllerRequest, slot: number): ControllerAnswer | undefined {
+  #earlierResponse(request: ControllerRequest, slot: number): ControllerAnswer | undefined {
     if (!('requestId' in request)) return undefined
     const { metadata } = this.#options.group
     const former = metadata.formerRequest(request.requestId)
@@ -72,8 +72,8 @@ export class Controller {
     return { slot, created: false, topicId: undefined, operation: operation.id }
   }
 
-  /** The first command of all gives the metadata the name that the stores already have. */
-  async #nameCluster(): Promise<void> {
+  /** The first command copies the cluster's id from the stores into the metadata. */
+  async #formCluster(): Promise<void> {
     const { group, clusterId } = this.#options
     if (group.metadata.clusterId !== '') return
     const level = group.metadata.supportedLevels.min
@@ -87,7 +87,7 @@ export class Controller {
     const { group, wallMs } = this.#options
     switch (request.kind) {
       case 'startOperation':
-        checkAdmission(request.wish, presentOf(group.metadata, this.#options))
+        checkAdmission(request.wish, liveViewOf(group.metadata, this.#options))
         return { ...request, startedAtMs: wallMs() }
       case 'cancelOperation':
         return { ...request, atMs: wallMs() }
@@ -123,7 +123,7 @@ export class Controller {
         { hint: 'Choose another name.' },
       )
     const existing = group.metadata.topic(request.name)
-    // Of a topic that exists only what the request names is compared; its placement is not chosen again.
+    // An existing topic keeps its placement. Only the requested values are compared.
     const partitions =
       existing?.partitions.map(({ replicas }) => replicas) ??
       this.#place(request.partitions ?? 1, request.replicationFactor)
@@ -151,10 +151,8 @@ export class Controller {
     if (asked < before) {
       throw new SynodError(
         'invalid-config',
-        `Topic '${topic.name}' has ${before} partitions; ${asked} is fewer.`,
-        {
-          hint: 'Partitions can be added, not taken away: make a new topic instead.',
-        },
+        `Topic '${topic.name}' has ${before} partitions and cannot shrink to ${asked}.`,
+        { hint: 'Partitions can only be added. Create a new topic instead.' },
       )
     }
     const replicationFactor = topic.partitions[0]!.replicas.length
@@ -182,43 +180,30 @@ export class Controller {
     })
   }
 
-  /** Brokers that are up and have room are preferred; when they are too few for the factor all that are up count, then all. */
+  /** Prefers live brokers with free disk space. If they are too few, uses all live brokers, then all brokers. */
   #place(partitionCount: number, asked: number | null, already = 0): readonly (readonly BrokerId[])[] {
     const { group, isAlive, isFull, random } = this.#options
-    if (
-      !Number.isInteger(partitionCount) ||
-      partitionCount < 1 ||
-      already + partitionCount > PARTITIONS_PER_TOPIC_MAX
-    ) {
-      throw new SynodError(
-        'invalid-config',
-        `A topic has 1 to ${PARTITIONS_PER_TOPIC_MAX} partitions, not ${already + partitionCount}.`,
-        {
-          hint: 'Use more topics, or fewer partitions.',
-        },
-      )
+    const total = already + partitionCount
+    if (!isCount(total, PARTITIONS_PER_TOPIC_MAX)) {
+      const detail = `A topic has 1 to ${PARTITIONS_PER_TOPIC_MAX} partitions, not ${total}.`
+      throw new SynodError('invalid-config', detail, { hint: 'Use more topics, or fewer partitions.' })
     }
     const loads = group.metadata.loads()
     const replicationFactor =
       asked ?? Math.min(REPLICATION_FACTOR_DEFAULT, Math.max(loads.length, group.voters.length))
-    if (
-      !Number.isInteger(replicationFactor) ||
-      replicationFactor < 1 ||
-      replicationFactor > REPLICATION_FACTOR_MAX
-    ) {
-      throw new SynodError(
-        'invalid-config',
-        `A replication factor is 1 to ${REPLICATION_FACTOR_MAX}, not ${replicationFactor}.`,
-        {
-          hint: `3 survives the loss of one broker, 5 of two.`,
-        },
-      )
+    if (!isCount(replicationFactor, REPLICATION_FACTOR_MAX)) {
+      const detail = `The replication factor must be 1 to ${REPLICATION_FACTOR_MAX}, not ${replicationFactor}.`
+      throw new SynodError('invalid-config', detail, { hint: 'Use 3 to survive one lost broker, 5 for two.' })
     }
     const alive = loads.filter(({ id }) => isAlive(id))
     const withRoom = alive.filter(({ id }) => !isFull(id))
     const brokers = [withRoom, alive].find(({ length }) => length >= replicationFactor) ?? loads
     return place({ partitionCount, replicationFactor, brokers, seed: Math.floor(random() * 2 ** 32) })
   }
+}
+
+function isCount(value: number, max: number): boolean {
+  return Number.isInteger(value) && value >= 1 && value <= max
 }
 
 function checkConfig(config: TopicConfig, replicationFactor: number): void {
@@ -232,13 +217,11 @@ function invalidName(name: string): SynodError {
   })
 }
 
-/** Of the topic that the command was about, as it was meant. */
 function topicIdOf(outcome: MetadataOutcome): TopicId | undefined {
   if ('topic' in outcome) return outcome.topic.id
   return outcome.kind === 'repeated' ? outcome.topicId : undefined
 }
 
-/** What changed nothing because it must not, as the error that it is. */
 function throwIfRefused(outcome: MetadataOutcome): void {
   switch (outcome.kind) {
     case 'refused':
@@ -246,7 +229,7 @@ function throwIfRefused(outcome: MetadataOutcome): void {
     case 'store-differs':
       throw new SynodError(
         'internal',
-        `Broker ${outcome.registered.id} is registered with store ${outcome.registered.store}; its data folder is another one now.`,
+        `Broker ${outcome.registered.id} is registered with store ${outcome.registered.store}, but now runs on a different data folder.`,
         {
           hint: 'Start it with its old data folder, or have its store replaced.',
           facts: { registeredStore: outcome.registered.store },
@@ -255,7 +238,7 @@ function throwIfRefused(outcome: MetadataOutcome): void {
     case 'removed':
       throw new SynodError(
         'internal',
-        `Broker ${outcome.registered.id} was removed from the cluster; its store takes no part any more.`,
+        `Broker ${outcome.registered.id} was removed from the cluster, so its store cannot rejoin.`,
         {
           hint: 'Start it with an empty data folder to join again as a new broker.',
           facts: { removed: true },
@@ -270,7 +253,7 @@ function throwIfRefused(outcome: MetadataOutcome): void {
         'topic-config-differs',
         `Topic '${outcome.topic.name}' exists with different settings (${describeDifferences(outcome.differences)}).`,
         {
-          hint: `Change it with PATCH /v1/topics/${outcome.topic.name}, or leave out what may differ.`,
+          hint: `Change it with PATCH /v1/topics/${outcome.topic.name}, or omit the settings that may differ.`,
           facts: { differences: outcome.differences },
         },
       )
@@ -288,9 +271,11 @@ function throwIfRefused(outcome: MetadataOutcome): void {
         },
       )
     case 'partitions-differ':
-      throw new SynodError('etag-mismatch', `Topic '${outcome.topic.name}' got partitions in the meantime.`, {
-        hint: 'Read it again, then ask again.',
-      })
+      throw new SynodError(
+        'etag-mismatch',
+        `Topic '${outcome.topic.name}' received new partitions in the meantime.`,
+        { hint: 'Read the topic again, then retry.' },
+      )
     default:
       return
   }

@@ -9,7 +9,7 @@ import type { LeadershipReport, NonPreferredLeader } from './placement/leader-mo
 import type { Metadata } from './metadata/metadata.ts'
 
 /** Limits the size of a report. The controller moves at most ten leaders per second anyway. */
-const STRAYS_MAX = 20
+const TRANSFERABLE_MAX = 20
 
 interface Parts {
   readonly router: Router
@@ -44,20 +44,20 @@ export class Leaderships {
 
   report(): LeadershipReport {
     const { registry, heartbeats, clock } = this.#parts
-    const strays: NonPreferredLeader[] = []
+    const transferable: NonPreferredLeader[] = []
     let ledCount = 0
     for (const { replica } of registry.partitions()) {
       if (!replica.isLeader) continue
       ledCount++
-      if (strays.length >= STRAYS_MAX) continue
+      if (transferable.length >= TRANSFERABLE_MAX) continue
       const to = this.#waitingLeader(replica)
-      if (to !== undefined) strays.push({ group: replica.group, to })
+      if (to !== undefined) transferable.push({ group: replica.group, to })
     }
     return {
       upMs: clock.nowMs() - Math.max(this.#startedMs, heartbeats.diskTroubleAtMs),
       isUnfit: heartbeats.view?.selfDraining === true || heartbeats.view?.selfFull === true,
       ledCount,
-      strays,
+      transferable,
     }
   }
 

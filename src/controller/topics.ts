@@ -12,8 +12,8 @@ export interface TopicSpec {
 }
 
 /**
- * Topics as any broker offers them: reads from its own copy of the metadata, changes through the controller. A change is
- * answered when this broker knows it too, so that the next request here finds it.
+ * Reads topics from this broker's metadata and sends changes to the controller. A change resolves only after this
+ * broker has applied it, so the client's next request sees it.
  */
 export class TopicDirectory {
   readonly #group: MetadataGroup
@@ -24,7 +24,7 @@ export class TopicDirectory {
   constructor(options: {
     group: MetadataGroup
     calls: ControllerCalls
-    /** By it a command that is sent again is known: no two requests have the same. */
+    /** Returns a unique id, by which the controller detects a retry. */
     drawRequestId: () => string
   }) {
     this.#group = options.group
@@ -33,8 +33,8 @@ export class TopicDirectory {
   }
 
   /**
-   * A name that is not known here may have been created on another broker a moment ago: the controller is asked how far it is.
-   * One that is known may have been deleted there, which only a linearizable answer rules out.
+   * An unknown topic may just have been created elsewhere, so this broker first catches up with the controller. A known
+   * topic may just have been deleted, which only `linearizable` rules out.
    */
   async find(
     name: string,
@@ -54,14 +54,14 @@ export class TopicDirectory {
     return this.#group.metadata.suggest(name)
   }
 
-  /** Requests for the same new name with nothing special asked share one command: many first produces at once are common. */
+  /** Concurrent requests with default settings share one command, since many producers often auto-create one topic. */
   create(name: string, spec: TopicSpec): Promise<{ readonly topic: Topic; readonly created: boolean }> {
     const isPlain =
       spec.partitions === undefined &&
       spec.replicationFactor === undefined &&
       Object.keys(spec.config).length === 0
-    const underWay = isPlain ? this.#creating.get(name) : undefined
-    if (underWay !== undefined) return underWay.then(({ topic }) => ({ topic, created: false }))
+    const inFlight = isPlain ? this.#creating.get(name) : undefined
+    if (inFlight !== undefined) return inFlight.then(({ topic }) => ({ topic, created: false }))
     const creating = this.#create(name, spec)
     if (isPlain) {
       this.#creating.set(name, creating)
@@ -92,9 +92,8 @@ export class TopicDirectory {
   }
 
   /**
-   * Tells the cluster where this broker is reached. One that takes itself for a member and hears too few of the others may have
-   * been removed while it was away, and nobody sends it heartbeats any more: it asks whoever it knows of (broker seed 27589).
-   * `isUnheard`: it is known beforehand that it hears none.
+   * Registers this broker's addresses. A broker that was removed while it was down receives no heartbeats and cannot
+   * find the controller, so it falls back to asking each voter. `isUnheard` goes straight to that fallback.
    */
   async register(broker: BrokerInfo, isUnheard = false): Promise<void> {
     const request = { kind: 'registerBroker', broker } as const
@@ -110,7 +109,7 @@ export class TopicDirectory {
     await this.#calls.introduce(request)
   }
 
-  /** Asks that this store be given the votes of the broker's registered one. */
+  /** Requests that this store take over the votes of the broker's registered store. */
   async replaceStore(broker: BrokerId, store: string): Promise<void> {
     await this.#calls.change({ kind: 'replaceStore', broker, store })
   }
@@ -130,7 +129,7 @@ export class TopicDirectory {
     return { topic: this.#mustFind(name, topicId), created }
   }
 
-  /** A topic of the same name that was made since is another one. */
+  /** Compares the id, because the name may belong to a newer topic by now. */
   #mustFind(name: string, id: TopicId | undefined): Topic {
     const topic = this.#group.metadata.topic(name)
     if (topic !== undefined && topic.id === id) return topic

@@ -13,7 +13,7 @@ function open() {
 
 const hasCode = (code: string) => (error: unknown) => error instanceof SynodError && error.code === code
 
-test('who asks for what is applied goes on at once, who is ahead waits for it', async () => {
+test('a wait resolves as soon as its slot is applied', async () => {
   const { clock, room, reached } = open()
   room.applied(5)
   await reached(5)
@@ -27,7 +27,7 @@ test('who asks for what is applied goes on at once, who is ahead waits for it', 
   assert.deepEqual([order, clock.timerCount], [[6, 7], 0])
 })
 
-test('a broker that does not learn in time says that it is behind', async () => {
+test('a wait times out with replica-behind', async () => {
   const { clock, room, reached } = open()
   const late = assert.rejects(reached(5), hasCode('replica-behind'))
   clock.advance(1_000)

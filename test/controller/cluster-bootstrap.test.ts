@@ -9,7 +9,6 @@ import {
 import { brokerId, type BrokerId } from '../../src/types/ids.ts'
 import { turns, VirtualClock } from '../support/virtual-clock.ts'
 
-/** A store that is formed by what is adopted. */
 interface Seed {
   status: SeedStatus
   formation: ClusterBootstrap
@@ -40,7 +39,7 @@ class Seeds {
     return this.seeds.get(id)!
   }
 
-  /** Runs everybody who is empty for a while. */
+  /** Runs the bootstrap of all empty stores for a while. */
   async run(forMs: number): Promise<void> {
     for (const seed of this.seeds.values()) if (seed.isUp && seed.status.empty) void seed.formation.join()
     await this.pass(forMs)
@@ -67,7 +66,7 @@ class Seeds {
     }
   }
 
-  /** As a process that comes again with the same store. */
+  /** Starts a process on the same store. */
   restart(id: number, status = this.at(id).status): void {
     this.at(id).isStopped = true
     this.seeds.set(id, this.#seed(status))
@@ -140,7 +139,7 @@ test('one seed alone is a cluster at once', async () => {
   assert.deepEqual(seeds.at(4).adopted[0]!.voters, [{ broker: brokerId(4), store: 'store-4' }])
 })
 
-test('nothing is formed while one seed does not answer, and it is said which', async () => {
+test('no cluster forms while a seed is unreachable, and the warning names that seed', async () => {
   const seeds = new Seeds(three())
   seeds.at(3).isUp = false
   await seeds.run(10_000)
@@ -181,7 +180,7 @@ test('brokers that were wiped become part of the cluster of the third, and have 
   }
 })
 
-test('a store that took the place of another one founds no cluster, also when all are such', async () => {
+test('replacement stores never form a cluster, even if all stores are replacements', async () => {
   const seeds = new Seeds(three().map((status) => ({ ...status, empty: false })))
   for (const id of seeds.ids) void seeds.at(id).formation.join()
   await seeds.pass(10_000)
@@ -198,7 +197,7 @@ test('two brokers that were wiped wait for the third, which may hold the data', 
   assert.deepEqual([seeds.at(1).adopted, seeds.at(2).adopted], [[], []])
 })
 
-test('a broker that was wiped is not told of its cluster again: its store is another one', async () => {
+test('a wiped founder does not receive the first configuration again', async () => {
   const seeds = new Seeds(three())
   await seeds.run(100)
   seeds.restart(2, statusOf(2, '', 'another-store'))
@@ -212,7 +211,7 @@ test('a broker that was wiped is not told of its cluster again: its store is ano
   )
 })
 
-test('a seed that was away while the others were told is told when it comes back', async () => {
+test('a seed that missed the first configuration receives it when it returns', async () => {
   const seeds = new Seeds(three())
   await seeds.run(100)
   seeds.at(3).isUp = false
@@ -225,7 +224,7 @@ test('a seed that was away while the others were told is told when it comes back
   assert.deepEqual([seeds.at(3).adopted.length, isEverybodyTold], [1, true])
 })
 
-test('telling ends when the broker stops', async () => {
+test('a stopping broker no longer sends the first configuration', async () => {
   const seeds = new Seeds(three())
   await seeds.run(100)
   seeds.at(3).isUp = false
@@ -235,7 +234,7 @@ test('telling ends when the broker stops', async () => {
   await Promise.all([spread, seeds.pass(11_000)])
 })
 
-test('a store takes one cluster, the same one twice, and no other', async () => {
+test('a store accepts its own cluster repeatedly and rejects any other', async () => {
   const seeds = new Seeds(three())
   const { formation, adopted } = seeds.at(2)
   const voters = [{ broker: brokerId(2), store: 'store-2' }]
@@ -245,7 +244,7 @@ test('a store takes one cluster, the same one twice, and no other', async () => 
   assert.equal(adopted.length, 1)
 })
 
-test('two formations that come at the same moment do not both count', async () => {
+test('only one of two concurrent bootstraps succeeds', async () => {
   const seeds = new Seeds(three())
   const { formation, adopted } = seeds.at(2)
   const voters = [{ broker: brokerId(2), store: 'store-2' }]
@@ -267,7 +266,7 @@ test('an address that answers as another broker forms nothing', async () => {
   assert.deepEqual(seeds.at(1).warnings, ['The address of broker 3 answers as broker 2: check the seeds.'])
 })
 
-test('a broker that stops stops looking', async () => {
+test('a stopping broker no longer polls its seeds', async () => {
   const seeds = new Seeds(three())
   seeds.at(3).isUp = false
   let hasEnded = false

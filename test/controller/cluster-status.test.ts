@@ -24,7 +24,7 @@ test('all brokers name the same controller and the same members, with what they 
   })
 })
 
-test('a broker that holds nothing tells what each one leads', async (t) => {
+test('a broker without replicas reports the leader counts of all brokers', async (t) => {
   const cluster = await TestCluster.start(t, { size: 4 })
   const spec = { partitions: 6, replicationFactor: 1, config: {} }
   await cluster.finish(cluster.services(1).directory.create('orders', spec))

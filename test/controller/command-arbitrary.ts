@@ -23,7 +23,7 @@ export function member(
   return { ...brokerInfo(id, change), membership }
 }
 
-/** A placement that nobody is changing. */
+/** A placement without a running change. */
 export function placedOn(partition: number, group: number, ...replicas: number[]): PartitionPlacement {
   return {
     partition,
@@ -67,7 +67,7 @@ export function commandAt(at: number, command: Command): Entry {
 }
 
 const name = fc.constantFrom('a', 'b', 'a.b', 'constructor')
-/** Most of them are new, some come again. */
+/** A small range, so that some ids repeat. */
 const requestId = fc.nat(30).map((number) => `r${number}`)
 const optional = <T>(arbitrary: fc.Arbitrary<T>) => fc.option(arbitrary, { nil: undefined })
 const replicas = fc.constantFrom<readonly number[]>(
@@ -156,7 +156,7 @@ const operationArbitrary: fc.Arbitrary<Command> = fc.oneof(
   fc.record({ kind: fc.constant('activateBroker' as const), broker: someBroker }),
 )
 
-/** Commands over few names, so that they meet; some of them are wrong. */
+/** Commands on few names, so that they collide. Some are invalid. */
 export const commandArbitrary: fc.Arbitrary<Command> = fc.oneof(
   { weight: 1, arbitrary: fc.constant<Command>({ kind: 'formCluster', clusterId: 'c' }) },
   {

@@ -52,7 +52,7 @@ test('brokers whose disk is nearly full get no replicas while there are enough o
   assert.equal(four.topic.partitions[0]!.replicas.length, 4)
 })
 
-test('what cannot be is refused with a reason', async (t) => {
+test('invalid requests are rejected with a reason', async (t) => {
   const cluster = await TestCluster.start(t, { size: 1 })
   await cluster.refused(create(cluster, 'no spaces'), 'invalid-parameter')
   for (const spec of [
@@ -73,13 +73,13 @@ test('what cannot be is refused with a reason', async (t) => {
   assert.match(near.hint ?? '', /orders/)
 })
 
-test('who is not the controller says so', async (t) => {
+test('a broker that is not the controller responds with no-leader', async (t) => {
   const cluster = await TestCluster.start(t)
   const follower = cluster.brokers.find((broker) => !broker.control.group.isController)!
   await cluster.refused(follower.serve('controller', 0, { kind: 'position' }), 'no-leader')
 })
 
-test('a new broker may ask anybody: who is not the controller passes it on', async (t) => {
+test('any broker forwards the registration of a new broker to the controller', async (t) => {
   const cluster = await TestCluster.start(t)
   const follower = cluster.brokers.find((broker) => !broker.control.group.isController)!
   const [{ membership: _, ...known }] = follower.control.group.metadata.brokers() as [Member]
@@ -91,7 +91,7 @@ test('a new broker may ask anybody: who is not the controller passes it on', asy
   })
 })
 
-test('a broker whose store is another one than the registered one is refused', async (t) => {
+test('a broker cannot register with a different store', async (t) => {
   const cluster = await TestCluster.start(t, { size: 1 })
   const [{ membership: _, ...known }] = cluster.broker(1).control.group.metadata.brokers() as [Member]
   const stranger = { ...known, store: 'f'.repeat(32) }

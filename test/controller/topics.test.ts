@@ -31,7 +31,7 @@ test('a topic that is created on one broker is found on every other at once', as
   }
 })
 
-test('a topic that was deleted elsewhere is found no more by who asks linearizably', async (t) => {
+test('a linearizable lookup does not find a topic that was deleted through another broker', async (t) => {
   const { cluster, controller, directory } = await withController(t)
   await cluster.finish(directory(1).create('orders', PLAIN))
   const [behind, other] = cluster.others(controller()) as [number, number]
@@ -47,7 +47,7 @@ test('a topic that was deleted elsewhere is found no more by who asks linearizab
   assert.equal(await cluster.finish(find()), undefined)
 })
 
-test('who created a topic that was deleted and made anew before the answer came is not told that it made the new one', async (t) => {
+test('a delayed response to a create never returns a newer topic of the same name', async (t) => {
   const { cluster, controller, directory } = await withController(t)
   const asker = cluster.others(controller())[0]!
   const { transport } = cluster.broker(asker)
@@ -78,7 +78,7 @@ function losesOneAnswer(cluster: TestCluster, asker: number, meanwhile: () => Pr
   }
 }
 
-test('a create that is sent again does not make anew what was deleted in between', async (t) => {
+test('a retried create does not recreate a topic that was deleted meanwhile', async (t) => {
   const { cluster, controller, directory } = await withController(t)
   const asker = cluster.others(controller())[0]!
   const other = directory(controller())
@@ -87,7 +87,7 @@ test('a create that is sent again does not make anew what was deleted in between
   assert.equal(await cluster.finish(other.find('orders')), undefined)
 })
 
-test('an alter that is sent again does not undo what came in between, nor says that it was not done', async (t) => {
+test('a retried alter succeeds without undoing a later change', async (t) => {
   const { cluster, controller, directory } = await withController(t)
   const asker = cluster.others(controller())[0]!
   const other = directory(controller())
@@ -99,7 +99,7 @@ test('an alter that is sent again does not undo what came in between, nor says t
   assert.deepEqual([topic.config.maxLagMs, topic.partitions.length, topic.revision], [5_000, 4, 3])
 })
 
-test('a topic that nobody created is not found, and a near name is suggested', async (t) => {
+test('an unknown topic is not found, and a similar name is suggested', async (t) => {
   const { cluster, directory } = await withController(t)
   await cluster.finish(directory(1).create('orders', PLAIN))
   for (const id of cluster.ids) {
@@ -108,7 +108,7 @@ test('a topic that nobody created is not found, and a near name is suggested', a
   }
 })
 
-test('many who look for a new name at once share few questions, and none is told an answer from before it asked', async (t) => {
+test('concurrent lookups share requests to the controller, but never one that started before them', async (t) => {
   const { cluster, controller, directory } = await withController(t)
   const asker = cluster.others(controller())[0]!
   const { transport } = cluster.broker(asker)
@@ -126,7 +126,7 @@ test('many who look for a new name at once share few questions, and none is told
   assert.ok(questionCount <= 4, `${questionCount} questions`)
 })
 
-test('creating what is there already says so, or what differs', async (t) => {
+test('creating an existing topic reports that it exists or how it differs', async (t) => {
   const { cluster, directory } = await withController(t)
   await cluster.finish(directory(1).create('orders', { ...PLAIN, partitions: 2 }))
   const again = await cluster.finish(directory(2).create('orders', { ...PLAIN, partitions: 2 }))
@@ -137,7 +137,7 @@ test('creating what is there already says so, or what differs', async (t) => {
   assert.match(message, /\(partitions: 2, not 3\)/)
 })
 
-test('first produces at once to the same new name create it once', async (t) => {
+test('concurrent creates of one name create one topic', async (t) => {
   const { cluster, directory } = await withController(t)
   const creating = Array.from({ length: 30 }, (_, index) =>
     directory(cluster.ids[index % 3]!).create('orders', PLAIN),
@@ -147,7 +147,7 @@ test('first produces at once to the same new name create it once', async (t) => 
   assert.equal(new Set(outcomes.map(({ topic }) => topic.id)).size, 1)
 })
 
-test('a topic is altered and deleted from any broker, if it is still what was read', async (t) => {
+test('any broker can alter and delete a topic, conditional on its revision', async (t) => {
   const { cluster, directory } = await withController(t)
   const { topic } = await cluster.finish(directory(1).create('orders', PLAIN))
   const change = { config: { maxLagMs: 5_000 }, partitions: 3 }
@@ -184,7 +184,7 @@ test('another broker becomes the controller when the first one dies, and knows a
   assert.deepEqual(await cluster.finish(directory(other).find('orders')), topic)
 })
 
-test('without a majority topics are neither made nor looked for in vain, and known ones are still found', async (t) => {
+test('without a majority, creates and lookups of unknown topics fail, but known topics are found', async (t) => {
   const { cluster, directory } = await withController(t)
   const { topic } = await cluster.finish(directory(1).create('orders', PLAIN))
   await cluster.until(() =>

@@ -3,7 +3,7 @@ import { BROKERS_PER_CLUSTER_MAX, type BrokerId } from '../../types/ids.ts'
 import type { BrokerInfo, Member } from '../../types/topic.ts'
 import type { CommandOf } from './commands.ts'
 import { sameBroker, unknownBroker } from './metadata-checks.ts'
-import { refused, without, type MetadataApplied } from './outcomes.ts'
+import { OUTDATED, refused, withoutEvents, type MetadataApplied } from './outcomes.ts'
 import { onOtherStores } from './store-replacement.ts'
 import type { Tables } from './tables.ts'
 
@@ -18,7 +18,7 @@ export function commonLevel(brokers: readonly BrokerInfo[]): number {
 
 export function formCluster(command: CommandOf<'formCluster'>, tables: Tables): MetadataApplied {
   if (tables.cluster.clusterId !== '')
-    return without({ kind: 'already-formed', clusterId: tables.cluster.clusterId })
+    return withoutEvents({ kind: 'already-formed', clusterId: tables.cluster.clusterId })
   const { clusterId, level = 1, founders = [] } = command
   tables.cluster = { ...tables.cluster, clusterId, level, awaitedFounders: founders }
   return { outcome: { kind: 'formed', clusterId }, events: [{ kind: 'cluster-formed', clusterId }] }
@@ -26,7 +26,7 @@ export function formCluster(command: CommandOf<'formCluster'>, tables: Tables): 
 
 /** Support is checked on apply, because a downgraded broker may register between the proposal and its slot. */
 export function raiseLevel({ level }: CommandOf<'raiseLevel'>, tables: Tables): MetadataApplied {
-  if (level <= tables.cluster.level) return without({ kind: 'outdated' })
+  if (level <= tables.cluster.level) return OUTDATED
   const older = tables.members.allPresent().filter((member) => levelsOf(member).max < level)
   if (older.length > 0) {
     const detail = `Feature level ${level} is not supported by broker ${older.map(({ id }) => id).join(', ')}.`
@@ -37,7 +37,7 @@ export function raiseLevel({ level }: CommandOf<'raiseLevel'>, tables: Tables): 
     })
   }
   tables.cluster = { ...tables.cluster, level }
-  return without({ kind: 'carried-out' })
+  return withoutEvents({ kind: 'carried-out' })
 }
 
 /**
@@ -48,20 +48,21 @@ export function registerBroker({ broker }: CommandOf<'registerBroker'>, tables: 
   const { members } = tables
   const before = members.get(broker.id)
   if (before?.membership === 'removed' && before.store === broker.store)
-    return without({ kind: 'removed', registered: before })
+    return withoutEvents({ kind: 'removed', registered: before })
   const { level } = tables.cluster
   const supported = levelsOf(broker)
   if (level < supported.min || level > supported.max)
-    return without({ kind: 'level-unsupported', level, supported })
+    return withoutEvents({ kind: 'level-unsupported', level, supported })
   const known = members.present(broker.id)
   if (known !== undefined && known.store !== broker.store)
-    return without({ kind: 'store-differs', registered: known })
+    return withoutEvents({ kind: 'store-differs', registered: known })
   if (before === undefined && members.size >= BROKERS_PER_CLUSTER_MAX) {
     const detail = `A cluster has at most ${BROKERS_PER_CLUSTER_MAX} brokers.`
-    return refused({ code: 'overloaded', detail, hint: undefined })
+    return refused({ code: 'overloaded', detail })
   }
   const member = { ...broker, membership: known?.membership ?? 'active', ...pendingStoreOf(known, tables) }
-  if (known !== undefined && sameBroker(known, member)) return without({ kind: 'registered', broker: known })
+  if (known !== undefined && sameBroker(known, member))
+    return withoutEvents({ kind: 'registered', broker: known })
   const applied = putMember(member, tables)
   countFounder(broker.id, tables)
   return applied
@@ -91,7 +92,7 @@ export function replaceStore({ broker, store }: CommandOf<'replaceStore'>, table
   const known = tables.members.present(broker)
   if (known === undefined) return refused(unknownBroker(broker))
   if (known.store === store || known.pendingStore === store)
-    return without({ kind: 'registered', broker: known })
+    return withoutEvents({ kind: 'registered', broker: known })
   return putMember({ ...known, pendingStore: store }, tables)
 }
 

@@ -2,7 +2,7 @@ import type { BrokerId } from '../../types/ids.ts'
 import { invariant } from '../../types/invariant.ts'
 import type { Member } from '../../types/topic.ts'
 
-/** The brokers of the metadata, those that were removed among them: their ids are remembered with their stores. */
+/** All brokers. Removed ones are kept so that their stores cannot rejoin. */
 export class MemberTable {
   readonly #members = new Map<BrokerId, Member>()
   readonly #changed = new Set<BrokerId>()
@@ -15,23 +15,23 @@ export class MemberTable {
     return this.#members.get(id)
   }
 
-  /** Undefined for one that was removed as well. */
+  /** Like `get`, but excludes removed brokers. */
   present(id: BrokerId): Member | undefined {
     const member = this.#members.get(id)
     return member?.membership === 'removed' ? undefined : member
   }
 
-  /** In order of their ids, those that were removed left out. */
+  /** Like `all`, but excludes removed brokers. */
   allPresent(): readonly Member[] {
     return this.all().filter(({ membership }) => membership !== 'removed')
   }
 
-  /** In order of their ids. */
+  /** Sorted by id. */
   all(): readonly Member[] {
     return [...this.#members.values()].sort((a, b) => a.id - b.id)
   }
 
-  /** Brokers that may get replicas. */
+  /** The brokers that may receive new replicas. */
   active(): readonly Member[] {
     return this.all().filter(({ membership }) => membership === 'active')
   }

@@ -6,12 +6,10 @@ import {
   type CommandOf,
   type Replicas,
 } from './commands.ts'
-import type { Refused } from './outcomes.ts'
+import type { Problem } from './outcomes.ts'
 import { configDifferences, type Difference } from './topic-config.ts'
 
-type Problem = Omit<Refused, 'kind'>
-
-/** What is wrong with the replicas of new partitions; undefined when nothing is. */
+/** Validates the replicas of new partitions. */
 export function placementProblem(
   partitions: Replicas,
   replicationFactor: number,
@@ -20,10 +18,10 @@ export function placementProblem(
   for (const replicas of partitions) {
     if (replicas.length !== replicationFactor) {
       const detail = `A partition has ${replicas.length} replicas, the others have ${replicationFactor}.`
-      return { code: 'invalid-config', detail, hint: 'All partitions of a topic have as many replicas.' }
+      return { code: 'invalid-config', detail, hint: 'All partitions need the same number of replicas.' }
     }
     if (new Set(replicas).size < replicas.length) {
-      const hint = 'The replicas of a partition are on different brokers.'
+      const hint = 'The replicas of a partition must be on different brokers.'
       return {
         code: 'not-enough-brokers',
         detail: 'A broker would hold two replicas of one partition.',
@@ -39,16 +37,16 @@ export function placementProblem(
 }
 
 export function unknownBroker(broker: BrokerId): Problem {
-  const hint = 'GET /v1/brokers tells which brokers there are.'
+  const hint = 'List the brokers with GET /v1/brokers.'
   return { code: 'not-enough-brokers', detail: `Broker ${broker} is not registered.`, hint }
 }
 
-/** Whether so many more partitions are within the bounds of a topic and of the cluster. */
+/** Checks the partition limits of the topic and of the cluster. */
 export function groupCountProblem(count: {
   readonly before: number
   readonly added: number
   readonly inCluster: number
-  /** Ids of groups are counted up and never used again. */
+  /** Group ids are never reused, so they can run out. */
   readonly nextGroup: number
 }): Problem | undefined {
   if (count.before + count.added > PARTITIONS_PER_TOPIC_MAX) {
@@ -70,14 +68,14 @@ export function groupCountProblem(count: {
   if (count.nextGroup + count.added > GROUP_ID_MAX + 1) {
     return {
       code: 'invalid-config',
-      detail: `The cluster has made ${count.nextGroup} partitions in its life.`,
-      hint: `A cluster makes at most ${GROUP_ID_MAX} partitions, those that were deleted included.`,
+      detail: `The cluster has created ${count.nextGroup} partitions in total.`,
+      hint: `A cluster can create at most ${GROUP_ID_MAX} partitions, including deleted ones.`,
     }
   }
   return undefined
 }
 
-/** Where an existing topic is not what is asked for; what the request leaves out is no difference. */
+/** Compares an existing topic with the values that a request specifies. */
 export function topicDifferences(topic: Topic, asked: CommandOf<'createTopic'>['asked']): Difference[] {
   const shape = [
     { field: 'partitions', asked: asked.partitions, actual: topic.partitions.length },
@@ -91,7 +89,7 @@ export function topicDifferences(topic: Topic, asked: CommandOf<'createTopic'>['
   return [...differing, ...configDifferences(asked.config, topic.config)]
 }
 
-/** Whether nothing that may change has changed; the store is compared by itself. */
+/** Compares the fields that a registration may change. The store is not one of them. */
 export function sameBroker(a: BrokerInfo, b: BrokerInfo): boolean {
   return (
     a.publicUrl === b.publicUrl &&

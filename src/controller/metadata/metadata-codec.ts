@@ -1,13 +1,11 @@
 import { Buffer } from 'node:buffer'
-import { brokerId, groupId, storeId, topicId } from '../../types/ids.ts'
-import type { Replica } from '../../types/ids.ts'
 import { invariant } from '../../types/invariant.ts'
-import type { BrokerInfo, Member, PartitionPlacement } from '../../types/topic.ts'
+import type { Member, PartitionPlacement } from '../../types/topic.ts'
 import { DEFAULT_TOPIC_CONFIG } from '../../types/topic-settings.ts'
 import type { Row } from '../../partition/replica/state-machine.ts'
 import { settingsAt } from './command-codec.ts'
 import type { FormerRequest } from './request-history.ts'
-import { operationNumber, readOperation, type OperationEntry } from './operation-table.ts'
+import { operationNumber, type OperationEntry } from './operation-table.ts'
 import { mergeConfig } from './topic-config.ts'
 import { Tables, type ClusterEntry } from './tables.ts'
 import type { TopicEntry } from './topic-table.ts'
@@ -23,7 +21,7 @@ import type { TopicEntry } from './topic-table.ts'
  * | 4   | u32 operation number | OperationEntry |
  * | 5   | u48 number           | FormerRequest  |
  *
- * What a version added later is filled in when a row of before is read.
+ * Decoding fills in defaults for fields that older versions did not write.
  */
 const CLUSTER = 1
 const BROKER = 2
@@ -50,20 +48,18 @@ export function brokerRow(broker: Member): Row {
   return { key: Buffer.of(BROKER, broker.id >> 8, broker.id & 0xff), value: encodeValue(broker) }
 }
 
-/** Undefined: the topic is gone. */
+/** In this function and the next two, an undefined entry deletes the row. */
 export function topicRow(name: string, entry: TopicEntry | undefined): Row {
   const key = Buffer.concat([Buffer.of(TOPIC), Buffer.from(name)])
   return { key, value: entry === undefined ? undefined : encodeValue(entry) }
 }
 
-/** Undefined: the operation is forgotten. */
 export function operationRow(id: string, entry: OperationEntry | undefined): Row {
   const key = Buffer.alloc(5, OPERATION)
   key.writeUInt32BE(operationNumber(id), 1)
   return { key, value: entry === undefined ? undefined : encodeValue(entry) }
 }
 
-/** Undefined: the request is forgotten. */
 export function formerRequestRow(number: number, entry: FormerRequest | undefined): Row {
   const key = Buffer.alloc(7, FORMER_REQUEST)
   key.writeUIntBE(number, 1, 6)
@@ -97,55 +93,40 @@ export function checkpointRows({
   })()
 }
 
-/** Rows are this broker's own, so one that does not fit is an invariant broken. */
+/** Brokers wrote these rows and checksums protect them, so a malformed row is a bug. */
 export function decodeRow(row: Row): StoredEntry {
   invariant(row.value !== undefined, 'A stored row has a value.')
   const value: unknown = JSON.parse(Buffer.from(row.value).toString('utf8'))
   switch (row.key[0]) {
     case CLUSTER:
-      return { kind: 'cluster', cluster: readCluster(value as Partial<ClusterEntry>) }
-    case BROKER: {
-      const broker = value as BrokerInfo & Partial<Member>
-      const { membership = 'active' } = broker
-      return { kind: 'broker', broker: { ...broker, id: brokerId(broker.id), membership } }
+      return { kind: 'cluster', cluster: withDefaults(value as ClusterEntry, new Tables().cluster) }
+    case BROKER:
+      return { kind: 'broker', broker: withDefaults(value as Member, { membership: 'active' }) }
+    case OPERATION: {
+      const { operation, startedBy } = value as OperationEntry
+      const { endedAtMs, problem } = operation
+      return { kind: 'operation', entry: { operation: { ...operation, endedAtMs, problem }, startedBy } }
     }
-    case OPERATION:
-      return { kind: 'operation', entry: readOperation(value as OperationEntry) }
-    case FORMER_REQUEST: {
-      const entry = value as FormerRequest
-      return { kind: 'former-request', entry: { ...entry, topicId: topicId(entry.topicId) } }
-    }
+    case FORMER_REQUEST:
+      return { kind: 'former-request', entry: value as FormerRequest }
     default:
       invariant(row.key[0] === TOPIC, 'Rows of the metadata have a known tag.', row.key[0])
       return { kind: 'topic', entry: readTopic(value as TopicEntry) }
   }
 }
 
-function readCluster(stored: Partial<ClusterEntry>): ClusterEntry {
-  return { ...new Tables().cluster, ...stored }
+/** Keeps the order of the stored fields, so that a restarted replica writes the same bytes as its peers. */
+function withDefaults<Value>(stored: Value, defaults: Partial<Value>): Value {
+  return { ...stored, ...defaults, ...stored }
 }
 
 function readTopic({ topic, createdBy, alteredBy }: TopicEntry): TopicEntry {
   const partitions = topic.partitions.map(readPlacement)
   const config = mergeConfig(DEFAULT_TOPIC_CONFIG, topic.config)
-  return { topic: { ...topic, id: topicId(topic.id), config, partitions }, createdBy, alteredBy }
+  return { topic: { ...topic, config, partitions }, createdBy, alteredBy }
 }
 
-function readPlacement(stored: Partial<PartitionPlacement> & LegacyPartitionPlacement): PartitionPlacement {
-  const { partition, group, replicas, configuration = 1, learners = [], change, voters } = stored
-  return {
-    partition,
-    group: groupId(group),
-    replicas: replicas.map(brokerId),
-    configuration,
-    learners: learners.map(brokerId),
-    change: change === undefined ? undefined : { ...change, target: change.target.map(brokerId) },
-    ...(voters === undefined ? {} : { voters: voters.map(readVoter) }),
-  }
+function readPlacement({ voters, ...stored }: PartitionPlacement): PartitionPlacement {
+  const placement = withDefaults(stored, { configuration: 1, learners: [], change: undefined })
+  return voters === undefined ? placement : { ...placement, voters }
 }
-
-function readVoter({ broker, store }: Replica): Replica {
-  return { broker: brokerId(broker), store: storeId(store) }
-}
-
-type LegacyPartitionPlacement = Pick<PartitionPlacement, 'partition' | 'group' | 'replicas'>

@@ -24,13 +24,13 @@ import {
 import type { FormerRequest } from './request-history.ts'
 import { formCluster, raiseLevel, registerBroker, replaceStore } from './cluster-commands.ts'
 import { OPERATION_HANDLERS } from './operation-commands.ts'
-import { refused, without, type MetadataApplied, type MetadataEvent } from './outcomes.ts'
+import { refused, withoutEvents, type MetadataApplied, type MetadataEvent } from './outcomes.ts'
 import type { BrokerLoad } from '../placement/placement.ts'
 import { applyTopicCommand } from './topic-commands.ts'
 import { presentStore } from './store-replacement.ts'
 import { resetEvents } from './reset-events.ts'
 import { Tables } from './tables.ts'
-import type { CarriedLoad } from './topic-table.ts'
+import type { AssignedLoad } from './topic-table.ts'
 
 type Handler<Kind extends Command['kind']> = (command: CommandOf<Kind>, tables: Tables) => MetadataApplied
 
@@ -45,10 +45,7 @@ const HANDLERS: { readonly [Kind in Command['kind']]: Handler<Kind> } = {
   ...OPERATION_HANDLERS,
 }
 
-/**
- * Topics, their placement, the brokers of a cluster and its operations, as a pure state machine over the controller's group.
- * Ids of groups, topics and operations are counted up and never used again.
- */
+/** The cluster's topics, brokers and operations, as a deterministic state machine. */
 export class Metadata implements StateMachine<MetadataApplied> {
   /** The feature levels that this broker supports. */
   readonly supportedLevels: LevelRange
@@ -92,7 +89,7 @@ export class Metadata implements StateMachine<MetadataApplied> {
     return this.#tables.topics.all()
   }
 
-  /** In name order, names above `after` only, at most `limit`. */
+  /** One page in name order, starting after the name `after`. */
   listTopics(query: {
     readonly prefix: string
     readonly after: string
@@ -101,7 +98,7 @@ export class Metadata implements StateMachine<MetadataApplied> {
     return this.#tables.topics.list(query)
   }
 
-  /** A near name that exists. */
+  /** The name of a similar topic, for "did you mean". */
   suggest(name: string): string | undefined {
     return this.#tables.topics.suggest(name)
   }
@@ -110,24 +107,24 @@ export class Metadata implements StateMachine<MetadataApplied> {
     return this.#tables.topics.partition(group)
   }
 
-  /** 'deleted' groups were named once; 'unknown' ones never, as far as this replica has applied. */
+  /** 'unknown' means that this replica has not yet applied a command that creates the group. */
   groupStatus(group: GroupId): 'placed' | 'deleted' | 'unknown' {
     if (this.#tables.topics.partition(group) !== undefined) return 'placed'
     return group >= 1 && group < this.#tables.cluster.nextGroup ? 'deleted' : 'unknown'
   }
 
-  /** Also one that was removed. */
+  /** Includes removed brokers. */
   broker(id: BrokerId): Member | undefined {
     return this.#tables.members.get(id)
   }
 
-  /** The store that a broker runs on, as far as it has told: it may still wait for the votes of the registered one. */
+  /** The store that the broker last reported. It may still be waiting to replace the registered one. */
   presentStore(id: BrokerId): StoreId | undefined {
     const member = this.#tables.members.get(id)
     return member === undefined ? undefined : storeId(presentStore(member))
   }
 
-  /** In order of their ids, those that were removed left out. */
+  /** Sorted by id, without removed brokers. */
   brokers(): readonly Member[] {
     return this.#tables.members.allPresent()
   }
@@ -136,19 +133,18 @@ export class Metadata implements StateMachine<MetadataApplied> {
     return this.#tables.members.all().filter(({ membership }) => membership === 'removed')
   }
 
-  /** What each broker carries that may get replicas, for `place`. In order of their ids. */
+  /** The load of each broker that may receive replicas, sorted by id. */
   loads(): readonly BrokerLoad[] {
     return this.#tables.members
       .active()
       .map(({ id, failureDomain }) => ({ id, failureDomain, ...this.#tables.topics.load(id) }))
   }
 
-  /** What a broker carries, whatever its membership. */
-  load(broker: BrokerId): CarriedLoad {
+  load(broker: BrokerId): AssignedLoad {
     return this.#tables.topics.load(broker)
   }
 
-  /** Partitions whose replicas are on their way. */
+  /** The partitions whose replicas are moving. */
   changing(): readonly PartitionPlacement[] {
     return this.#tables.topics.changing()
   }
@@ -157,12 +153,12 @@ export class Metadata implements StateMachine<MetadataApplied> {
     return this.#tables.operations.get(id)
   }
 
-  /** The operation that works on a broker as a whole now. */
+  /** The running operation whose subject is this broker. */
   operationOn(broker: BrokerId): Operation | undefined {
     return this.#tables.operations.runningOn(broker)
   }
 
-  /** In the order of their start. */
+  /** Oldest first. */
   operations(): readonly Operation[] {
     return this.#tables.operations.all()
   }
@@ -171,12 +167,10 @@ export class Metadata implements StateMachine<MetadataApplied> {
     return this.#tables.operations.running()
   }
 
-  /** The operation that a request started. */
   operationStartedBy(requestId: string): Operation | undefined {
     return this.#tables.operations.startedBy(requestId)
   }
 
-  /** A request that changed a topic before others did. */
   formerRequest(requestId: string): FormerRequest | undefined {
     return this.#tables.formerRequests.get(requestId)
   }
@@ -184,7 +178,8 @@ export class Metadata implements StateMachine<MetadataApplied> {
   /** Error: IncompatibleVersionError. The broker must then stop without storing this slot's rows. */
   apply(entry: Entry): MetadataApplied {
     invariant(entry.slot === this.#appliedSlot + 1, 'Slots are applied one after the other.', entry.slot)
-    const applied = entry.kind === ENTRY_KIND.DATA ? this.#run(entry.body) : without({ kind: 'control' })
+    const applied =
+      entry.kind === ENTRY_KIND.DATA ? this.#run(entry.body) : withoutEvents({ kind: 'control' })
     this.#checkLevel()
     this.#appliedSlot = entry.slot
     return applied
@@ -193,9 +188,9 @@ export class Metadata implements StateMachine<MetadataApplied> {
   #run(body: Uint8Array): MetadataApplied {
     const command = decodeCommand(body, this.level)
     if (command === undefined)
-      return refused({ code: 'malformed-request', detail: 'The entry is not a command.', hint: undefined })
+      return refused({ code: 'malformed-request', detail: 'The entry is not a command.' })
     if (this.clusterId === '' && command.kind !== 'formCluster')
-      return refused({ code: 'internal', detail: 'The cluster is not formed yet.', hint: undefined })
+      return refused({ code: 'internal', detail: 'The cluster is not formed yet.' })
     return (HANDLERS[command.kind] as Handler<Command['kind']>)(command, this.#tables)
   }
 

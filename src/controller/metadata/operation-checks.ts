@@ -1,13 +1,11 @@
 import type { BrokerId } from '../../types/ids.ts'
 import type { PartitionPlacement, Topic } from '../../types/topic.ts'
 import type { MemberTable } from './member-table.ts'
-import type { Refused } from './outcomes.ts'
+import type { Problem } from './outcomes.ts'
 import { configProblem } from './topic-config.ts'
 import type { TopicTable } from './topic-table.ts'
 
-type Problem = Omit<Refused, 'kind'>
-
-/** Why these brokers cannot be a partition's replicas; undefined when they can. */
+/** Validates the target brokers of a move. */
 export function targetProblem(
   target: readonly BrokerId[],
   topic: Topic,
@@ -22,9 +20,9 @@ export function targetProblem(
     if (membership === 'active') continue
     const detail =
       membership === 'draining'
-        ? `Broker ${broker} is being drained: it gets no replicas.`
+        ? `Broker ${broker} is being drained and cannot receive replicas.`
         : `There is no broker ${broker}.`
-    return { code: 'not-enough-brokers', detail, hint: 'GET /v1/brokers tells which brokers there are.' }
+    return { code: 'not-enough-brokers', detail, hint: 'List the brokers with GET /v1/brokers.' }
   }
   const invalid = configProblem(topic.config, target.length)
   return invalid === undefined
@@ -48,7 +46,7 @@ export function noBroker(broker: BrokerId): Problem {
   }
 }
 
-/** Why the replicas of a broker cannot all go to others; undefined when they can. */
+/** Checks that other brokers can take over all replicas of this one. */
 export function leavingProblem(
   broker: BrokerId,
   isForced: boolean,
@@ -82,5 +80,5 @@ function leavingOne(
   }
   if (replicas.length <= about.others) return undefined
   const detail = `${where} has ${replicas.length} replicas; without broker ${about.broker} there are ${about.others} brokers to hold them.`
-  return { code: 'not-enough-brokers', detail, hint: 'Add a broker first, or move it to fewer replicas.' }
+  return { code: 'not-enough-brokers', detail, hint: 'Add a broker first, or reduce the replicas.' }
 }

@@ -4,7 +4,7 @@ import type { MemberTable } from './member-table.ts'
 import { inProgress, leavingProblem, noBroker, targetProblem } from './operation-checks.ts'
 import type { CommandOf, OperationSpec } from './commands.ts'
 import { operationId, OPERATIONS_RUNNING_MAX } from './operation-table.ts'
-import { refused, without, type MetadataApplied, type MetadataEvent } from './outcomes.ts'
+import { OUTDATED, refused, withoutEvents, type MetadataApplied, type MetadataEvent } from './outcomes.ts'
 import {
   beginChange,
   cancelChange,
@@ -25,7 +25,6 @@ import type { Tables } from './tables.ts'
 
 /** Moving a partition has two steps: the new replicas have caught up, and the configuration is recorded. */
 const MOVE_STEPS = 2
-const OUTDATED = without({ kind: 'outdated' })
 
 export const OPERATION_HANDLERS = {
   startOperation: start,
@@ -43,9 +42,9 @@ export const OPERATION_HANDLERS = {
 function start(command: CommandOf<'startOperation'>, tables: Tables): MetadataApplied {
   const { operations } = tables
   const before = operations.startedBy(command.requestId)
-  if (before !== undefined) return without({ kind: 'operation', operation: before })
+  if (before !== undefined) return withoutEvents({ kind: 'operation', operation: before })
   if (operations.running().length >= OPERATIONS_RUNNING_MAX) {
-    const detail = `${OPERATIONS_RUNNING_MAX} operations run already.`
+    const detail = `${OPERATIONS_RUNNING_MAX} operations are already running.`
     return refused({ code: 'overloaded', detail, hint: 'Wait for some of them: GET /v1/operations.' })
   }
   const { wish } = command
@@ -63,7 +62,7 @@ function startMove(
   const topic = tables.topics.get(wish.topic)?.topic
   const placement = topic?.partitions[wish.partition]
   if (topic === undefined || topic.id !== wish.topicId || placement === undefined)
-    return without({ kind: 'not-found', name: wish.topic })
+    return withoutEvents({ kind: 'not-found', name: wish.topic })
   if (placement.change !== undefined)
     return refused(inProgress(`Partition ${wish.partition} of '${topic.name}'`, placement.change.operation))
   const problem = targetProblem(wish.target, topic, tables.members)
@@ -90,7 +89,7 @@ function startOnBroker(
   const isSuperseded = wish.kind === 'remove-broker' && other?.subject.kind !== 'remove-broker'
   if (other !== undefined && !isSuperseded) return refused(inProgress(`Broker ${broker}`, other.id))
   const problem = leavingProblem(broker, wish.kind === 'remove-broker' && wish.isForced, tables)
-  // Who repairs does what can be done; who is asked says beforehand that it cannot.
+  // An automatic repair moves as much as it can. An operator's request is rejected up front.
   if (problem !== undefined && wish.kind !== 'repair-broker') return refused(problem)
   if (other !== undefined) {
     const reason = `Broker ${broker} is removed instead.`
@@ -98,7 +97,7 @@ function startOnBroker(
   }
   const ownSteps = wish.kind === 'remove-broker' ? 1 : 0
   const operation = begin(command, wish, topics.load(broker).replicaCount + ownSteps, tables)
-  if (wish.kind === 'repair-broker') return without({ kind: 'operation', operation })
+  if (wish.kind === 'repair-broker') return withoutEvents({ kind: 'operation', operation })
   const drained = members.become(broker, 'draining')
   return {
     outcome: { kind: 'operation', operation },
@@ -146,7 +145,7 @@ function abandon(command: CommandOf<'abandonChange'>, tables: Tables): MetadataA
   const placement = tables.topics.partition(command.group)?.placement
   if (placement?.change?.operation !== command.operation || placement.change.phase !== 'learning')
     return OUTDATED
-  // A move that was asked for by itself has no other brokers to go to: it waits for these, or is cancelled.
+  // An explicit move has no alternative brokers: it waits or is cancelled.
   if (tables.operations.get(command.operation)?.subject.kind === 'move-replicas') return OUTDATED
   return carriedOut(replace(cancelChange(placement)!, tables))
 }
@@ -163,7 +162,7 @@ function switchReplicas(command: CommandOf<'switchReplicas'>, tables: Tables): M
 function record(command: CommandOf<'recordConfiguration'>, tables: Tables): MetadataApplied {
   const placement = tables.topics.partition(command.group)?.placement
   if (placement === undefined || command.number <= placement.configuration) return OUTDATED
-  // A removed broker holds nothing and gets nothing, so no leader was elected with it as a voter since.
+  // A removed broker holds no replicas, so a configuration that includes it must be stale.
   if (command.replicas.some((broker) => tables.members.present(broker) === undefined)) return OUTDATED
   const after = recordConfiguration(placement, command.number, command.replicas, votersOf(command))
   const event = replace(after, tables)
@@ -179,7 +178,7 @@ function record(command: CommandOf<'recordConfiguration'>, tables: Tables): Meta
   return carriedOut(event)
 }
 
-/** A move that was turned round has come to the replicas of before. */
+/** A move that ends on other brokers than its target was reverted. */
 function endMove(id: string, after: PartitionPlacement, atMs: number, tables: Tables): void {
   const operation = tables.operations.get(id)
   if (operation?.state !== 'running' || operation.subject.kind !== 'move-replicas') return
@@ -196,24 +195,24 @@ function cancel(command: CommandOf<'cancelOperation'>, tables: Tables): Metadata
   }
   if (operation.state !== 'running') {
     const detail = `Operation ${operation.id} is ${operation.state}.`
-    return refused({ code: 'operation-ended', detail, hint: undefined })
+    return refused({ code: 'operation-ended', detail })
   }
   if (isReplacement(operation) && isWanted(operation, members)) {
     const { broker } = operation.subject
-    const detail = `Operation ${operation.id} gives broker ${broker} the votes of the store that it lost.`
+    const detail = `Operation ${operation.id} replaces the lost store of broker ${broker} and cannot be cancelled.`
     const hint = `Remove the broker instead: DELETE /v1/brokers/${broker}?force=true`
     return refused({ code: 'reassignment-in-progress', detail, hint })
   }
   const events: MetadataEvent[] = []
   for (const placement of topics.changing()) {
     if (placement.change?.operation !== operation.id) continue
-    // What switches on behalf of a broker is let through; a move that was asked for by itself turns round.
+    // A change that is already switching completes, unless it is an explicit move, which is reverted.
     if (placement.change.phase === 'switching' && operation.subject.kind !== 'move-replicas') continue
     const after = cancelChange(placement)
     if (after !== undefined) events.push(replace(after, tables))
   }
-  const isTurning = topics.changing().some(({ change }) => change?.operation === operation.id)
-  if (operation.subject.kind === 'move-replicas' && isTurning)
+  const isReverting = topics.changing().some(({ change }) => change?.operation === operation.id)
+  if (operation.subject.kind === 'move-replicas' && isReverting)
     return { outcome: { kind: 'operation', operation }, events }
   const ended = operations.end(operation.id, { state: 'cancelled', atMs: command.atMs })
   events.push(...backToActive(ended, members))
@@ -227,13 +226,13 @@ function end(command: CommandOf<'endOperation'>, tables: Tables): MetadataApplie
   if (isReplacement(operation)) return endReplacement(command, operation, tables)
   const { subject } = operation
   const isOnBroker = subject.kind !== 'move-replicas'
-  // Who proposed it may not have known of replicas that were placed on the broker meanwhile.
+  // Replicas may have been placed on the broker after this command was proposed.
   if (command.state === 'done' && isOnBroker && topics.load(subject.broker).replicaCount > 0) return OUTDATED
   const { state, atMs, problem } = command
   const ended = operations.end(operation.id, { state, atMs, problem })
   const outcome = { kind: 'operation', operation: ended } as const
   if (state === 'failed') return { outcome, events: backToActive(ended, members) }
-  if (subject.kind !== 'remove-broker') return without(outcome)
+  if (subject.kind !== 'remove-broker') return withoutEvents(outcome)
   const broker = members.become(subject.broker, 'removed')
   return { outcome, events: [{ kind: 'broker-removed', broker }] }
 }
@@ -243,11 +242,11 @@ function activate({ broker }: CommandOf<'activateBroker'>, { members, operations
   if (member === undefined) return refused(noBroker(broker))
   const running = operations.runningOn(broker)
   if (running !== undefined) return refused(inProgress(`Broker ${broker}`, running.id))
-  if (member.membership === 'active') return without({ kind: 'carried-out' })
+  if (member.membership === 'active') return withoutEvents({ kind: 'carried-out' })
   return carriedOut({ kind: 'broker-changed', broker: members.become(broker, 'active') })
 }
 
-/** Replicas leave a broker: its steps are the replicas that are left. */
+/** Whether the operation empties a broker. Each replica is then one step. */
 function isLeaving(
   subject: OperationSubject,
 ): subject is Extract<OperationSubject, { kind: 'drain-broker' | 'remove-broker' | 'repair-broker' }> {
@@ -255,7 +254,7 @@ function isLeaving(
   return kind === 'drain-broker' || kind === 'remove-broker' || kind === 'repair-broker'
 }
 
-/** A broker that is not drained or removed after all may get replicas again. */
+/** After a cancelled or failed drain or removal, the broker may receive replicas again. */
 function backToActive({ subject }: Operation, members: MemberTable): MetadataEvent[] {
   if (subject.kind !== 'drain-broker' && subject.kind !== 'remove-broker') return []
   return [{ kind: 'broker-changed', broker: members.become(subject.broker, 'active') }]

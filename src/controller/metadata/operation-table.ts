@@ -1,13 +1,13 @@
-import { brokerId, groupId, storeId, topicId, type BrokerId } from '../../types/ids.ts'
+import type { BrokerId } from '../../types/ids.ts'
 import { invariant } from '../../types/invariant.ts'
-import type { Operation, OperationState, OperationSubject } from '../../types/operation.ts'
+import type { Operation, OperationState } from '../../types/operation.ts'
 
-/** Operations that run at once; more are refused as 'overloaded'. */
+/** Further operations are rejected with 'overloaded'. */
 export const OPERATIONS_RUNNING_MAX = 1_000
-/** Ended operations that are remembered; the oldest are forgotten first. */
+/** How many ended operations are kept. The oldest are dropped first. */
 export const OPERATIONS_KEPT_MAX = 1_000
 
-/** An operation with what makes a request that comes twice recognisable. */
+/** An operation with the id of the request that started it, to detect duplicates. */
 export interface OperationEntry {
   readonly operation: Operation
   readonly startedBy: string
@@ -17,12 +17,11 @@ export function operationId(number: number): string {
   return `op${number}`
 }
 
-/** The number in an operation's id: ids sort by it. */
 export function operationNumber(id: string): number {
   return Number(id.slice(2))
 }
 
-/** The operations of the metadata in the order of their start. */
+/** All operations, oldest first. */
 export class OperationTable {
   readonly #entries = new Map<string, OperationEntry>()
   readonly #running = new Map<string, Operation>()
@@ -32,7 +31,6 @@ export class OperationTable {
     return this.#entries.get(id)?.operation
   }
 
-  /** In the order of their start. */
   all(): readonly Operation[] {
     return this.entries().map(({ operation }) => operation)
   }
@@ -51,7 +49,6 @@ export class OperationTable {
     return undefined
   }
 
-  /** The operation that works on a broker now. */
   runningOn(broker: BrokerId): Operation | undefined {
     return this.running().find(({ subject }) => subject.kind !== 'move-replicas' && subject.broker === broker)
   }
@@ -81,7 +78,7 @@ export class OperationTable {
     },
   ): Operation {
     const entry = this.#entries.get(id)
-    invariant(entry?.operation.state === 'running', 'An operation runs when it ends.', id)
+    invariant(entry?.operation.state === 'running', 'Only a running operation can end.', id)
     const { operation } = entry
     const stepsDone = ended.state === 'done' ? operation.stepsTotal : operation.stepsDone
     const { state, atMs, problem } = ended
@@ -91,13 +88,13 @@ export class OperationTable {
     return after
   }
 
-  /** As a restart reads it: in the order of their numbers. */
+  /** Entries must be restored oldest first. */
   restore(entry: OperationEntry): void {
     this.#put(entry)
     this.#changed.clear()
   }
 
-  /** What changed since it was asked last; undefined: forgotten. */
+  /** The entries that changed since the last call; undefined means deleted. */
   takeChanged(): readonly (readonly [id: string, entry: OperationEntry | undefined])[] {
     const changed = [...this.#changed].map((id) => [id, this.#entries.get(id)] as const)
     this.#changed.clear()
@@ -122,22 +119,4 @@ export class OperationTable {
       spare--
     }
   }
-}
-
-/** What was written as JSON; brands come back. */
-export function readOperation(stored: OperationEntry): OperationEntry {
-  const { operation, startedBy } = stored
-  const { endedAtMs, problem } = operation
-  return {
-    operation: { ...operation, subject: readSubject(operation.subject), endedAtMs, problem },
-    startedBy,
-  }
-}
-
-function readSubject(subject: OperationSubject): OperationSubject {
-  if (subject.kind === 'replace-store' || subject.kind === 'unsafe-recover')
-    return { ...subject, broker: brokerId(subject.broker), store: storeId(subject.store) }
-  if (subject.kind !== 'move-replicas') return { ...subject, broker: brokerId(subject.broker) }
-  const target = subject.target.map(brokerId)
-  return { ...subject, topicId: topicId(subject.topicId), group: groupId(subject.group), target }
 }

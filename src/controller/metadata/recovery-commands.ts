@@ -1,11 +1,11 @@
 import type { CommandOf } from './commands.ts'
-import { without, type MetadataApplied, type MetadataEvent } from './outcomes.ts'
+import { OUTDATED, type MetadataApplied, type MetadataEvent } from './outcomes.ts'
 import type { Operation } from '../../types/operation.ts'
 import type { Tables } from './tables.ts'
 
 /**
- * One broker goes on alone with the partitions that it holds: an operator has said so, offline, knowing that the others are lost
- * (docs/protocol.md#synchronize, `unsafe-recover`). What happened to the groups has happened; here it is put on record, for everybody to see.
+ * Records that an operator made one broker the only voter of its partitions (docs/protocol.md#unsafe-recovery). The
+ * groups themselves were already changed offline.
  */
 export function recoverUnsafely(
   command: CommandOf<'recoverUnsafely'>,
@@ -14,7 +14,7 @@ export function recoverUnsafely(
 ): MetadataApplied {
   const { broker, store, atMs, requestId } = command
   const operation = operations.startedBy(requestId) ?? begin()
-  if (operation.state !== 'running') return without({ kind: 'outdated' })
+  if (operation.state !== 'running') return OUTDATED
   const events: MetadataEvent[] = []
   for (const { group, configuration } of command.groups) {
     const placement = topics.partition(group)?.placement

@@ -5,13 +5,11 @@ import type { Member, PartitionPlacement } from '../../types/topic.ts'
 import { inProgress, noBroker } from './operation-checks.ts'
 import type { CommandOf, OperationSpec } from './commands.ts'
 import type { MemberTable } from './member-table.ts'
-import { refused, without, type MetadataApplied } from './outcomes.ts'
+import { OUTDATED, refused, withoutEvents, type MetadataApplied } from './outcomes.ts'
 import { isOnOtherStore, isReplacement, onOtherStores, type ReplaceOperation } from './store-replacement.ts'
 import type { Tables } from './tables.ts'
 
-const OUTDATED = without({ kind: 'outdated' })
-
-/** A broker runs on another store than the registered one: `begin` makes the operation, with its number of steps. */
+/** Starts the replacement of a broker's registered store. `begin` creates the operation. */
 export function startReplacement(
   {
     wish,
@@ -25,11 +23,11 @@ export function startReplacement(
   const other = operations.runningOn(wish.broker)
   if (other !== undefined) return refused(inProgress(`Broker ${wish.broker}`, other.id))
   const partitionCount = [...onOtherStores(topics.all(), member, wish.store)].length
-  // The group of the metadata is one step more.
-  return without({ kind: 'operation', operation: begin(partitionCount + 1) })
+  // The metadata group is one more step.
+  return withoutEvents({ kind: 'operation', operation: begin(partitionCount + 1) })
 }
 
-/** The voters of a configuration with their stores, as its leader told them. */
+/** Pairs each voter with its store. Older commands have no stores. */
 export function votersOf({
   replicas,
   stores,
@@ -42,7 +40,7 @@ export function votersOf({
   })
 }
 
-/** Counts a partition whose vote came to the new store. */
+/** Advances a replacement if this configuration gave the vote to the new store. */
 export function countReplaced(
   before: PartitionPlacement,
   after: PartitionPlacement,
@@ -58,14 +56,14 @@ export function countReplaced(
   }
 }
 
-/** Whether the operation still gives a broker the votes of its lost store: only then it must not be called off. */
+/** A replacement cannot be cancelled while the broker still runs on the new store. */
 export function isWanted({ subject }: ReplaceOperation, members: MemberTable): boolean {
   return members.present(subject.broker)?.pendingStore === subject.store
 }
 
 /**
- * Every group has the new store as its voter: it is the registered one from here on. Until then groups are made with the store
- * of before as their first voter, so that all brokers make them alike, whenever they hear of them.
+ * Registers the new store once it votes in every group. Until then, new groups start with the old store as a voter, so
+ * all brokers derive the same first configuration no matter when they create the group.
  */
 export function endReplacement(
   { state, atMs, problem }: CommandOf<'endOperation'>,
@@ -76,13 +74,13 @@ export function endReplacement(
   const before = members.present(broker)
   const isDone = state === 'done'
   if (isDone && (before === undefined || before.pendingStore !== store)) return OUTDATED
-  // Who proposed it may not have known of partitions that were placed on the broker meanwhile.
+  // Partitions may have been placed on the broker after this command was proposed.
   if (isDone && before !== undefined && !onOtherStores(topics.all(), before, store).next().done)
     return OUTDATED
   const ended = operations.end(operation.id, { state, atMs, problem })
   const outcome = { kind: 'operation', operation: ended } as const
-  if (!isDone || before === undefined) return without(outcome)
-  // Left out and not undefined: a row does not tell the two apart.
+  if (!isDone || before === undefined) return withoutEvents(outcome)
+  // Omit the field instead of setting it to undefined, so that the member equals one restored from its row.
   const { pendingStore: _, ...known } = before
   const member: Member = { ...known, store }
   members.put(member)

@@ -1,28 +1,25 @@
 import type { TopicId } from '../../types/ids.ts'
 import { invariant } from '../../types/invariant.ts'
 
-/**
- * Former requests that are remembered; the oldest are forgotten first. A request is sent again for some seconds at most, so that
- * this many changes of topics would have to come between its two copies.
- */
+/** The oldest requests are dropped first. Retries come within seconds, in which far fewer topics change. */
 export const FORMER_REQUESTS_MAX = 4_000
 
-/** A request that changed a topic, after another one took its place there or the topic was deleted. */
+/** A request whose topic has since been altered again or deleted. */
 export interface FormerRequest {
-  /** Counted up: the order in which they are forgotten. */
+  /** Ascending; determines the order of eviction. */
   readonly number: number
   readonly requestId: string
   readonly topicId: TopicId
-  /** It created the topic; else it altered it. */
+  /** False if the request altered the topic. */
   readonly created: boolean
 }
 
 /**
- * What made topics as they were once. A topic's own row remembers the request that created it and the one that altered it last; a
- * copy of any other that comes late is known by this table, or it would make a deleted topic anew, or undo what came after it.
+ * Detects late duplicates, which would otherwise recreate a deleted topic or undo a newer change. A topic's own row
+ * covers only the request that created it and the last one that altered it.
  */
 export class FormerRequests {
-  /** In the order of their numbers. */
+  /** Oldest first. */
   readonly #entries = new Map<string, FormerRequest>()
   readonly #changed = new Map<number, FormerRequest | undefined>()
   #next = 1
@@ -47,14 +44,14 @@ export class FormerRequests {
     }
   }
 
-  /** As a restart reads it: in the order of their numbers. */
+  /** Entries must be restored oldest first. */
   restore(entry: FormerRequest): void {
     invariant(entry.number >= this.#next, 'Former requests are read in the order of their numbers.')
     this.#entries.set(entry.requestId, entry)
     this.#next = entry.number + 1
   }
 
-  /** What changed since it was asked last, by number; undefined: forgotten. */
+  /** The entries that changed since the last call; undefined means deleted. */
   takeChanged(): readonly (readonly [number: number, entry: FormerRequest | undefined])[] {
     const changed = [...this.#changed]
     this.#changed.clear()

@@ -3,18 +3,17 @@ import type { PartitionPlacement, Topic } from '../../types/topic.ts'
 import type { CommandOf, Replicas } from './commands.ts'
 import { groupCountProblem, placementProblem, topicDifferences } from './metadata-checks.ts'
 import type { TopicEntry } from './topic-table.ts'
-import { refused, without, type MetadataApplied, type MetadataEvent } from './outcomes.ts'
+import { refused, withoutEvents, type MetadataApplied, type MetadataEvent } from './outcomes.ts'
 import type { Tables } from './tables.ts'
 import { changeProblem, configProblem, mergeConfig, sameConfig } from './topic-config.ts'
 
-/** Applies a command about topics; a part of the metadata, as deterministic as all of it. */
 export function applyTopicCommand(
   command: CommandOf<'createTopic' | 'alterTopic' | 'deleteTopic'>,
   tables: Tables,
 ): MetadataApplied {
   const former = command.kind === 'deleteTopic' ? undefined : tables.formerRequests.get(command.requestId)
   if (former !== undefined)
-    return without({ kind: 'repeated', topicId: former.topicId, created: former.created })
+    return withoutEvents({ kind: 'repeated', topicId: former.topicId, created: former.created })
   switch (command.kind) {
     case 'createTopic':
       return create(command, tables)
@@ -29,14 +28,7 @@ function create(command: CommandOf<'createTopic'>, tables: Tables): MetadataAppl
   const existing = tables.topics.get(command.name)
   if (existing !== undefined) return compare(existing, command)
   const replicationFactor = command.partitions[0]!.length
-  const problem =
-    placementProblem(command.partitions, replicationFactor, tables.members) ??
-    groupCountProblem({
-      before: 0,
-      added: command.partitions.length,
-      inCluster: tables.topics.partitionCount,
-      nextGroup: tables.cluster.nextGroup,
-    })
+  const problem = newPartitionsProblem(0, command.partitions, replicationFactor, tables)
   if (problem !== undefined) return refused(problem)
   const invalid = configProblem(command.config, replicationFactor)
   if (invalid !== undefined)
@@ -52,14 +44,14 @@ function create(command: CommandOf<'createTopic'>, tables: Tables): MetadataAppl
   }
 }
 
-/** The command that created the topic may come twice: then it has created it. */
+/** A duplicate of the command that created the topic returns 'created' again. */
 function compare(
   { topic, createdBy }: TopicEntry,
   { requestId, asked }: CommandOf<'createTopic'>,
 ): MetadataApplied {
-  if (createdBy === requestId) return without({ kind: 'created', topic })
+  if (createdBy === requestId) return withoutEvents({ kind: 'created', topic })
   const differences = topicDifferences(topic, asked)
-  return without(
+  return withoutEvents(
     differences.length === 0
       ? { kind: 'exists-same', topic }
       : { kind: 'exists-different', topic, differences },
@@ -69,11 +61,11 @@ function compare(
 function alter(command: CommandOf<'alterTopic'>, tables: Tables): MetadataApplied {
   const { name, requestId, ifRevision, addPartitions } = command
   const entry = tables.topics.get(name)
-  if (entry === undefined) return without({ kind: 'not-found', name })
+  if (entry === undefined) return withoutEvents({ kind: 'not-found', name })
   const { topic } = entry
-  if (entry.alteredBy === requestId) return without({ kind: 'altered', topic })
+  if (entry.alteredBy === requestId) return withoutEvents({ kind: 'altered', topic })
   if (ifRevision !== undefined && ifRevision !== topic.revision)
-    return without({ kind: 'etag-mismatch', topic })
+    return withoutEvents({ kind: 'etag-mismatch', topic })
   const replicationFactor = topic.partitions[0]!.replicas.length
   const config = mergeConfig(topic.config, command.config ?? {})
   const invalid = changeProblem(topic.config, config, replicationFactor)
@@ -81,19 +73,12 @@ function alter(command: CommandOf<'alterTopic'>, tables: Tables): MetadataApplie
     return refused({ code: 'invalid-config', detail: invalid.detail, hint: invalid.hint })
   if (addPartitions !== undefined) {
     const before = topic.partitions.length
-    if (addPartitions.after !== before) return without({ kind: 'partitions-differ', topic })
-    const problem =
-      placementProblem(addPartitions.replicas, replicationFactor, tables.members) ??
-      groupCountProblem({
-        before,
-        added: addPartitions.replicas.length,
-        inCluster: tables.topics.partitionCount,
-        nextGroup: tables.cluster.nextGroup,
-      })
+    if (addPartitions.after !== before) return withoutEvents({ kind: 'partitions-differ', topic })
+    const problem = newPartitionsProblem(before, addPartitions.replicas, replicationFactor, tables)
     if (problem !== undefined) return refused(problem)
   }
   const isConfigSame = sameConfig(topic.config, config)
-  if (isConfigSame && addPartitions === undefined) return without({ kind: 'unchanged', topic })
+  if (isConfigSame && addPartitions === undefined) return withoutEvents({ kind: 'unchanged', topic })
   const added = newPartitions(topic.partitions.length, addPartitions?.replicas ?? [], tables)
   const altered: Topic = {
     ...topic,
@@ -116,10 +101,10 @@ function remove(
   const { topics, formerRequests } = tables
   const entry = topics.get(name)
   if (entry === undefined || (meant !== undefined && meant !== entry.topic.id))
-    return without({ kind: 'not-found', name })
+    return withoutEvents({ kind: 'not-found', name })
   const { topic, createdBy } = entry
   if (ifRevision !== undefined && ifRevision !== topic.revision)
-    return without({ kind: 'etag-mismatch', topic })
+    return withoutEvents({ kind: 'etag-mismatch', topic })
   formerRequests.remember({ requestId: createdBy, topicId: topic.id, created: true })
   rememberAlteration(entry, tables)
   topics.delete(name)
@@ -130,6 +115,17 @@ function remove(
 function rememberAlteration({ topic, alteredBy }: TopicEntry, { formerRequests }: Tables): void {
   if (alteredBy !== undefined)
     formerRequests.remember({ requestId: alteredBy, topicId: topic.id, created: false })
+}
+
+function newPartitionsProblem(before: number, added: Replicas, replicationFactor: number, tables: Tables) {
+  const { members, topics, cluster } = tables
+  const count = {
+    before,
+    added: added.length,
+    inCluster: topics.partitionCount,
+    nextGroup: cluster.nextGroup,
+  }
+  return placementProblem(added, replicationFactor, members) ?? groupCountProblem(count)
 }
 
 function newPartitions(first: number, replicas: Replicas, tables: Tables): PartitionPlacement[] {

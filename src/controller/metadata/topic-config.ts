@@ -9,21 +9,20 @@ import {
 } from '../../types/topic-settings.ts'
 import { SynodError } from '../../errors.ts'
 
-/** Some settings; what is left out stays as it is. */
+/** Omitted settings keep their values. */
 export type ConfigChange = { readonly [Name in keyof TopicConfig]?: TopicConfig[Name] | undefined }
 
 export function isTopicName(name: string): boolean {
   return TOPIC_NAME.test(name)
 }
 
-/** Why a configuration is refused, for people. */
 export interface ConfigProblem {
   readonly field: keyof TopicConfig
   readonly detail: string
   readonly hint: string
 }
 
-/** The first thing that is wrong with a configuration for `replicationFactor` replicas; undefined when nothing is. */
+/** The first problem of a complete configuration, if any. */
 export function configProblem(config: TopicConfig, replicationFactor: number): ConfigProblem | undefined {
   return boundsProblem(config) ?? minInSyncProblem(config.minInSync, replicationFactor)
 }
@@ -34,12 +33,16 @@ export function boundsProblem(config: ConfigChange): ConfigProblem | undefined {
     if (config[field] === undefined) continue
     const expected = unmetExpectation(TOPIC_SETTINGS[field], config[field])
     if (expected !== undefined)
-      return { field, detail: `${field} is ${JSON.stringify(config[field])}.`, hint: `It is ${expected}.` }
+      return {
+        field,
+        detail: `${field} is ${JSON.stringify(config[field])}.`,
+        hint: `It must be ${expected}.`,
+      }
   }
   return undefined
 }
 
-/** What the value should have been; undefined if it fits. */
+/** Describes the allowed values if `value` is not one of them. */
 function unmetExpectation(setting: TopicSetting, value: unknown): string | undefined {
   switch (setting.kind) {
     case 'flag':
@@ -58,18 +61,18 @@ function unmetExpectation(setting: TopicSetting, value: unknown): string | undef
   }
 }
 
-/** Below a majority it would promise nothing; above the replicas it would refuse every record. */
+/** Less than a majority would guarantee nothing. More than the replicas would reject every record. */
 function minInSyncProblem(minInSync: number | null, replicationFactor: number): ConfigProblem | undefined {
   const lowest = majority(replicationFactor)
   if (minInSync === null || (minInSync >= lowest && minInSync <= replicationFactor)) return undefined
   return {
     field: 'minInSync',
-    detail: `minInSync is ${minInSync}, with ${replicationFactor} replicas a partition.`,
-    hint: `It is ${lowest} to ${replicationFactor} for this topic, or null: a majority of the replicas.`,
+    detail: `minInSync is ${minInSync}, but each partition has ${replicationFactor} replicas.`,
+    hint: `It must be ${lowest} to ${replicationFactor} for this topic, or null: a majority of the replicas.`,
   }
 }
 
-/** Why `after` may not follow `before` on a topic that exists; undefined when it may. */
+/** Validates a change to an existing topic. */
 export function changeProblem(
   before: TopicConfig,
   after: TopicConfig,
@@ -77,18 +80,16 @@ export function changeProblem(
 ): ConfigProblem | undefined {
   for (const field of SETTING_NAMES) {
     if (!('isFixed' in TOPIC_SETTINGS[field]) || before[field] === after[field]) continue
-    const detail = `${field} of a topic that exists stays ${before[field]}.`
-    return { field, detail, hint: 'It is chosen when the topic is created: create another topic.' }
+    const detail = `${field} is ${before[field]} and cannot be changed.`
+    return { field, detail, hint: 'Create another topic with the value that you need.' }
   }
   return configProblem(after, replicationFactor)
 }
 
-/** A problem as the error that it is: 'invalid-config'. */
 export function configError({ field, detail, hint }: ConfigProblem): SynodError {
   return new SynodError('invalid-config', detail, { hint, facts: { field } })
 }
 
-/** `base` with what `change` names. */
 export function mergeConfig(base: TopicConfig, change: ConfigChange): TopicConfig {
   return mapSettings((_, name) => (change[name] === undefined ? base[name] : change[name]))
 }
@@ -97,7 +98,7 @@ export function sameConfig(a: TopicConfig, b: TopicConfig): boolean {
   return SETTING_NAMES.every((field) => a[field] === b[field])
 }
 
-/** A place where a topic is not what was asked for. */
+/** A field in which an existing topic differs from a request. */
 export interface Difference {
   readonly field: string
   readonly asked: unknown
@@ -111,7 +112,6 @@ export function describeDifferences(differences: readonly Difference[]): string 
     .join('; ')
 }
 
-/** Where `config` is not what `asked` names. */
 export function configDifferences(asked: ConfigChange, config: TopicConfig): Difference[] {
   return SETTING_NAMES.filter((field) => asked[field] !== undefined && asked[field] !== config[field]).map(
     (field) => ({

@@ -5,13 +5,13 @@ import { suggestName } from '../../types/did-you-mean.ts'
 import { assignedBrokers } from '../placement/placement-change.ts'
 
 /**
- * Letters looked at for a suggestion, in the neighbours by name order: so a wrong name costs the same in any cluster, and long ones no
- * more than short ones. Who misspells a name asks again and again.
+ * A suggestion compares about this many letters of the neighbouring names, so its cost does not grow with the cluster.
+ * This matters because a client with a misspelled name keeps retrying.
  */
 export const SUGGESTION_LETTERS_MAX = 20_000
 
-/** What a broker carries by placement, whoever leads at the moment. */
-export interface CarriedLoad {
+/** A broker's load according to the placement, regardless of the current leaders. */
+export interface AssignedLoad {
   readonly replicaCount: number
   /** Partitions that prefer it as their leader. */
   readonly leaderCount: number
@@ -24,15 +24,15 @@ export interface TopicEntry {
   readonly alteredBy: string | undefined
 }
 
-const NO_LOAD: CarriedLoad = { replicaCount: 0, leaderCount: 0 }
+const NO_LOAD: AssignedLoad = { replicaCount: 0, leaderCount: 0 }
 
-/** The topics of the metadata by name, group and id, kept in name order. */
+/** All topics, indexed by name and by group. */
 export class TopicTable {
   readonly #entries = new Map<string, TopicEntry>()
   /** All names, sorted by code unit. */
   readonly #names: string[] = []
   readonly #partitions = new Map<GroupId, { readonly topic: Topic; readonly placement: PartitionPlacement }>()
-  readonly #loads = new Map<BrokerId, CarriedLoad>()
+  readonly #loads = new Map<BrokerId, AssignedLoad>()
   readonly #changing = new Set<GroupId>()
   readonly #changed = new Set<string>()
 
@@ -52,13 +52,13 @@ export class TopicTable {
     return this.#partitions.get(group)
   }
 
-  /** Partitions whose replicas are on their way. */
+  /** The partitions whose replicas are moving. */
   changing(): readonly PartitionPlacement[] {
     return [...this.#changing].map((group) => this.#partitions.get(group)!.placement)
   }
 
-  /** Replicas that come or go count as well. */
-  load(broker: BrokerId): CarriedLoad {
+  /** Includes replicas that are moving to or from the broker. */
+  load(broker: BrokerId): AssignedLoad {
     return this.#loads.get(broker) ?? NO_LOAD
   }
 
@@ -71,26 +71,26 @@ export class TopicTable {
     const { topic } = entry
     this.#changed.add(topic.name)
     const before = this.#entries.get(topic.name)
-    if (before === undefined) this.#names.splice(this.#placeOf(topic.name), 0, topic.name)
+    if (before === undefined) this.#names.splice(this.#lowerBound(topic.name), 0, topic.name)
     else this.#forgetPartitions(before.topic)
     this.#entries.set(topic.name, entry)
     for (const placement of topic.partitions) {
       this.#partitions.set(placement.group, { topic, placement })
       if (placement.change !== undefined) this.#changing.add(placement.group)
-      this.#carry(placement, 1)
+      this.#addLoad(placement, 1)
     }
   }
 
   delete(name: string): void {
     const entry = this.#entries.get(name)
-    invariant(entry !== undefined, 'A topic is there when it is deleted.', name)
+    invariant(entry !== undefined, 'Only an existing topic is deleted.', name)
     this.#changed.add(name)
     this.#forgetPartitions(entry.topic)
     this.#entries.delete(name)
-    this.#names.splice(this.#placeOf(name), 1)
+    this.#names.splice(this.#lowerBound(name), 1)
   }
 
-  /** The topic as it is with another placement of one partition. Its revision stays: replicas are none of its settings. */
+  /** Replaces one partition's placement. The revision stays, because it covers only the topic's settings. */
   replace(placement: PartitionPlacement): Topic {
     const found = this.#partitions.get(placement.group)
     invariant(found !== undefined, 'A group is placed when it moves.', placement.group)
@@ -100,24 +100,23 @@ export class TopicTable {
     return topic
   }
 
-  /** As a restart reads it: nothing has changed by it. */
   restore(entry: TopicEntry): void {
     this.put(entry)
     this.#changed.clear()
   }
 
-  /** What changed since it was asked last; undefined: deleted. */
+  /** The entries that changed since the last call; undefined means deleted. */
   takeChanged(): readonly (readonly [name: string, entry: TopicEntry | undefined])[] {
     const changed = [...this.#changed].map((name) => [name, this.#entries.get(name)] as const)
     this.#changed.clear()
     return changed
   }
 
-  /** Topics whose names begin with `prefix`, in name order, names above `after` only, at most `limit`. */
+  /** One page of the topics with this prefix, in name order, starting after the name `after`. */
   list(query: { readonly prefix: string; readonly after: string; readonly limit: number }): readonly Topic[] {
     const { prefix, after, limit } = query
     const found: Topic[] = []
-    let index = this.#placeOf(after < prefix ? prefix : after)
+    let index = this.#lowerBound(after < prefix ? prefix : after)
     if (this.#names[index] === after) index++
     for (; found.length < limit && index < this.#names.length; index++) {
       const name = this.#names[index]!
@@ -127,15 +126,14 @@ export class TopicTable {
     return found
   }
 
-  /** A near name that exists. */
   suggest(name: string): string | undefined {
-    const place = this.#placeOf(name)
+    const place = this.#lowerBound(name)
     const half = Math.ceil(SUGGESTION_LETTERS_MAX / 2 / Math.max(1, name.length))
     return suggestName(name, this.#names.slice(Math.max(0, place - half), place + half))
   }
 
   /** Index of the first name that is not below `name`. */
-  #placeOf(name: string): number {
+  #lowerBound(name: string): number {
     let low = 0
     let high = this.#names.length
     while (low < high) {
@@ -150,11 +148,11 @@ export class TopicTable {
     for (const placement of topic.partitions) {
       this.#partitions.delete(placement.group)
       this.#changing.delete(placement.group)
-      this.#carry(placement, -1)
+      this.#addLoad(placement, -1)
     }
   }
 
-  #carry(placement: PartitionPlacement, sign: 1 | -1): void {
+  #addLoad(placement: PartitionPlacement, sign: 1 | -1): void {
     const preferred = placement.replicas[0]
     for (const broker of assignedBrokers(placement)) {
       const { replicaCount, leaderCount } = this.load(broker)

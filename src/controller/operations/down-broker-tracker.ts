@@ -1,25 +1,24 @@
 import type { BrokerId } from '../../types/ids.ts'
 
-/** Since when brokers are away, as the controller of the moment sees it: another one begins to count anew. */
+/** Tracks how long brokers have been down. The times are not replicated, so a new controller starts from zero. */
 export class DownBrokerTracker {
   readonly #afterMs: number | undefined
-  /** Bounded by the brokers of the cluster: who is not named again is forgotten. */
   #since = new Map<BrokerId, number>()
 
-  /** Undefined: nobody is ever away for too long. */
+  /** If `afterMs` is undefined, no broker is ever reported. */
   constructor(afterMs: number | undefined) {
     this.#afterMs = afterMs
   }
 
-  /** Told who is away now, gives those that have been so for too long. */
-  look(away: readonly BrokerId[], nowMs: number): readonly BrokerId[] {
+  /** Takes the brokers that are down now, and returns those that have been down for `afterMs`. */
+  update(down: readonly BrokerId[], nowMs: number): readonly BrokerId[] {
     const afterMs = this.#afterMs
     if (afterMs === undefined) return []
-    this.#since = new Map(away.map((broker) => [broker, this.#since.get(broker) ?? nowMs]))
-    return away.filter((broker) => nowMs - this.#since.get(broker)! >= afterMs)
+    this.#since = new Map(down.map((broker) => [broker, this.#since.get(broker) ?? nowMs]))
+    return down.filter((broker) => nowMs - this.#since.get(broker)! >= afterMs)
   }
 
-  forget(): void {
+  reset(): void {
     this.#since.clear()
   }
 }

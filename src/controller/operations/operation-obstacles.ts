@@ -4,33 +4,33 @@ import { majority } from '../../types/majority.ts'
 import type { Operation } from '../../types/operation.ts'
 import type { PartitionPlacement, Topic } from '../../types/topic.ts'
 import type { Metadata } from '../metadata/metadata.ts'
-import { isNamedMove } from './operation-steps.ts'
+import { isExplicitMove } from './operation-steps.ts'
 import { assignedBrokers } from '../placement/placement-change.ts'
 import { isOnOtherStore } from '../metadata/store-replacement.ts'
 
-/** What a broker sees of the others, and of itself, at this moment. */
+/** This broker's current view of all brokers, including itself. */
 export interface BrokerHealth {
   isAlive(broker: BrokerId): boolean
-  /** Its disk is nearly full: it gets no more replicas. */
+  /** A broker whose disk is nearly full receives no new replicas. */
   isFull(broker: BrokerId): boolean
 }
 
-/** What only the present shows: the metadata, who is alive, and who has room. */
-export interface Present extends BrokerHealth {
+/** The metadata together with broker health. */
+export interface LiveView extends BrokerHealth {
   readonly metadata: Metadata
-  /** Brokers that may get replicas: looked up once, not for each of ten thousand partitions. */
-  readonly places: readonly BrokerId[]
+  /** The brokers that may receive replicas. Computed once instead of once per partition. */
+  readonly eligible: readonly BrokerId[]
 }
 
-export function presentOf(metadata: Metadata, { isAlive, isFull }: BrokerHealth): Present {
-  return { metadata, places: metadata.loads().map(({ id }) => id), isAlive, isFull }
+export function liveViewOf(metadata: Metadata, { isAlive, isFull }: BrokerHealth): LiveView {
+  return { metadata, eligible: metadata.loads().map(({ id }) => id), isAlive, isFull }
 }
 
-/** What keeps a partition from changing its replicas at all: 'would-lose-quorum'. */
+/** A partition needs a live majority to change its replicas. */
 export function missingMajority(
   topic: string,
   { partition, replicas }: PartitionPlacement,
-  { isAlive }: Present,
+  { isAlive }: LiveView,
 ): SynodError | undefined {
   const alive = replicas.filter(isAlive).length
   const needed = majority(replicas.length)
@@ -46,59 +46,59 @@ export function missingMajority(
 }
 
 /**
- * Whether a replica could only go to brokers that are dead or have no room: 'not-enough-brokers'. Where there is no other broker
- * at all nothing is missing: then the metadata itself ends or refuses the operation.
+ * Reports a replica whose possible targets are all down or full. If there is no other broker at all, the operation is
+ * rejected on apply or fails later.
  */
-export function missingPlace(
+export function missingSpareBroker(
   topic: string,
   { partition, replicas }: PartitionPlacement,
-  { places, isAlive, isFull }: Present,
+  { eligible, isAlive, isFull }: LiveView,
 ): SynodError | undefined {
-  const others = places.filter((broker) => !replicas.includes(broker))
+  const others = eligible.filter((broker) => !replicas.includes(broker))
   const alive = others.filter(isAlive)
   if (others.length === 0 || alive.some((broker) => !isFull(broker))) return undefined
   if (alive.length > 0) {
     return new SynodError(
       'not-enough-brokers',
       `Partition ${partition} of '${topic}' has nowhere to go: the disks of the other brokers (${alive.join(', ')}) are nearly full.`,
-      { hint: 'Make room there, or add another broker first: GET /v1/brokers.' },
+      { hint: 'Free disk space there, or add another broker first: GET /v1/brokers.' },
     )
   }
   const dead = others.join(', ')
   return new SynodError(
     'not-enough-brokers',
-    `Partition ${partition} of '${topic}' has nowhere to go: no other broker is alive than those that hold it.`,
+    `Partition ${partition} of '${topic}' has nowhere to go: every live broker already holds it.`,
     { hint: `Start a broker that is missing (${dead}) or add another one first: GET /v1/brokers.` },
   )
 }
 
-/** Why a running operation waits, and what to do, as the present shows it: of one partition that cannot go on. */
-export function whyWaiting(operation: Operation, present: Present): string | undefined {
+/** Describes the first partition that blocks a running operation, and what to do about it. */
+export function whyWaiting(operation: Operation, view: LiveView): string | undefined {
   const { state, subject } = operation
   if (state !== 'running') return undefined
-  for (const { name, partitions } of topicsOf(operation, present.metadata)) {
+  for (const { name, partitions } of topicsOf(operation, view.metadata)) {
     for (const placement of partitions) {
-      if (!isConcerned(placement, operation, present.metadata)) continue
+      if (!isConcerned(placement, operation, view.metadata)) continue
       const missing =
         subject.kind === 'replace-store'
-          ? missingMajority(name, placement, without(subject.broker, present))
-          : (missingMajority(name, placement, present) ?? missingTarget(name, placement, present))
-      if (missing !== undefined) return `It waits. ${missing.message} ${missing.hint}`
+          ? missingMajority(name, placement, without(subject.broker, view))
+          : (missingMajority(name, placement, view) ?? missingTarget(name, placement, view))
+      if (missing !== undefined) return `The operation is waiting. ${missing.message} ${missing.hint}`
     }
   }
   return undefined
 }
 
-/** Those with a partition that the operation may be about. */
+/** The topics that the operation may affect. */
 function topicsOf({ subject }: Operation, metadata: Metadata): Iterable<Topic> {
   if (subject.kind !== 'move-replicas') return metadata.topics()
   const found = metadata.partition(subject.group)
   return found === undefined ? [] : [found.topic]
 }
 
-/** A store that is to get its broker's votes has none yet. */
-function without(broker: BrokerId, present: Present): Present {
-  return { ...present, isAlive: (id) => id !== broker && present.isAlive(id) }
+/** A new store cannot vote until it has replaced the old one. */
+function without(broker: BrokerId, view: LiveView): LiveView {
+  return { ...view, isAlive: (id) => id !== broker && view.isAlive(id) }
 }
 
 /** Whether the operation has something left to do in this partition. */
@@ -113,24 +113,24 @@ function isConcerned(placement: PartitionPlacement, { id, subject }: Operation, 
     case 'unsafe-recover':
       return false
     default:
-      // A replica that is on its way to the broker keeps it from leaving, too.
+      // A replica that is moving to the broker also keeps it from leaving.
       return assignedBrokers(placement).includes(subject.broker)
   }
 }
 
-/** Who gets a replica has to be alive: the broker that copies it already, or one that could. */
+/** A move needs a live target: the broker that is already copying, or one that could start. */
 function missingTarget(
   topic: string,
   placement: PartitionPlacement,
-  present: Present,
+  view: LiveView,
 ): Pick<SynodError, 'message' | 'hint'> | undefined {
   const { partition, learners, change } = placement
-  if (change === undefined) return missingPlace(topic, placement, present)
-  const dead = learners.find((broker) => !present.isAlive(broker))
+  if (change === undefined) return missingSpareBroker(topic, placement, view)
+  const dead = learners.find((broker) => !view.isAlive(broker))
   if (dead === undefined) return undefined
   return {
     message: `Partition ${partition} of '${topic}' goes to broker ${dead}, which is not alive.`,
-    hint: isNamedMove(placement, present.metadata)
+    hint: isExplicitMove(placement, view.metadata)
       ? `Start it, or cancel that move: POST /v1/operations/${change.operation}/cancel.`
       : 'Start it.',
   }

@@ -4,16 +4,16 @@ import type { Operation } from '../../types/operation.ts'
 import type { PartitionPlacement, Topic } from '../../types/topic.ts'
 import type { BrokerLoad } from '../placement/placement.ts'
 
-/** What the next steps of an operation are decided from. Pure functions of it. */
+/** The input of the pure planning functions. */
 export interface ClusterSnapshot {
   topics(): Iterable<Topic>
-  /** Brokers that may get replicas, with what they carry. */
+  /** The brokers that may receive replicas. */
   readonly loads: readonly BrokerLoad[]
-  /** Of any broker, also of one that leaves. */
+  /** Also covers brokers that are leaving. */
   failureDomainOf(broker: BrokerId): string | undefined
-  /** Alive, and with room on its disk: it may get a replica now. */
+  /** Whether the broker is alive and has free disk space. */
   canTake(broker: BrokerId): boolean
-  /** Whether a majority of its votes is there: without, its replicas cannot change. */
+  /** A partition needs a live majority to change its replicas. */
   hasMajority(placement: PartitionPlacement): boolean
 }
 
@@ -29,24 +29,23 @@ type BrokerOperation = Exclude<
 >
 
 /**
- * Which partitions of a broker begin to move next, at most `countMax`, and where to. Each replica goes to the least loaded live
- * broker with room, in another failure domain than the others if there is one. Without any broker to go to a replica waits; when its
- * broker is gone for good the partition does without it. A partition without a majority is left alone: it would keep a place
- * from those that can move.
+ * Plans up to `countMax` moves off a broker. Each replica goes to the least loaded available broker, preferably in a
+ * failure domain that the partition does not use yet. If there is none, the replica waits; a forced removal drops it if
+ * the cluster has no spare broker. Partitions without a majority are skipped, so that they do not use up the limit.
  */
 export function planChanges(
   subject: BrokerOperation,
-  picture: ClusterSnapshot,
+  snapshot: ClusterSnapshot,
   countMax: number,
 ): PlannedChange[] {
   const planned: PlannedChange[] = []
   const added = new Map<BrokerId, number>()
-  for (const topic of picture.topics()) {
+  for (const topic of snapshot.topics()) {
     for (const placement of topic.partitions) {
       if (planned.length >= countMax) return planned
       if (placement.change !== undefined || !placement.replicas.includes(subject.broker)) continue
-      if (!picture.hasMajority(placement)) continue
-      const target = targetWithout(subject, placement, picture, added)
+      if (!snapshot.hasMajority(placement)) continue
+      const target = targetWithout(subject, placement, snapshot, added)
       if (target === undefined) continue
       for (const broker of target)
         if (!placement.replicas.includes(broker)) added.set(broker, (added.get(broker) ?? 0) + 1)
@@ -59,19 +58,19 @@ export function planChanges(
 function targetWithout(
   subject: BrokerOperation,
   { replicas }: PartitionPlacement,
-  picture: ClusterSnapshot,
+  snapshot: ClusterSnapshot,
   added: ReadonlyMap<BrokerId, number>,
 ): BrokerId[] | undefined {
   const stay = replicas.filter((broker) => broker !== subject.broker)
-  const others = picture.loads.filter(({ id }) => id !== subject.broker && !replicas.includes(id))
+  const others = snapshot.loads.filter(({ id }) => id !== subject.broker && !replicas.includes(id))
   if (others.length === 0) {
     const mayShrink = subject.kind === 'remove-broker' && subject.isForced && stay.length > 0
     return mayShrink ? stay : undefined
   }
-  const domains = new Set(stay.map((broker) => picture.failureDomainOf(broker)))
+  const domains = new Set(stay.map((broker) => snapshot.failureDomainOf(broker)))
   const weight = (load: BrokerLoad) => load.replicaCount + (added.get(load.id) ?? 0)
   const [best] = others
-    .filter(({ id }) => picture.canTake(id))
+    .filter(({ id }) => snapshot.canTake(id))
     .sort(
       (a, b) =>
         Number(domains.has(a.failureDomain)) - Number(domains.has(b.failureDomain)) ||
@@ -83,30 +82,30 @@ function targetWithout(
     : replicas.map((broker) => (broker === subject.broker ? best.id : broker))
 }
 
-/** Whether some replica of the broker has no other broker to go to, alive or not: waiting would not help. */
-export function isStuck(subject: BrokerOperation, picture: ClusterSnapshot): boolean {
-  for (const topic of picture.topics()) {
+/** Whether some replica has no possible target, alive or not, so that waiting cannot help. */
+export function isStuck(subject: BrokerOperation, snapshot: ClusterSnapshot): boolean {
+  for (const topic of snapshot.topics()) {
     for (const { replicas } of topic.partitions) {
       if (!replicas.includes(subject.broker)) continue
-      if (picture.loads.every(({ id }) => id === subject.broker || replicas.includes(id))) return true
+      if (snapshot.loads.every(({ id }) => id === subject.broker || replicas.includes(id))) return true
     }
   }
   return false
 }
 
-/** So many vote on the metadata of a cluster of so many brokers; founders that are more keep their votes. */
+/** The target number of metadata voters. A cluster with more founders keeps them all. */
 function votersWanted(brokerCount: number): number {
   if (brokerCount <= 2) return brokerCount
   return brokerCount >= 5 ? 5 : 3
 }
 
 /**
- * Who should vote on the metadata; undefined when it is as it should be. Voters that leave are replaced, and a cluster that grew
- * gets up to five, always an odd number where there are three brokers or more. Who votes already goes on voting if possible.
+ * The next voters of the metadata group; undefined if no change is needed. Leaving voters are replaced, and a growing
+ * cluster gets up to five. Current voters are kept where possible.
  */
 export function controllerVoters(now: {
   readonly voters: readonly BrokerId[]
-  /** Members that stay, in the order of their ids. */
+  /** The members that are not leaving, sorted by id. */
   readonly staying: readonly BrokerId[]
   readonly self: BrokerId
   isAlive(broker: BrokerId): boolean
@@ -118,14 +117,14 @@ export function controllerVoters(now: {
   if (kept.length === voters.length && kept.length >= wanted) return undefined
   const size = atMostOdd(Math.max(kept.length, wanted))
   const spare = staying.filter((broker) => !kept.includes(broker) && isAlive(broker))
-  // The controller itself is dropped last: it has to order the change. Without enough live brokers the number may be even.
+  // The controller is dropped last, because it makes the change. With too few live brokers the count may be even.
   const ranked = [...kept.toSorted((a, b) => Number(b === self) - Number(a === self) || a - b), ...spare]
   const next = ranked.slice(0, size).toSorted((a, b) => a - b)
   const isSame = next.length === voters.length && next.every((broker) => voters.includes(broker))
   return next.length === 0 || isSame ? undefined : next
 }
 
-/** An even number of voters above two survives no more than one fewer. */
+/** An even number of voters tolerates no more failures than one voter fewer. */
 function atMostOdd(count: number): number {
   return count > 2 && count % 2 === 0 ? count - 1 : count
 }

@@ -4,29 +4,29 @@ import { invariant } from '../../types/invariant.ts'
 import type { Operation } from '../../types/operation.ts'
 import { LevelRaiser } from '../level-raiser.ts'
 import { controllerVoters, isStuck, planChanges, type ClusterSnapshot } from './operation-plan.ts'
-import { changesForBrokers, hasMajority, isNear, movesTo, votersOnRecord } from './operation-steps.ts'
+import { changesForBrokers, hasMajority, isCaughtUp, movesTo, votersOnRecord } from './operation-steps.ts'
 import { PartitionPoller, retryNextRound, type ReconcilerHost } from './reconciler-host.ts'
 import { StoreReplacer } from './store-replacer.ts'
 import { isReplacement } from '../metadata/store-replacement.ts'
 import { DownBrokerTracker } from './down-broker-tracker.ts'
 
-/** Between two rounds while something is on its way, and while nothing is. */
+/** The interval between rounds while operations run, and otherwise. */
 const ROUND_MS = 200
 const IDLE_MS = 1_000
-/** Partitions whose replicas move at once on behalf of brokers: each copies a whole log. */
+/** Limits concurrent moves for drains, removals and repairs, since each move copies a whole log. */
 export const CHANGES_MAX = 8
-/** A new replica whose broker is gone for so long goes elsewhere, and the copying begins anew. */
+/** If the target of such a move is down for this long, the move restarts with another broker. */
 const ABANDON_AFTER_MS = 10_000
 
 /**
- * Carries operations on, on the broker that is the controller. All that it knows is in the metadata and in the groups, and each
- * step can be taken twice: another controller goes on where one died.
+ * Drives operations on the controller. All progress is stored in the metadata and the groups, and every step is
+ * idempotent, so a new controller continues where the previous one stopped.
  */
 export class OperationReconciler {
   readonly #host: ReconcilerHost
-  readonly #absent: DownBrokerTracker
+  readonly #downBrokers: DownBrokerTracker
   readonly #replacements: StoreReplacer
-  readonly #absentLearners = new DownBrokerTracker(ABANDON_AFTER_MS)
+  readonly #downLearners = new DownBrokerTracker(ABANDON_AFTER_MS)
   readonly #ticker: Ticker
   readonly #poller: PartitionPoller
   readonly #levels: LevelRaiser
@@ -34,7 +34,7 @@ export class OperationReconciler {
   constructor(host: ReconcilerHost) {
     this.#host = host
     this.#ticker = new Ticker(host, IDLE_MS, () => this.#tick(), host.fatal)
-    this.#absent = new DownBrokerTracker(host.replaceAfterMs)
+    this.#downBrokers = new DownBrokerTracker(host.replaceAfterMs)
     this.#replacements = new StoreReplacer(host)
     this.#poller = new PartitionPoller(host)
     this.#levels = new LevelRaiser(host.upgrade)
@@ -61,15 +61,15 @@ export class OperationReconciler {
   async #round(): Promise<void> {
     const { isController, metadata } = this.#host
     if (!isController()) {
-      this.#absent.forget()
-      this.#absentLearners.forget()
+      this.#downBrokers.reset()
+      this.#downLearners.reset()
       this.#levels.reset()
       return
     }
     await this.#attempt(() => this.#abandon())
     await this.#attempt(() => this.#replacements.begin())
     await this.#attempt(() => this.#advanceMoves())
-    await this.#attempt(() => this.#keepVoters())
+    await this.#attempt(() => this.#reconcileVoters())
     for (const operation of metadata.runningOperations()) await this.#attempt(() => this.#advance(operation))
     await this.#attempt(() => this.#repair())
     await this.#attempt(() => this.#raiseLevel())
@@ -90,12 +90,12 @@ export class OperationReconciler {
       say({ featureLevel: level }, 'Raised the feature level. The upgrade is finished.')
   }
 
-  /** What is on its way to a broker that is gone goes elsewhere. */
+  /** Abandons moves to brokers that are down, so that the next plan chooses others. */
   async #abandon(): Promise<void> {
     const { metadata, submit, isAlive, nowMs } = this.#host
     const learning = changesForBrokers(metadata).filter(({ change }) => change?.phase === 'learning')
-    const away = new Set(learning.flatMap(({ learners }) => learners.filter((id) => !isAlive(id))))
-    const gone = this.#absentLearners.look([...away], nowMs())
+    const down = new Set(learning.flatMap(({ learners }) => learners.filter((id) => !isAlive(id))))
+    const gone = this.#downLearners.update([...down], nowMs())
     for (const { group, change, learners } of learning) {
       if (change === undefined || !learners.some((broker) => gone.includes(broker))) continue
       await submit({ kind: 'abandonChange', operation: change.operation, group })
@@ -109,7 +109,7 @@ export class OperationReconciler {
       invariant(change !== undefined, 'A moving partition has a change.')
       if (change.phase === 'switching')
         await order(routed, votersOnRecord(placement, change.target, metadata), configuration)
-      else if (learners.every((broker) => isNear(state, broker)))
+      else if (learners.every((broker) => isCaughtUp(state, broker)))
         await submit({ kind: 'switchReplicas', operation: change.operation, group })
     })
   }
@@ -118,7 +118,7 @@ export class OperationReconciler {
     const { metadata, submit, wallMs } = this.#host
     if (isReplacement(operation)) return this.#replacements.advance(operation)
     const { subject, id } = operation
-    // The commands of a recovery by force are all in the log before anybody leads it.
+    // An unsafe recovery writes all its commands offline.
     if (subject.kind === 'replace-store' || subject.kind === 'unsafe-recover') return
     if (subject.kind === 'move-replicas') {
       if (metadata.partition(subject.group)?.placement.change?.operation === id) return
@@ -126,39 +126,40 @@ export class OperationReconciler {
       await submit({ kind: 'endOperation', operation: id, state: 'failed', problem, atMs: wallMs() })
       return
     }
-    if (subject.kind === 'remove-broker' && subject.isForced) await this.#callOffMovesTo(subject.broker)
+    if (subject.kind === 'remove-broker' && subject.isForced) await this.#cancelMovesTo(subject.broker)
     if (metadata.load(subject.broker).replicaCount === 0) {
       const isVoter = this.#host.voters().some(({ broker }) => broker === subject.broker)
       if (subject.kind === 'remove-broker' && isVoter) return
       await submit({ kind: 'endOperation', operation: id, state: 'done', atMs: wallMs() })
-      this.#host.say({ operation: id, kind: subject.kind, subject: subject.broker }, 'An operation is done.')
+      this.#host.say({ operation: id, kind: subject.kind, subject: subject.broker }, 'Finished an operation.')
       return
     }
-    const picture = this.#picture()
-    const planned = planChanges(subject, picture, Math.max(0, CHANGES_MAX - this.#copyingCount(picture)))
+    const snapshot = this.#snapshot()
+    const planned = planChanges(subject, snapshot, Math.max(0, CHANGES_MAX - this.#copyingCount(snapshot)))
     await Promise.all(planned.map((change) => submit({ kind: 'changeReplicas', operation: id, ...change })))
     const isMoving = metadata.changing().some(({ change }) => change?.operation === id)
-    if (planned.length > 0 || isMoving || !isStuck(subject, picture)) return
+    if (planned.length > 0 || isMoving || !isStuck(subject, snapshot)) return
     const problem = `No other broker can hold the replicas that are left on broker ${subject.broker}.`
     await submit({ kind: 'endOperation', operation: id, state: 'failed', problem, atMs: wallMs() })
   }
 
-  /** Without a majority a change stands still, perhaps for ever: others take its place. */
-  #copyingCount(picture: ClusterSnapshot): number {
-    return changesForBrokers(this.#host.metadata).filter((placement) => picture.hasMajority(placement)).length
+  /** Moves without a majority may stall forever, so they do not count against the limit. */
+  #copyingCount(snapshot: ClusterSnapshot): number {
+    return changesForBrokers(this.#host.metadata).filter((placement) => snapshot.hasMajority(placement))
+      .length
   }
 
-  /** Who is removed by force never comes back to copy what was to be moved there by name. */
-  async #callOffMovesTo(broker: BrokerId): Promise<void> {
+  /** A broker that is removed by force never returns, so explicit moves to it cannot finish. */
+  async #cancelMovesTo(broker: BrokerId): Promise<void> {
     const { metadata, submit, wallMs, say } = this.#host
     for (const operation of movesTo(broker, metadata)) {
       await submit({ kind: 'cancelOperation', operation, atMs: wallMs() })
-      say({ operation, broker }, 'A move is called off: the broker that it goes to is removed.')
+      say({ operation, broker }, 'Cancelled a move because its target broker is being removed.')
     }
   }
 
-  /** The metadata's own group follows the members: who is removed votes no more, and a cluster that grew gets more voters. */
-  async #keepVoters(): Promise<void> {
+  /** Adapts the voters of the metadata group when brokers join, leave or replace their stores. */
+  async #reconcileVoters(): Promise<void> {
     const { metadata, voters, self, isAlive, orderOwn } = this.#host
     const leaving = metadata
       .runningOperations()
@@ -187,11 +188,11 @@ export class OperationReconciler {
     await orderOwn([...kept, ...this.#replicasOf(added)])
   }
 
-  /** A broker that is gone for too long is replaced; one that came back keeps what it still has. */
+  /** Starts a repair for each broker that has been down too long, and cancels it if the broker returns. */
   async #repair(): Promise<void> {
     const { metadata, submit, isAlive, nowMs, wallMs, requestId } = this.#host
     const brokers = metadata.brokers().map(({ id }) => id)
-    const gone = this.#absent.look(
+    const gone = this.#downBrokers.update(
       brokers.filter((id) => !isAlive(id)),
       nowMs(),
     )
@@ -201,15 +202,18 @@ export class OperationReconciler {
     }
     for (const broker of gone) {
       const wish = { kind: 'repair-broker', broker } as const
-      if (metadata.operationOn(broker) !== undefined || this.#isCalledOff(broker)) continue
-      if (planChanges(wish, this.#picture(), 1).length === 0) continue
+      if (metadata.operationOn(broker) !== undefined || this.#wasRecentlyCancelled(broker)) continue
+      if (planChanges(wish, this.#snapshot(), 1).length === 0) continue
       await submit({ kind: 'startOperation', requestId: requestId(), startedAtMs: wallMs(), wish })
-      this.#host.say({ missing: broker }, 'A broker is gone: its replicas are rebuilt on others.')
+      this.#host.say(
+        { missing: broker },
+        'A broker has been down too long. Rebuilding its replicas elsewhere.',
+      )
     }
   }
 
-  /** Whoever cancels a repair gets as long again as the broker had: otherwise the next round would begin it anew. */
-  #isCalledOff(broker: BrokerId): boolean {
+  /** Cancelling a repair postpones the next one by `replaceAfterMs`. Otherwise the next round would restart it. */
+  #wasRecentlyCancelled(broker: BrokerId): boolean {
     const { metadata, wallMs, replaceAfterMs = 0 } = this.#host
     const nowMs = wallMs()
     return metadata.operations().some(
@@ -222,7 +226,7 @@ export class OperationReconciler {
     )
   }
 
-  #picture(): ClusterSnapshot {
+  #snapshot(): ClusterSnapshot {
     const { metadata, isAlive, isFull } = this.#host
     return {
       topics: () => metadata.topics(),

@@ -7,8 +7,8 @@ import type { Metadata } from '../metadata/metadata.ts'
 import type { CommandOf } from '../metadata/commands.ts'
 import { storeOnRecord } from '../placement/placement-change.ts'
 
-/** The leader says of a learner that it could vote. */
-export function isNear(state: GroupState, broker: BrokerId): boolean {
+/** Whether the leader reports this learner as in sync. */
+export function isCaughtUp(state: GroupState, broker: BrokerId): boolean {
   return state.replicas.some(
     (replica) => replica.broker === broker && replica.state === 'learner' && replica.inSync,
   )
@@ -17,7 +17,7 @@ export function isNear(state: GroupState, broker: BrokerId): boolean {
 type Members = Pick<Metadata, 'broker' | 'presentStore'>
 type Changes = Pick<Metadata, 'changing' | 'operation'>
 
-/** Whether a majority of the votes is there. A broker that lost its disk is not there for the votes of its old store. */
+/** Whether a majority of the voters is alive. A broker on a new store cannot cast its old store's vote. */
 export function hasMajority(
   placement: PartitionPlacement,
   metadata: Members,
@@ -29,25 +29,28 @@ export function hasMajority(
   return placement.replicas.filter(isVoting).length >= majority(placement.replicas.length)
 }
 
-/** Changes on behalf of a broker, for which any other one will do. A move that was asked for by itself waits for those it names. */
+/** The moves of drains, removals and repairs. Unlike explicit moves, they accept any target broker. */
 export function changesForBrokers(metadata: Changes): PartitionPlacement[] {
-  return metadata.changing().filter((placement) => !isNamedMove(placement, metadata))
+  return metadata.changing().filter((placement) => !isExplicitMove(placement, metadata))
 }
 
-/** Moves that were asked for by themselves and give this broker a replica. One that turns round does not any more. */
+/** The ids of the explicit moves that add a replica to this broker, excluding reverted ones. */
 export function movesTo(broker: BrokerId, metadata: Changes): string[] {
   return metadata
     .changing()
-    .filter((placement) => isNamedMove(placement, metadata) && !placement.replicas.includes(broker))
+    .filter((placement) => isExplicitMove(placement, metadata) && !placement.replicas.includes(broker))
     .flatMap(({ change }) => (change?.target.includes(broker) === true ? [change.operation] : []))
 }
 
-/** Whether the partition moves because somebody asked for just that, with the brokers to go to. */
-export function isNamedMove({ change }: PartitionPlacement, metadata: Pick<Metadata, 'operation'>): boolean {
+/** Whether an operator requested this move and chose its target. */
+export function isExplicitMove(
+  { change }: PartitionPlacement,
+  metadata: Pick<Metadata, 'operation'>,
+): boolean {
   return change !== undefined && metadata.operation(change.operation)?.subject.kind === 'move-replicas'
 }
 
-/** The configuration that a leader was elected in, for the record. */
+/** The command that records the configuration in which the leader was elected. */
 export function recordOf(group: GroupId, state: GroupState, atMs: number): CommandOf<'recordConfiguration'> {
   const { configuration: number, voters } = state
   const replicas = voters.map(({ broker }) => broker)
@@ -55,7 +58,7 @@ export function recordOf(group: GroupId, state: GroupState, atMs: number): Comma
   return { kind: 'recordConfiguration', group, number, replicas, stores, atMs }
 }
 
-/** Brokers as voters of a partition: with the stores that vote in it, and who is to vote with the one that it runs on. */
+/** Pairs brokers with stores. Current voters keep their recorded store; new ones use the store that they run on. */
 export function votersOnRecord(
   placement: PartitionPlacement,
   brokers: readonly BrokerId[],
@@ -64,11 +67,7 @@ export function votersOnRecord(
   return brokers.map((broker) => {
     const member = metadata.broker(broker)
     const present = metadata.presentStore(broker)
-    invariant(
-      member !== undefined && present !== undefined,
-      'A broker that an operation is about is registered.',
-      broker,
-    )
+    invariant(member !== undefined && present !== undefined, 'Every voter is registered.', broker)
     const isVoter = placement.replicas.includes(broker)
     const store = isVoter ? (storeOnRecord(placement, broker) ?? storeId(member.store)) : present
     return { broker, store }

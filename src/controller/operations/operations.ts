@@ -5,16 +5,16 @@ import type { Topic } from '../../types/topic.ts'
 import { SynodError } from '../../errors.ts'
 import type { ControllerCalls } from '../controller-calls.ts'
 import type { MetadataGroup } from '../metadata/metadata-group.ts'
-import { presentOf, whyWaiting, type Present, type BrokerHealth } from './operation-obstacles.ts'
+import { liveViewOf, whyWaiting, type LiveView, type BrokerHealth } from './operation-obstacles.ts'
 import type { OperationSpec } from '../metadata/commands.ts'
 import type { ControllerRequest } from '../requests.ts'
 
-/** Long changes as any broker offers them: seen in its own copy of the metadata, started and cancelled at the controller. */
+/** Reads operations from this broker's metadata, and starts or cancels them through the controller. */
 export class Operations {
   readonly #group: MetadataGroup
   readonly #calls: ControllerCalls
   readonly #drawRequestId: () => string
-  readonly #sight: BrokerHealth
+  readonly #health: BrokerHealth
 
   constructor(
     options: { group: MetadataGroup; calls: ControllerCalls; drawRequestId: () => string } & BrokerHealth,
@@ -22,23 +22,23 @@ export class Operations {
     this.#group = options.group
     this.#calls = options.calls
     this.#drawRequestId = options.drawRequestId
-    this.#sight = options
+    this.#health = options
   }
 
-  /** The newest first, as this broker knows them; at most `limit`. */
+  /** Newest first. */
   list(limit?: number): readonly Operation[] {
     const { metadata } = this.#group
-    const present = presentOf(metadata, this.#sight)
+    const view = liveViewOf(metadata, this.#health)
     const newest = metadata.operations().toReversed().slice(0, limit)
-    return newest.map((operation) => withLiveStatus(operation, present))
+    return newest.map((operation) => withLiveStatus(operation, view))
   }
 
-  /** One that was started on another broker a moment ago is asked for. */
+  /** Catches up with the controller before it reports an operation as unknown. */
   async find(id: string): Promise<Operation | undefined> {
     if (this.#group.metadata.operation(id) === undefined) await this.#calls.catchUp()
     const operation = this.#group.metadata.operation(id)
     if (operation === undefined) return undefined
-    return withLiveStatus(operation, presentOf(this.#group.metadata, this.#sight))
+    return withLiveStatus(operation, liveViewOf(this.#group.metadata, this.#health))
   }
 
   moveReplicas(topic: Topic, partition: number, target: readonly BrokerId[]): Promise<Operation> {
@@ -59,7 +59,7 @@ export class Operations {
     return this.#start({ kind: 'remove-broker', broker, isForced })
   }
 
-  /** A drained broker may hold replicas again. */
+  /** Lets a drained broker receive replicas again. */
   async activate(broker: BrokerId): Promise<void> {
     await this.#calls.change({ kind: 'activateBroker', broker })
   }
@@ -73,21 +73,21 @@ export class Operations {
     return this.#change({ kind: 'cancelOperation', operation: id })
   }
 
-  #start(wish: OperationSpec): Promise<Operation> {
-    return this.#change({ kind: 'startOperation', requestId: this.#drawRequestId(), wish })
+  #start(spec: OperationSpec): Promise<Operation> {
+    return this.#change({ kind: 'startOperation', requestId: this.#drawRequestId(), wish: spec })
   }
 
   async #change(request: ControllerRequest): Promise<Operation> {
     const { operation: id } = await this.#calls.change(request)
-    invariant(id !== undefined, 'A request about an operation is answered with one.')
+    invariant(id !== undefined, 'The response names the operation.')
     const operation = this.#group.metadata.operation(id)
     if (operation !== undefined) return operation
-    throw new SynodError('not-found', `Operation ${id} has ended and is forgotten.`)
+    throw new SynodError('not-found', `Operation ${id} has ended and is no longer stored.`)
   }
 }
 
-/** What keeps one from going on is not in the metadata: it depends on who is alive. */
-function withLiveStatus(operation: Operation, present: Present): Operation {
-  const problem = operation.problem ?? whyWaiting(operation, present)
+/** Adds the reason why an operation waits. It depends on which brokers are alive, so it is not stored. */
+function withLiveStatus(operation: Operation, view: LiveView): Operation {
+  const problem = operation.problem ?? whyWaiting(operation, view)
   return problem === operation.problem ? operation : { ...operation, problem }
 }

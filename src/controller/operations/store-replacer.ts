@@ -1,6 +1,6 @@
 import { storeId, type Replica as ReplicaId } from '../../types/ids.ts'
 import { PartitionPoller, type ReconcilerHost } from './reconciler-host.ts'
-import { isNear, votersOnRecord } from './operation-steps.ts'
+import { isCaughtUp, votersOnRecord } from './operation-steps.ts'
 import {
   isReplacement,
   onOtherStores,
@@ -9,9 +9,9 @@ import {
 } from '../metadata/store-replacement.ts'
 
 /**
- * Gives the votes of a store that was lost to the one that its broker runs on now, group by group (docs/protocol.md#lost-writes, 'Identity').
- * The new store learns by itself from the moment at which its broker told of it. A group's leader changes the configuration when
- * that has caught up and the others have a majority, and not before: a group that lacks one waits, and holds up no other.
+ * Moves the votes of a lost store to the broker's new store, group by group (docs/protocol.md#lost-writes). The new
+ * store starts as a learner. A group is reconfigured once that learner has caught up and the other voters form a
+ * majority. A group without a majority waits and does not block the others.
  */
 export class StoreReplacer {
   readonly #host: ReconcilerHost
@@ -22,7 +22,7 @@ export class StoreReplacer {
     this.#poller = new PartitionPoller(host)
   }
 
-  /** Each broker that runs on another store than the registered one gets an operation of its own. */
+  /** Cancels outdated replacements, and starts one for each broker with a pending store. */
   async begin(): Promise<void> {
     const { metadata, submit, requestId, wallMs, say } = this.#host
     for (const operation of metadata.runningOperations().filter(isReplacement)) {
@@ -34,14 +34,10 @@ export class StoreReplacer {
       if (pendingStore === undefined || metadata.operationOn(id) !== undefined) continue
       const wish = { kind: 'replace-store', broker: id, store: storeId(pendingStore) } as const
       await submit({ kind: 'startOperation', requestId: requestId(), startedAtMs: wallMs(), wish })
-      say(
-        { broker: id, store: pendingStore },
-        'A broker came back with another store: it gets its votes back.',
-      )
+      say({ broker: id, store: pendingStore }, 'Replacing the lost store of a broker.')
     }
   }
 
-  /** One step of each partition that is not done yet. */
   async advance(operation: ReplaceOperation): Promise<void> {
     const { metadata, voters, submit, order, wallMs, say } = this.#host
     const { broker, store } = operation.subject
@@ -50,7 +46,7 @@ export class StoreReplacer {
     const left = [...onOtherStores(metadata.topics(), member, store)]
     const settled = left.filter(({ change }) => change === undefined)
     await this.#poller.poll(settled, async (placement, state, routed) => {
-      if (!isNear(state, broker)) return
+      if (!isCaughtUp(state, broker)) return
       const recorded = votersOnRecord(placement, placement.replicas, metadata)
       const next = recorded.map((voter) => (voter.broker === broker ? { broker, store } : voter))
       await order(routed, next, placement.configuration)
@@ -58,10 +54,10 @@ export class StoreReplacer {
     const isOtherVoting = voters().some((voter) => voter.broker === broker && voter.store !== store)
     if (left.length > 0 || isOtherVoting) return
     await submit({ kind: 'endOperation', operation: operation.id, state: 'done', atMs: wallMs() })
-    say({ broker, store }, 'A broker has all votes of its lost store again.')
+    say({ broker, store }, 'Replaced the lost store of a broker. It votes in all its groups again.')
   }
 
-  /** Who votes on the metadata with a store that its broker runs on no more; undefined when nobody does. */
+  /** The voters of the metadata group with their current stores; undefined if no store has changed. */
   ownVoters(): readonly ReplicaId[] | undefined {
     const { metadata, voters } = this.#host
     const present = voters()

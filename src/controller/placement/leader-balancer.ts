@@ -4,20 +4,19 @@ import { SynodError } from '../../errors.ts'
 import { decideMoves, type LeadershipReport, type Move } from './leader-moves.ts'
 import { TransferBackoff } from './transfer-backoff.ts'
 
-/** Between two looks while all is well, and while there is something to move. */
-const LOOK_MS = 10_000
+/** The interval between rounds while leaders are balanced, and otherwise. */
+const IDLE_MS = 10_000
 const ROUND_MS = 1_000
 
 export interface BalanceOptions {
-  /** Whether this broker leads the metadata now. Who does not, does nothing. */
   isController(): boolean
-  /** Brokers that are alive, this one among them. */
+  /** The live brokers, including this one. */
   brokers(): readonly BrokerId[]
-  /** By broker: partitions that prefer it as their leader. */
+  /** For each broker, the number of partitions that prefer it as leader. */
   shares(): ReadonlyMap<BrokerId, number>
-  /** What a broker leads; rejects when it does not answer. */
+  /** Rejects if the broker does not respond. */
   ask(broker: BrokerId): Promise<LeadershipReport>
-  /** Orders the leader to hand over. Rejects with a SynodError where it cannot, or does not answer. */
+  /** Requests a leader transfer. Rejects with a SynodError on failure. */
   move(move: Move): Promise<void>
   nowMs(): number
   later(run: () => void, delayMs: number): { cancel(): void }
@@ -25,18 +24,15 @@ export interface BalanceOptions {
   fatal(error: unknown): void
 }
 
-/**
- * Gives leaderships back to their preferred leaders, on the broker that is the controller. From round to round it keeps only who
- * did not keep them: another controller finds that out anew.
- */
+/** Returns partitions to their preferred leaders. Runs on the controller; its only state is the backoff. */
 export class LeaderBalancer {
   readonly #options: BalanceOptions
-  readonly #setbacks = new TransferBackoff()
+  readonly #backoff = new TransferBackoff()
   readonly #ticker: Ticker
 
   constructor(options: BalanceOptions) {
     this.#options = options
-    this.#ticker = new Ticker(options, LOOK_MS, () => this.#tick(), options.fatal)
+    this.#ticker = new Ticker(options, IDLE_MS, () => this.#tick(), options.fatal)
   }
 
   start(): void {
@@ -48,30 +44,27 @@ export class LeaderBalancer {
   }
 
   async #tick(): Promise<void> {
-    this.#ticker.intervalMs = (await this.#round()) > 0 ? ROUND_MS : LOOK_MS
+    this.#ticker.intervalMs = (await this.#round()) > 0 ? ROUND_MS : IDLE_MS
   }
 
-  /** How many moves were ordered. */
+  /** Returns the number of requested transfers. */
   async #round(): Promise<number> {
     const { isController, brokers, shares, nowMs, say } = this.#options
     if (!isController()) return 0
     const reports = new Map<BrokerId, LeadershipReport>()
     await Promise.all(brokers().map((broker) => this.#ask(broker, reports)))
     if (this.#ticker.isStopped || !isController()) return 0
-    for (const broker of this.#setbacks.look(reports, nowMs()))
-      say(
-        { broker },
-        'A broker did not keep the leaderships that it was given back: it gets none for a while.',
-      )
+    for (const broker of this.#backoff.update(reports, nowMs()))
+      say({ broker }, 'Pausing leader transfers to a broker, because most recent ones failed.')
     for (const [broker, report] of reports)
-      reports.set(broker, this.#setbacks.without(report, broker, nowMs()))
+      reports.set(broker, this.#backoff.without(report, broker, nowMs()))
     const moves = decideMoves(reports, shares())
-    const ordered = moves.map(async (move) => ({ ...move, isTaken: await this.#move(move) }))
-    this.#setbacks.ordered(await Promise.all(ordered), nowMs())
+    const ordered = moves.map(async (move) => ({ ...move, isAccepted: await this.#move(move) }))
+    this.#backoff.ordered(await Promise.all(ordered), nowMs())
     return moves.length
   }
 
-  /** A broker that does not answer takes no part in this round. */
+  /** A broker that does not respond is left out of this round. */
   async #ask(broker: BrokerId, into: Map<BrokerId, LeadershipReport>): Promise<void> {
     try {
       into.set(broker, await this.#options.ask(broker))
@@ -80,11 +73,11 @@ export class LeaderBalancer {
     }
   }
 
-  /** Whether the order was taken; whether it comes off is seen in the next round. */
+  /** Whether the leader accepted the request. The next round shows whether the transfer succeeded. */
   async #move(move: Move): Promise<boolean> {
     try {
       await this.#options.move(move)
-      this.#options.say({ ...move }, 'A leadership goes back to the preferred leader.')
+      this.#options.say({ ...move }, 'Transferring leadership to the preferred leader.')
       return true
     } catch (error) {
       if (!(error instanceof SynodError)) throw error

@@ -2,27 +2,26 @@ import type { BrokerId, GroupId } from '../../types/ids.ts'
 
 /** Moves in one round; rounds are at least a second apart. */
 export const MOVES_MAX = 10
-/** A broker that returned, or whose disk recovered, keeps away from leading for so long: it may be about to go again. */
+/** After a start or a disk problem, a broker gets no leaderships for this long, in case it fails again. */
 export const SETTLED_AFTER_MS = 60_000
-/** A broker may lead so much more than its share before anything is moved. */
+/** A broker may lead this percentage of its share before any leader is moved. */
 const TOLERATED_PERCENT = 110
 
-/** A partition that is led although another broker, its preferred leader, could lead it. */
+/** A partition that its preferred leader, `to`, could lead but does not. */
 export interface NonPreferredLeader {
   readonly group: GroupId
   readonly to: BrokerId
 }
 
-/** What a broker says of what it leads. */
 export interface LeadershipReport {
-  /** Since the broker's start, or since its disk was slow or had no room. */
+  /** The time since the broker started, or since its disk was last slow or full. */
   readonly upMs: number
-  /** It is about to stop, or its disk has no room. */
+  /** The broker is shutting down, or its disk is full. */
   readonly isUnfit: boolean
-  /** Partitions that it leads. */
+  /** The number of partitions that it leads. */
   readonly ledCount: number
-  /** Some of those that it would give back: the preferred leader is in sync and alive. Bounded by who reports. */
-  readonly strays: readonly NonPreferredLeader[]
+  /** A bounded sample of those whose preferred leader is another broker that is alive and in sync. */
+  readonly transferable: readonly NonPreferredLeader[]
 }
 
 export interface Move extends NonPreferredLeader {
@@ -30,9 +29,9 @@ export interface Move extends NonPreferredLeader {
 }
 
 /**
- * Which leaderships go back to their preferred leaders now, at most `MOVES_MAX`. Pure. A broker gives back what it leads
- * beyond its share (the partitions that prefer it), once that is more than a tenth; never to a broker that came a moment ago
- * or is unfit. Brokers take turns, the one with the largest excess first.
+ * Chooses up to `MOVES_MAX` leader transfers. A broker's share is the number of partitions that prefer it. Brokers that
+ * exceed their share by more than a tenth give up leaderships in round-robin order, the largest excess first. Unfit or
+ * recently started brokers receive none.
  */
 export function decideMoves(
   reports: ReadonlyMap<BrokerId, LeadershipReport>,
@@ -42,24 +41,24 @@ export function decideMoves(
     .map(([broker, report]) => ({
       broker,
       excess: report.ledCount - (shares.get(broker) ?? 0),
-      strays: report.strays.filter(({ to }) => canTake(reports.get(to))),
+      transferable: report.transferable.filter(({ to }) => canTake(reports.get(to))),
     }))
-    .filter(({ broker, excess }) => isTooMuch(excess, shares.get(broker) ?? 0))
+    .filter(({ broker, excess }) => exceedsTolerance(excess, shares.get(broker) ?? 0))
     .sort((a, b) => b.excess - a.excess || a.broker - b.broker)
   const moves: Move[] = []
   for (let turn = 0; moves.length < MOVES_MAX; turn++) {
     const before = moves.length
-    for (const { broker, excess, strays } of givers) {
-      const stray = strays[turn]
-      if (stray === undefined || turn >= excess || moves.length === MOVES_MAX) continue
-      moves.push({ ...stray, from: broker })
+    for (const { broker, excess, transferable } of givers) {
+      const candidate = transferable[turn]
+      if (candidate === undefined || turn >= excess || moves.length === MOVES_MAX) continue
+      moves.push({ ...candidate, from: broker })
     }
     if (moves.length === before) break
   }
   return moves
 }
 
-function isTooMuch(excess: number, share: number): boolean {
+function exceedsTolerance(excess: number, share: number): boolean {
   return excess > 0 && (share + excess) * 100 > share * TOLERATED_PERCENT
 }
 

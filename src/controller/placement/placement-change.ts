@@ -2,8 +2,6 @@ import type { BrokerId, Replica, StoreId } from '../../types/ids.ts'
 import { invariant } from '../../types/invariant.ts'
 import type { PartitionPlacement } from '../../types/topic.ts'
 
-/** How a partition's replicas go from one set of brokers to another: pure steps from placement to placement. */
-
 export function sameBrokers(a: readonly BrokerId[], b: readonly BrokerId[]): boolean {
   return a.length === b.length && a.every((broker) => b.includes(broker))
 }
@@ -12,23 +10,23 @@ function without(brokers: readonly BrokerId[], except: readonly BrokerId[]): Bro
   return brokers.filter((broker) => !except.includes(broker))
 }
 
-/** Every broker that holds a copy: who is not among them may free its data. */
+/** The brokers that hold a copy. Any other broker may delete its data. */
 export function holdersOf({ replicas, learners }: PartitionPlacement): readonly BrokerId[] {
   return [...replicas, ...without(learners, replicas)]
 }
 
-/** Who holds a copy or is to: what counts as a broker's load. */
+/** The brokers that hold a copy or will hold one. Both count as load. */
 export function assignedBrokers(placement: PartitionPlacement): readonly BrokerId[] {
   const holders = holdersOf(placement)
   return [...holders, ...without(placement.change?.target ?? [], holders)]
 }
 
-/** The store with which a broker votes in the configuration on record; undefined: the one that it is registered with. */
+/** The broker's store in the recorded configuration; undefined means its registered store. */
 export function storeOnRecord({ voters }: PartitionPlacement, broker: BrokerId): StoreId | undefined {
   return voters?.find((voter) => voter.broker === broker)?.store
 }
 
-/** The new ones begin to learn. Another order of the same brokers is there at once: it needs no new configuration. */
+/** Adds the new replicas as learners. Reordering the same brokers needs no new configuration and applies at once. */
 export function beginChange(
   placement: PartitionPlacement,
   operation: string,
@@ -43,7 +41,7 @@ export function beginChange(
   }
 }
 
-/** From here on the leader may be told to change the configuration: it can happen at any time. */
+/** From now on the leader may change the configuration at any time. */
 export function switchOver(placement: PartitionPlacement): PartitionPlacement {
   const { change } = placement
   invariant(change?.phase === 'learning', 'Only a change whose learners have caught up switches.')
@@ -51,8 +49,8 @@ export function switchOver(placement: PartitionPlacement): PartitionPlacement {
 }
 
 /**
- * Calls a change off. One that is switching may have happened already, so nobody's copy may go: it turns round, and ends
- * with one more configuration that has the replicas of before. Undefined: there is nothing left to call off.
+ * A switching change may already have taken effect, so no copy may be deleted. It is reverted instead: one more
+ * configuration restores the previous replicas. Returns undefined if there is nothing to cancel.
  */
 export function cancelChange(placement: PartitionPlacement): PartitionPlacement | undefined {
   const { change, replicas } = placement
@@ -62,21 +60,18 @@ export function cancelChange(placement: PartitionPlacement): PartitionPlacement 
   return { ...placement, change: { ...change, target: [...replicas] } }
 }
 
-/**
- * A leader of configuration `number` was elected: `voters` are the replicas now, `withStores` the same with their stores. Who
- * is in neither any more has no part.
- */
+/** Records that a leader was elected in configuration `number`. `withStores` holds the `voters` with their stores. */
 export function recordConfiguration(
   placement: PartitionPlacement,
   number: number,
   voters: readonly BrokerId[],
   withStores?: readonly Replica[],
 ): PartitionPlacement {
-  invariant(number > placement.configuration, 'Configurations are recorded upwards.')
+  invariant(number > placement.configuration, 'Recorded configuration numbers increase.')
   const { change, learners } = placement
   const target = change?.target
   const { voters: _, ...rest } = placement
-  // Left out and not undefined: a row does not tell the two apart.
+  // Omit the field instead of setting it to undefined, so that the placement equals one restored from its row.
   const stores = withStores === undefined ? {} : { voters: withStores }
   const recorded = { ...rest, ...stores, configuration: number }
   if (target !== undefined && sameBrokers(target, voters)) {
@@ -90,7 +85,7 @@ export function recordConfiguration(
   }
 }
 
-/** The same brokers stay in their order, so that the preferred leader stays the first. */
+/** Keeps the order of an unchanged set, so that the preferred leader stays first. */
 function inOrderOf(before: readonly BrokerId[], now: readonly BrokerId[]): BrokerId[] {
   return sameBrokers(before, now) ? [...before] : [...now]
 }

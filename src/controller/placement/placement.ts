@@ -3,7 +3,7 @@ import { invariant } from '../../types/invariant.ts'
 import { SynodError } from '../../errors.ts'
 import { balanceLeaders } from './preferred-leaders.ts'
 
-/** A broker that may hold replicas, with what it carries already. */
+/** A broker that may receive replicas, with its current load. */
 export interface BrokerLoad {
   readonly id: BrokerId
   readonly failureDomain: string
@@ -16,14 +16,14 @@ export interface PlacementRequest {
   readonly partitionCount: number
   readonly replicationFactor: number
   readonly brokers: readonly BrokerLoad[]
-  /** Breaks ties, so that not the same brokers share all their partitions. Any u32. */
+  /** Any u32. Breaks ties, so that the same brokers do not share all their partitions. */
   readonly seed: number
 }
 
 class Candidate {
   readonly id: BrokerId
   replicaCount: number
-  /** Order among equals, drawn anew for each partition. */
+  /** A random tie-breaker, drawn again for each partition. */
   draw = 0
 
   constructor(broker: BrokerLoad) {
@@ -49,14 +49,8 @@ class Domain {
 }
 
 /**
- * The replicas of new partitions; the first of each is its preferred leader. Pure: the same request gives the same answer.
- * - The replicas of a partition are on different brokers, in as many failure domains as there are (or as it has replicas).
- * - Domains get replicas evenly by their number of brokers, brokers evenly within a domain: with domains of equal size no
- *   broker of a fresh cluster holds more than one replica more than another.
- * - Preferred leaders are spread as evenly as the replicas allow, which is within one when the replicas are.
- * - Second places are spread too, because whoever is second takes over first: a broker's leaderships scatter when it dies.
- *
- * Error: 'not-enough-brokers'.
+ * Chooses the replicas of new partitions, each with its preferred leader first. Deterministic; DESIGN.md lists the
+ * rules. Error: 'not-enough-brokers'.
  */
 export function place(request: PlacementRequest): BrokerId[][] {
   const { partitionCount, replicationFactor, brokers } = request
@@ -66,7 +60,7 @@ export function place(request: PlacementRequest): BrokerId[][] {
       'not-enough-brokers',
       `${replicationFactor} replicas need ${replicationFactor} brokers; there are ${brokers.length}.`,
       {
-        hint: `Ask for a replicationFactor of at most ${brokers.length}, or start more brokers.`,
+        hint: `Use a replicationFactor of at most ${brokers.length}, or start more brokers.`,
         facts: { replicationFactor, brokers: brokers.length },
       },
     )
@@ -125,7 +119,9 @@ function least<T>(items: readonly T[], compare: (a: T, b: T) => number): T {
   return items.reduce((best, item) => (compare(item, best) < 0 ? item : best), first)
 }
 
-/** The leader first, then by how seldom a broker is in that place so far. */
+/**
+ * Puts the leader first. The second replica takes over when the leader fails, so that position is spread evenly too.
+ */
 function orderReplicas(sets: readonly BrokerId[][], leaders: readonly BrokerId[]): BrokerId[][] {
   const secondCounts = new Map<BrokerId, number>()
   const countOf = (broker: BrokerId) => secondCounts.get(broker) ?? 0

@@ -1,9 +1,9 @@
 import type { BrokerId } from '../../types/ids.ts'
 
 /**
- * A leader for each set of replicas, out of the set, so that the total leader counts are as even as the sets allow. Starts
- * with the least loaded member of each, then moves leaderships along chains of sets from a broker that has two more than
- * another; when no such chain is left nothing better exists (optimal semi-matching).
+ * Picks a leader from each replica set so that leader counts are as even as possible. Starts with the least loaded
+ * member of each set, then shifts leaderships along chains of sets to a broker that has at least two fewer. When no
+ * such chain remains, the result is an optimal semi-matching.
  */
 export function balanceLeaders(
   sets: readonly (readonly BrokerId[])[],
@@ -52,7 +52,7 @@ interface Leaderships {
   readonly countOf: (broker: BrokerId) => number
 }
 
-/** A chain of moves from the fullest broker that has one to a broker with at least two fewer. */
+/** Finds a chain to a broker with at least two fewer leaderships, trying the most loaded brokers first. */
 function chainFromFullest(leaderships: Leaderships): Chain | undefined {
   const { ledBy, countOf } = leaderships
   const fullestFirst = [...ledBy.keys()].sort((a, b) => countOf(b) - countOf(a) || a - b)

@@ -1,9 +1,9 @@
 import type { BrokerId, GroupId } from '../../types/ids.ts'
 import type { LeadershipReport, Move } from './leader-moves.ts'
 
-/** A leadership that its new leader did not take, or lost again so soon, was given in vain. */
+/** A transfer has failed if the new leader does not take over, or loses leadership within this time. */
 const KEPT_AFTER_MS = 60_000
-/** For so long nothing more is tried then; twice as long each further time, up to the most. */
+/** The backoff after a failure. It doubles with each further failure. */
 const PAUSE_MIN_MS = 60_000
 const PAUSE_MAX_MS = 600_000
 
@@ -12,62 +12,62 @@ interface Pause {
   readonly untilMs: number
 }
 
-interface Ordered extends Move {
+interface Attempt extends Move {
   readonly atMs: number
-  /** The old leader took the order. If not, it says nothing of the new one. */
-  readonly isTaken: boolean
+  /** Whether the old leader accepted the request. If not, the failure does not count against the new leader. */
+  readonly isAccepted: boolean
 }
 
 /**
- * Leaderships that were given back in vain. Each try stops the writes to a partition for up to a second, so there are fewer and
- * fewer; and a broker that loses most of what it gets, as with a disk that answers slowly, gets none at all for a while.
+ * Backs off from failed leader transfers, because each attempt blocks a partition's writes for up to a second. A broker
+ * that loses most leaderships that it receives, for example because of a slow disk, is skipped entirely.
  */
 export class TransferBackoff {
-  /** Bounded by the moves that are ordered within `KEPT_AFTER_MS`. */
-  #ordered: readonly Ordered[] = []
+  /** The transfers of the last `KEPT_AFTER_MS`. */
+  #attempts: readonly Attempt[] = []
   readonly #groups = new Pauses<GroupId>()
   readonly #brokers = new Pauses<BrokerId>()
 
-  ordered(moves: readonly Omit<Ordered, 'atMs'>[], nowMs: number): void {
-    this.#ordered = [...this.#ordered, ...moves.map((move) => ({ ...move, atMs: nowMs }))]
+  ordered(moves: readonly Omit<Attempt, 'atMs'>[], nowMs: number): void {
+    this.#attempts = [...this.#attempts, ...moves.map((move) => ({ ...move, atMs: nowMs }))]
   }
 
-  /** Told what all lead now, gives the brokers that are left alone from now on. */
-  look(reports: ReadonlyMap<BrokerId, LeadershipReport>, nowMs: number): readonly BrokerId[] {
-    const strays = new Map(
-      [...reports.values()].flatMap((report) => report.strays.map(({ group, to }) => [group, to])),
+  /** Detects failed transfers from the reports. Returns the brokers whose backoff starts now. */
+  update(reports: ReadonlyMap<BrokerId, LeadershipReport>, nowMs: number): readonly BrokerId[] {
+    const transferable = new Map(
+      [...reports.values()].flatMap((report) => report.transferable.map(({ group, to }) => [group, to])),
     )
-    const recent = this.#ordered.filter(({ atMs }) => nowMs - atMs < KEPT_AFTER_MS)
-    const isLost = ({ group, to }: Move) => strays.get(group) === to
+    const recent = this.#attempts.filter(({ atMs }) => nowMs - atMs < KEPT_AFTER_MS)
+    const isLost = ({ group, to }: Move) => transferable.get(group) === to
     const lost = recent.filter(isLost)
-    this.#ordered = recent.filter((move) => !isLost(move))
+    this.#attempts = recent.filter((move) => !isLost(move))
     for (const { group } of lost) this.#groups.begin(group, nowMs)
     const losers = [...new Set(lost.map(({ to }) => to))].filter(
-      (broker) => takenBy(broker, lost) * 2 > takenBy(broker, recent),
+      (broker) => acceptedFor(broker, lost) * 2 > acceptedFor(broker, recent),
     )
     for (const broker of losers) this.#brokers.begin(broker, nowMs)
     return losers
   }
 
-  /** The same without what is left alone. */
+  /** Removes the groups in backoff from a report, and marks a broker in backoff as unfit. */
   without(report: LeadershipReport, broker: BrokerId, nowMs: number): LeadershipReport {
-    const strays = report.strays.filter(({ group }) => !this.#groups.lasts(group, nowMs))
-    return { ...report, strays, isUnfit: report.isUnfit || this.#brokers.lasts(broker, nowMs) }
+    const transferable = report.transferable.filter(({ group }) => !this.#groups.isActive(group, nowMs))
+    return { ...report, transferable, isUnfit: report.isUnfit || this.#brokers.isActive(broker, nowMs) }
   }
 }
 
-function takenBy(broker: BrokerId, moves: readonly Ordered[]): number {
-  return moves.filter(({ to, isTaken }) => isTaken && to === broker).length
+function acceptedFor(broker: BrokerId, moves: readonly Attempt[]): number {
+  return moves.filter(({ to, isAccepted }) => isAccepted && to === broker).length
 }
 
 class Pauses<Id> {
   readonly #pauses = new Map<Id, Pause>()
 
-  lasts(id: Id, nowMs: number): boolean {
+  isActive(id: Id, nowMs: number): boolean {
     return nowMs < (this.#pauses.get(id)?.untilMs ?? 0)
   }
 
-  /** Who did well for as long as it was left alone before begins anew. */
+  /** The backoff resets after a failure-free period as long as the last pause. */
   begin(id: Id, nowMs: number): void {
     for (const [each, { untilMs, lengthMs }] of this.#pauses)
       if (nowMs >= untilMs + lengthMs) this.#pauses.delete(each)

@@ -50,11 +50,11 @@ test('synod operation wait reports once why an operation is blocked', async (t) 
   const { url } = await startFakeCluster(t, (request, response) => {
     if (request.url === '/v1/brokers') return sendJson(response, 200, { items: [] })
     lookCount++
-    const problem = lookCount === 1 ? {} : { problem: 'It waits. Start broker 4.' }
+    const problem = lookCount === 1 ? {} : { problem: 'The operation is waiting. Start broker 4.' }
     sendJson(response, 200, lookCount < 4 ? { ...MOVE, ...problem } : { ...MOVE, state: 'done' })
   })
   const { lines, notes } = await runCommand(operation, 'operation', 'wait', 'op7', '--url', url)
-  assert.deepEqual(notes, ['It waits. Start broker 4.'])
+  assert.deepEqual(notes, ['The operation is waiting. Start broker 4.'])
   assert.match(lines[0] ?? '', /is done/)
 })
 

@@ -37,7 +37,7 @@ test('partitions fit exactly up to both bounds', () => {
   assert.match(problem(0, 2, 0, GROUP_ID_MAX)!.hint!, /deleted included/)
 })
 
-test('what a request leaves out is no difference', () => {
+test('omitted values do not count as differences', () => {
   const partitions = [placedOn(0, 1, 1, 2)]
   const about = { id: topicId('t1'), name: 'a', config: DEFAULT_TOPIC_CONFIG, createdAtMs: 0, revision: 1 }
   const topic = { ...about, partitions }

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { TestCluster } from '../../support/cluster.ts'
 
-test('one broker leads the metadata, and only there commands are taken', async (t) => {
+test('only the leader of the metadata group accepts commands', async (t) => {
   const cluster = await TestCluster.start(t)
   const groups = cluster.brokers.map((broker) => broker.control.group)
   assert.equal(groups.filter((group) => group.isController).length, 1)
@@ -22,7 +22,7 @@ test('one broker leads the metadata, and only there commands are taken', async (
   }
 })
 
-test('a broker that cannot learn what was decided says that it is behind', async (t) => {
+test('a broker that cannot catch up reports replica-behind', async (t) => {
   const cluster = await TestCluster.start(t)
   const { group } = cluster.broker(1).control
   const ahead = group.replica.appliedSlot + 5

@@ -77,7 +77,7 @@ test('a broker may change its address, and its store never', () => {
   )
 })
 
-test('the wish for another store is recorded, and ends when the registered one comes back', () => {
+test('a pending store is recorded, and cleared when the registered store returns', () => {
   const { metadata, run } = open()
   const two = metadata.broker(brokerId(2))!
   const store = 'f'.repeat(32)
@@ -118,7 +118,7 @@ test('a topic gets an id and its partitions get groups, counted up', () => {
   assert.deepEqual(metadata.partition(groupId(2)), { topic, placement: topic.partitions[1] })
 })
 
-test('a topic made anew under the same name has another id and other groups', () => {
+test('a recreated topic gets a new id and new groups', () => {
   const { metadata, run } = open()
   run(createTopic({ name: 'a' }))
   const deleted = run({ kind: 'deleteTopic', name: 'a' })
@@ -133,7 +133,7 @@ test('a topic made anew under the same name has another id and other groups', ()
   assert.equal(metadata.topic('a')!.partitions[0]!.group, 2)
 })
 
-test('the fate of a group is known for ever', () => {
+test('the status of a deleted group stays known', () => {
   const { metadata, run } = open()
   run(createTopic({ name: 'a' }))
   run(createTopic({ name: 'b' }))
@@ -144,7 +144,7 @@ test('the fate of a group is known for ever', () => {
   )
 })
 
-test('creating what is there is fine if all that is asked for is so, and else tells the differences', () => {
+test('creating an existing topic succeeds if it matches, and reports the differences otherwise', () => {
   const { run } = open()
   run(createTopic({ name: 'a', config: { maxLagMs: 500 } }))
   const ask = (asked: Parameters<typeof createTopic>[0]['asked'], requestId = 'another') =>
@@ -160,7 +160,7 @@ test('creating what is there is fine if all that is asked for is so, and else te
   ])
 })
 
-test('a command that comes twice is told the same, and happens once', () => {
+test('a duplicate command returns the same outcome and takes effect once', () => {
   const { metadata, run } = open()
   const create = createTopic({ name: 'a', asked: { partitions: 1, config: {} } })
   run(create)
@@ -271,7 +271,7 @@ test('a cluster has as many brokers as its bound says', () => {
   )
 })
 
-test('names that objects have by themselves are names like any other', () => {
+test('names of Object.prototype members are ordinary topic names', () => {
   const { metadata, run } = open()
   for (const name of ['constructor', 'toString', 'hasOwnProperty']) {
     assert.equal(metadata.topic(name), undefined)
@@ -333,7 +333,7 @@ test('the load of each broker follows what is placed', () => {
   assert.ok(metadata.loads().every((load) => load.replicaCount === 0 && load.leaderCount === 0))
 })
 
-/** All that anybody can see of the metadata. */
+/** The observable state of the metadata. */
 function seen(metadata: Metadata): unknown {
   const topics: Topic[] = [...metadata.topics()]
   return {
@@ -394,7 +394,7 @@ test('metadata restored from rows at any slot goes on as if it had never stopped
   )
 })
 
-test('what is over leaves nothing behind that a restart would not know', () => {
+test('the state after a finished replacement equals the state restored from its rows', () => {
   const metadata = new Metadata()
   let at = 0
   const run = (command: Command): MetadataApplied => metadata.apply(commandAt(++at, command))
@@ -417,7 +417,7 @@ test('what is over leaves nothing behind that a restart would not know', () => {
   assert.deepEqual(seen(restored), seen(metadata))
 })
 
-test('a create that comes again after its topic was deleted makes nothing, also after a restart', () => {
+test('a late duplicate does not recreate a deleted topic, even after a restart', () => {
   const { metadata, run } = open()
   const asked = createTopic({ name: 'a', requestId: 'first' })
   run(asked)

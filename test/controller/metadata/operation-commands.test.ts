@@ -49,7 +49,7 @@ function kindOf({ outcome }: MetadataApplied): string {
   return outcome.kind === 'operation' ? outcome.operation.state : outcome.kind
 }
 
-test('a move goes from learning over switching to done, and tells each broker each step', () => {
+test('a move passes through learning and switching, with an event for each step', () => {
   const { metadata, move, switchOver, record, placement } = open()
   const started = move(4, 2, 3)
   assert.equal(kindOf(started), 'running')
@@ -102,7 +102,7 @@ test('a move is refused with a reason', () => {
   assert.equal(kindOf(move(1, 2, 3)), 'reassignment-in-progress')
 })
 
-test('a move that learns is cancelled at once, one that switches when it has turned round', () => {
+test('cancelling ends a learning move at once, and reverts a switching one', () => {
   const { metadata, move, cancel, switchOver, record, placement } = open()
   move(4, 2, 3)
   assert.equal(kindOf(cancel('op1')), 'cancelled')
@@ -119,7 +119,7 @@ test('a move that learns is cancelled at once, one that switches when it has tur
   assert.deepEqual(holdersOf(placement()), [1, 2, 3])
 })
 
-test('a drained broker keeps its place in the cluster and gets nothing until it is taken back', () => {
+test('a drained broker stays a member and receives no replicas until it is activated', () => {
   const { metadata, run, start, change, switchOver, record, end, membership } = open()
   assert.equal(kindOf(start({ kind: 'drain-broker', broker: brokerId(1) })), 'running')
   assert.equal(membership(1), 'draining')
@@ -163,7 +163,7 @@ test('no configuration is recorded that a removed broker votes in', () => {
   assert.deepEqual(holdersOf(placement()), [1, 2, 3])
 })
 
-test('a broker leaves only where others can hold what it holds', () => {
+test('a broker can leave only if others can take its replicas', () => {
   const { start, run } = open(3)
   assert.equal(kindOf(start({ kind: 'drain-broker', broker: brokerId(1) })), 'not-enough-brokers')
   const remove = (isForced: boolean) => start({ kind: 'remove-broker', broker: brokerId(1), isForced })
@@ -210,7 +210,7 @@ test('operations that run and operations that are remembered have a bound', () =
   assert.equal(metadata.operation('op2')?.state, 'running')
 })
 
-test('whatever comes in whatever order, no copy goes before it may, and no removed broker holds one', () => {
+test('no sequence of commands frees a copy too early or leaves one on a removed broker', () => {
   fc.assert(
     fc.property(metadataLogArbitrary, (log) => {
       const metadata = new Metadata()
@@ -234,7 +234,7 @@ test('whatever comes in whatever order, no copy goes before it may, and no remov
   )
 })
 
-/** A holder goes when another configuration is recorded, or when a change is called off that nobody was told to make. */
+/** A copy may be freed only when a new configuration is recorded or a learning change is cancelled. */
 function checkStep(before: PartitionPlacement | undefined, after: PartitionPlacement): void {
   const { change, replicas, learners } = after
   assert.ok(learners.every((broker) => !replicas.includes(broker)))

@@ -13,7 +13,7 @@ function remembered(count: number): FormerRequests {
   return requests
 }
 
-test('what a request came to is remembered once', () => {
+test('the outcome of a request is stored once', () => {
   const requests = remembered(2)
   requests.remember({ requestId: 'r1', topicId: topicId('t2'), created: false })
   assert.deepEqual(requests.get('r1'), { number: 1, requestId: 'r1', topicId: T1, created: true })
@@ -41,7 +41,7 @@ test('beyond the bound the oldest are forgotten', () => {
   ])
 })
 
-test('a restart goes on counting, and reads them in their order only', () => {
+test('restoring requires ascending numbers and continues after the last', () => {
   const before = remembered(3)
   const requests = new FormerRequests()
   for (const [, entry] of before.takeChanged()) requests.restore(entry!)

@@ -42,7 +42,7 @@ test('each number passes at its bounds and is refused beyond them', () => {
   }
 })
 
-test('null stands for no bound only where it means something', () => {
+test('null is accepted only by settings that define it', () => {
   assert.equal(problemOf({ retentionMs: null, retentionBytes: null, minInSync: null }), undefined)
   assert.equal(problemOf({ maxLagMs: null } as unknown as Partial<TopicConfig>), 'maxLagMs')
   assert.equal(problemOf({ closed: null } as unknown as Partial<TopicConfig>), 'closed')
@@ -57,7 +57,7 @@ test('minInSync lies between a majority and all replicas', () => {
   assert.deepEqual(allowed(5), [3, 4, 5])
 })
 
-test('the dedup window of a topic that exists stays', () => {
+test('the dedup window of an existing topic cannot change', () => {
   const after = (change: Partial<TopicConfig>) => mergeConfig(DEFAULT_TOPIC_CONFIG, change)
   assert.equal(
     changeProblem(DEFAULT_TOPIC_CONFIG, after({ dedupWindowMs: 1_000 }), 3)?.field,
@@ -90,7 +90,7 @@ test('a setting that is one of a few words takes no other', () => {
   assert.equal(configProblem({ ...DEFAULT_TOPIC_CONFIG, cleanup: 'none', onFull: 'reject' }, 3), undefined)
 })
 
-test('a change replaces what it names, and nothing else gets in', () => {
+test('a change replaces only the known settings that it specifies', () => {
   const change = { maxLagMs: 200, retentionMs: undefined, extra: 1, __proto__: { closed: true } }
   const merged = mergeConfig(DEFAULT_TOPIC_CONFIG, change)
   assert.equal(merged.maxLagMs, 200)
@@ -100,7 +100,7 @@ test('a change replaces what it names, and nothing else gets in', () => {
   assert.ok(sameConfig({ ...merged }, merged))
 })
 
-test('differences are those between what is named and what is', () => {
+test('only specified settings count as differences', () => {
   assert.deepEqual(configDifferences({ closed: false, maxLagMs: 5 }, DEFAULT_TOPIC_CONFIG), [
     { field: 'config.maxLagMs', asked: 5, actual: 10_000 },
   ])

@@ -50,7 +50,7 @@ test('pages one after the other give every topic once', () => {
   assert.deepEqual(found, [...all].sort())
 })
 
-test('what was deleted is in no view', () => {
+test('a deleted topic disappears from every view', () => {
   fc.assert(
     fc.property(names, fc.array(fc.nat(14)), (all, deleted) => {
       const table = tableOf(all)

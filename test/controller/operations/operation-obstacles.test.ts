@@ -2,11 +2,11 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { Command, OperationSpec } from '../../../src/controller/metadata/commands.ts'
 import { Metadata } from '../../../src/controller/metadata/metadata.ts'
-import { presentOf, whyWaiting } from '../../../src/controller/operations/operation-obstacles.ts'
+import { liveViewOf, whyWaiting } from '../../../src/controller/operations/operation-obstacles.ts'
 import { brokerId, storeId } from '../../../src/types/ids.ts'
 import { commandAt, createTopic, formed } from '../command-arbitrary.ts'
 
-/** Brokers 1 to 4, and a partition on the first three whose replicas change as wished. */
+/** Brokers 1 to 4, a partition on the first three, and a running operation. */
 function changing(
   wish: OperationSpec,
   { before = [], after = [] }: Partial<Record<'before' | 'after', Command[]>> = {},
@@ -20,7 +20,7 @@ function changing(
   return (...dead: readonly number[]): string | undefined =>
     whyWaiting(
       metadata.operation(operation)!,
-      presentOf(metadata, {
+      liveViewOf(metadata, {
         isAlive: (broker) => !dead.includes(broker),
         isFull: (broker) => full.includes(broker),
       }),
@@ -35,7 +35,7 @@ test('a drain waits for a broker that could take a replica, and for a majority',
   assert.equal(why(2), undefined)
   assert.equal(
     why(4),
-    "It waits. Partition 0 of 'a' has nowhere to go: no other broker is alive than those that hold it. " +
+    "The operation is waiting. Partition 0 of 'a' has nowhere to go: every live broker already holds it. " +
       'Start a broker that is missing (4) or add another one first: GET /v1/brokers.',
   )
   assert.match(why(1, 2) ?? '', /^It waits\. Partition 0 of 'a' has 1 of 3 replicas alive; 2 are needed/)
@@ -45,8 +45,8 @@ test('a drain waits for room', () => {
   const why = changing(DRAIN, {}, { full: [4] })
   assert.equal(
     why(),
-    "It waits. Partition 0 of 'a' has nowhere to go: the disks of the other brokers (4) are nearly full. " +
-      'Make room there, or add another broker first: GET /v1/brokers.',
+    "The operation is waiting. Partition 0 of 'a' has nowhere to go: the disks of the other brokers (4) are nearly full. " +
+      'Free disk space there, or add another broker first: GET /v1/brokers.',
   )
   assert.match(why(4) ?? '', /no other broker is alive/)
 })
@@ -57,7 +57,7 @@ test('a replica on its way waits for the broker that it goes to', () => {
   assert.equal(why(3), undefined)
   assert.equal(
     why(4),
-    "It waits. Partition 0 of 'a' goes to broker 4, which is not alive. " +
+    "The operation is waiting. Partition 0 of 'a' goes to broker 4, which is not alive. " +
       'Start it, or cancel that move: POST /v1/operations/op1/cancel.',
   )
 })
@@ -84,7 +84,7 @@ test('an operation that has ended waits for nothing', () => {
   assert.equal(why(1, 2, 4), undefined)
 })
 
-test('what a move waits for is looked up: a list of a thousand moves does not go through all topics for each', (t) => {
+test('finding the obstacle of a move does not scan all topics', (t) => {
   const target = [1, 2, 4].map(brokerId)
   const why = changing({ kind: 'move-replicas', topic: 'a', topicId: 't1', partition: 0, target })
   const all = t.mock.method(Metadata.prototype, 'topics')

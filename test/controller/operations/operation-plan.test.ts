@@ -21,7 +21,7 @@ interface Scene {
   readonly dead?: readonly number[]
 }
 
-function pictureOf({ partitions, brokers, dead = [] }: Scene): ClusterSnapshot {
+function snapshotOf({ partitions, brokers, dead = [] }: Scene): ClusterSnapshot {
   const topic: Topic = {
     id: topicId('t1'),
     name: 'a',
@@ -47,7 +47,7 @@ function pictureOf({ partitions, brokers, dead = [] }: Scene): ClusterSnapshot {
 
 const drain = (broker: number) => ({ kind: 'drain-broker', broker: brokerId(broker) }) as const
 const targets = (scene: Scene, countMax = 8) =>
-  planChanges(drain(1), pictureOf(scene), countMax).map(({ target }) => target)
+  planChanges(drain(1), snapshotOf(scene), countMax).map(({ target }) => target)
 
 test('each replica goes to the least loaded live broker, and what was planned a moment ago counts', () => {
   const brokers = { 2: 'b', 3: 'c', 4: 'd', 5: 'e', 6: 'f' }
@@ -70,14 +70,14 @@ test('replicas stay in different failure domains as long as there is one', () =>
   assert.deepEqual(targets({ brokers: { 2: 'x', 3: 'y', 4: 'x' }, partitions: [[1, 2, 3]] }), [ids(4, 2, 3)])
 })
 
-test('with nobody to go to a replica waits, and a broker that is gone for good is done without', () => {
+test('a replica without a target waits, unless its broker is removed by force', () => {
   const scene = { brokers: { 2: 'x', 3: 'y' }, partitions: [[1, 2, 3], [1]] }
   assert.deepEqual(targets(scene), [ids(2)])
-  assert.equal(isStuck(drain(1), pictureOf(scene)), true)
-  assert.equal(isStuck(drain(1), pictureOf({ ...scene, brokers: { 2: 'x', 3: 'y', 4: 'z' } })), false)
+  assert.equal(isStuck(drain(1), snapshotOf(scene)), true)
+  assert.equal(isStuck(drain(1), snapshotOf({ ...scene, brokers: { 2: 'x', 3: 'y', 4: 'z' } })), false)
   const forced = { kind: 'remove-broker', broker: brokerId(1), isForced: true } as const
   assert.deepEqual(
-    planChanges(forced, pictureOf(scene), 8).map(({ target }) => target),
+    planChanges(forced, snapshotOf(scene), 8).map(({ target }) => target),
     [ids(2, 3), ids(2)],
   )
   assert.deepEqual(targets({ ...scene, brokers: { 2: 'x', 3: 'y', 4: 'z' }, dead: [4] }), [ids(2)])
@@ -107,7 +107,7 @@ test('the metadata has one, two, three or five voters as the cluster grows, and 
   assert.equal(voters({ voters: [1, 2, 3, 4], staying: [1, 2, 3, 4] }), undefined)
 })
 
-test('who leaves is replaced by a live broker, or the number of voters falls to the next odd one', () => {
+test('a leaving voter is replaced by a live broker, or the voters shrink to an odd number', () => {
   assert.deepEqual(voters({ voters: [1, 2, 3], staying: [1, 3, 4, 5] }), ids(1, 3, 4))
   assert.deepEqual(voters({ voters: [1, 2, 3], staying: [1, 3, 4, 5], dead: [4] }), ids(1, 3, 5))
   assert.deepEqual(voters({ voters: [1, 2, 3], staying: [1, 3] }), ids(1, 3))
@@ -115,7 +115,7 @@ test('who leaves is replaced by a live broker, or the number of voters falls to 
   assert.deepEqual(voters({ voters: [1, 2, 3], staying: [2, 3, 4], dead: [4] }), ids(2, 3))
 })
 
-test('no voter is one that leaves, whatever the cluster, and asking again changes nothing', () => {
+test('the chosen voters exclude leaving brokers and are stable', () => {
   const some = fc.uniqueArray(fc.integer({ min: 1, max: 8 }), { minLength: 1, maxLength: 7 })
   fc.assert(
     fc.property(some, some, some, (before, staying, dead) => {

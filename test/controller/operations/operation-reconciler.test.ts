@@ -20,7 +20,7 @@ const replicaOf = (broker: BrokerId): Replica => ({
   store: storeId(String(broker).padStart(32, '0')),
 })
 
-/** The metadata itself, over groups that do at once what they are told, or not at all. */
+/** The real metadata, with fake groups that reconfigure at once or not at all. */
 class FakeCluster {
   readonly metadata = new Metadata()
   readonly clock = new VirtualClock()
@@ -56,7 +56,7 @@ class FakeCluster {
     assert.equal(outcome.kind, 'operation', JSON.stringify(outcome))
   }
 
-  /** Rounds of the controller of that name, as long as it is the controller. */
+  /** Starts a reconciler that is active while `name` is a controller. */
   rounds(name: string): OperationReconciler {
     const rounds = new OperationReconciler({
       self: brokerId(1),
@@ -133,7 +133,7 @@ class FakeCluster {
     await Promise.resolve()
     const state = this.groups.get(group)!
     if (state.configuration !== after) throw new SynodError('etag-mismatch', 'Another one is in force.')
-    // Nobody gets a vote whose copy could be deleted by what is recorded.
+    // Every voter must be a recorded holder, or its copy could be deleted.
     const holders = holdersOf(this.metadata.partition(group)!.placement)
     assert.ok(voters.every(({ broker }) => holders.includes(broker)))
     this.groups.set(group, { configuration: after + 1, voters })
@@ -180,7 +180,7 @@ test('a broker is drained with a bounded number of partitions on their way, then
   )
 })
 
-test('another controller goes on at any step, also beside one that does not know of it yet', async () => {
+test('a new controller can take over at any step, even while the old one still runs', async () => {
   for (let step = 1; step <= 12; step++) {
     const cluster = new FakeCluster(5, everywhere(10, 1, 2, 3))
     cluster.rounds('one')
@@ -205,7 +205,7 @@ test('another controller goes on at any step, also beside one that does not know
   }
 })
 
-test('a move that is called off while it switches comes back to the replicas of before', async () => {
+test('a move that is cancelled while switching returns to the previous replicas', async () => {
   const cluster = new FakeCluster(5, [[1, 2, 3]])
   cluster.start(move([4, 5, 3]))
   const { group } = cluster.placements[0]!
@@ -215,7 +215,7 @@ test('a move that is called off while it switches comes back to the replicas of 
   await cluster.pass(3_000)
   assert.equal(cluster.stateOf('op1'), 'cancelled 1/2')
   assert.deepEqual(cluster.placements[0]!.replicas, [1, 2, 3])
-  // A configuration of its own makes sure that no order of before is carried out after it.
+  // The extra configuration fences any delayed request to reconfigure.
   assert.equal(cluster.groups.get(group)!.configuration, 2)
   assert.deepEqual(holdersOf(cluster.placements[0]!), [1, 2, 3])
 })
@@ -252,7 +252,7 @@ test('a move that names a broker that is gone waits for it, and nothing is writt
   assert.equal(cluster.stateOf('op1'), 'done 2/2')
 })
 
-test('moves to a broker that is gone keep no other one from leaving, and end when it is removed by force', async () => {
+test('moves to a dead broker do not block other removals, and end when it is removed by force', async () => {
   const cluster = new FakeCluster(5, [...everywhere(CHANGES_MAX, 1, 2, 3), ...everywhere(3, 2, 3, 4)])
   cluster.rounds('one')
   cluster.dead.add(5)
@@ -291,7 +291,7 @@ test('a topic that is deleted ends its moves', async () => {
   assert.match(cluster.metadata.operation('op1')!.problem!, /deleted/)
 })
 
-test('a broker that is gone is removed by force, from as many replicas as there are brokers left', async () => {
+test('a forced removal shrinks partitions if no spare broker exists', async () => {
   const cluster = new FakeCluster(3, everywhere(5, 1, 2, 3))
   cluster.dead.add(3)
   cluster.rounds('one')
@@ -323,7 +323,7 @@ test('a broker that is gone for too long is replaced, and one that comes back ke
   assert.ok(kept.length > 0 && kept.length < 20, `${kept.length} kept.`)
 })
 
-test('partitions without a majority keep no place from those that can be repaired', async () => {
+test('partitions without a majority do not block the repair of others', async () => {
   const cluster = new FakeCluster(5, [
     ...everywhere(CHANGES_MAX, 1, 4, 5),
     ...everywhere(CHANGES_MAX, 1, 2, 4),
@@ -337,7 +337,7 @@ test('partitions without a majority keep no place from those that can be repaire
     assert.ok(!replicas.includes(brokerId(4)), String(replicas))
 })
 
-test('partitions that lose their majority while they move keep no place from others either', async () => {
+test('partitions that lose their majority while moving do not block others either', async () => {
   const cluster = new FakeCluster(6, [
     ...everywhere(CHANGES_MAX, 3, 4, 5),
     ...everywhere(CHANGES_MAX, 1, 2, 3),
@@ -356,7 +356,7 @@ test('partitions that lose their majority while they move keep no place from oth
   assert.equal(cluster.metadata.operation('op1')!.state, 'done')
 })
 
-test('a repair that is cancelled begins again only when the broker has been gone for as long once more', async () => {
+test('a cancelled repair restarts only after another replaceAfterMs', async () => {
   const cluster = new FakeCluster(4, everywhere(20, 1, 2, 3))
   cluster.replaceAfterMs = 60_000
   cluster.hasCaughtUp = false
@@ -382,7 +382,7 @@ test('a repair that was cancelled under a clock far ahead is not blocked until t
   assert.equal(cluster.stateOf('op2'), 'running 0/20')
 })
 
-test('without another broker nothing is repaired, and nothing is begun again and again', async () => {
+test('no repair starts without a spare broker', async () => {
   const cluster = new FakeCluster(3, everywhere(5, 1, 2, 3))
   cluster.replaceAfterMs = 10_000
   cluster.dead.add(3)
@@ -400,7 +400,7 @@ test('a founder that has not registered yet keeps its vote', async () => {
   assert.equal(cluster.controllerVoters.length, 3)
 })
 
-test('who is not the controller does nothing', async () => {
+test('the reconciler does nothing on a broker that is not the controller', async () => {
   const cluster = new FakeCluster(5, [[1, 2, 3]])
   cluster.controllers = []
   const rounds = cluster.rounds('one')
@@ -436,7 +436,7 @@ test('a broker that comes back with another store gets the votes of the lost one
   assert.deepEqual([store, pendingStore], [FRESH, undefined])
 })
 
-test('a replacement cannot be called off, and ends when the lost store comes back before it began', async () => {
+test('a replacement cannot be cancelled, but ends if the lost store returns first', async () => {
   const cluster = new FakeCluster(3, everywhere(2, 1, 2, 3))
   cluster.hasCaughtUp = false
   cluster.rounds('one')
@@ -452,7 +452,7 @@ test('a replacement cannot be called off, and ends when the lost store comes bac
   assert.equal(cluster.metadata.operation('op2'), undefined)
 })
 
-test('a partition that is made while a store is replaced is waited for', () => {
+test('a replacement also covers partitions that are created while it runs', () => {
   const cluster = new FakeCluster(3, everywhere(1, 1, 2, 3))
   const { group } = cluster.placements[0]!
   cluster.run(comesBack(FRESH))

@@ -5,7 +5,7 @@ import { hasMajority } from '../../../src/controller/operations/operation-steps.
 import { brokerId } from '../../../src/types/ids.ts'
 import { commandAt, createTopic, formed } from '../command-arbitrary.ts'
 
-test('a broker that lost its disk is not there for the votes of its old store', () => {
+test('a broker on a new store does not count towards the majority', () => {
   const metadata = new Metadata()
   const commands = [...formed(3), createTopic({ name: 'a', partitions: [[1, 2, 3]] })]
   for (const [place, command] of commands.entries()) metadata.apply(commandAt(place + 1, command))

@@ -63,11 +63,14 @@ test('where the balance is off leaders stay where they are', async (t) => {
   assert.equal(cluster.broker(3).engine.registry.leaderCount, 0)
 })
 
-/** One broker leads what another one prefers to lead; the strays and orders are the test's. */
+/** One broker leads partitions that prefer another. The test controls the reports and the transfers. */
 async function balance(
   seconds: number,
   shareCount: number,
-  { strays, move }: { readonly strays: () => readonly GroupId[]; readonly move: BalanceOptions['move'] },
+  {
+    transferable,
+    move,
+  }: { readonly transferable: () => readonly GroupId[]; readonly move: BalanceOptions['move'] },
   clock = new VirtualClock(),
 ): Promise<void> {
   const [giver, taker] = [brokerId(1), brokerId(2)]
@@ -81,13 +84,13 @@ async function balance(
         [taker, shareCount],
       ]),
     ask: (broker) => {
-      const left = strays()
+      const left = transferable()
       const isGiver = broker === giver
       return Promise.resolve({
         upMs: SETTLED_AFTER_MS + 1,
         isUnfit: false,
         ledCount: isGiver ? left.length : shareCount - left.length,
-        strays: isGiver ? left.slice(0, 20).map((group) => ({ group, to: taker })) : [],
+        transferable: isGiver ? left.slice(0, 20).map((group) => ({ group, to: taker })) : [],
       })
     },
     move,
@@ -105,23 +108,23 @@ async function balance(
   assert.deepEqual(fatal, [])
 }
 
-test('a broker that does not take what it is given back is tried less and less often', async () => {
+test('failed transfers to a broker are retried with a growing backoff', async () => {
   const clock = new VirtualClock()
   const orderedAt: number[] = []
   const move = () => {
     orderedAt.push(Math.round(clock.nowMs() / 60_000))
     return Promise.reject(new SynodError('no-leader', 'Broker 1 does not answer.'))
   }
-  await balance(50 * 60, 1, { strays: () => [groupId(7)], move }, clock)
+  await balance(50 * 60, 1, { transferable: () => [groupId(7)], move }, clock)
   assert.deepEqual(orderedAt, [0, 1, 3, 7, 15, 25, 35, 45])
 })
 
-test('one leadership that is never taken keeps none of the others back', async () => {
+test('one failing transfer does not block the others', async () => {
   const left = new Set(Array.from({ length: 100 }, (_, at) => groupId(at + 1)))
-  // The order is taken, and comes to nothing.
+  // The request is accepted but has no effect.
   const move = ({ group }: { readonly group: GroupId }) =>
     Promise.resolve(void (group !== 3 && left.delete(group)))
-  await balance(60, 100, { strays: () => [...left], move })
+  await balance(60, 100, { transferable: () => [...left], move })
   assert.deepEqual([...left], [3])
 })
 

@@ -14,36 +14,45 @@ interface Said {
   readonly share: number
   readonly upMs?: number
   readonly isUnfit?: boolean
-  /** To whom it would give, one a group. */
-  readonly strays?: readonly number[]
+  /** The preferred leader of each group that it could transfer. */
+  readonly transferable?: readonly number[]
 }
 
 function decide(said: Readonly<Record<number, Said>>) {
   const reports = new Map<BrokerId, LeadershipReport>()
   const shares = new Map<BrokerId, number>()
-  for (const [id, { led, share, upMs = SETTLED_AFTER_MS, isUnfit = false, strays = [] }] of Object.entries(
-    said,
-  )) {
+  for (const [
+    id,
+    { led, share, upMs = SETTLED_AFTER_MS, isUnfit = false, transferable = [] },
+  ] of Object.entries(said)) {
     const broker = brokerId(Number(id))
     shares.set(broker, share)
-    const named = strays.map((to, index) => ({ group: groupId(1_000 * broker + index), to: brokerId(to) }))
-    reports.set(broker, { upMs, isUnfit, ledCount: led, strays: named })
+    const named = transferable.map((to, index) => ({
+      group: groupId(1_000 * broker + index),
+      to: brokerId(to),
+    }))
+    reports.set(broker, { upMs, isUnfit, ledCount: led, transferable: named })
   }
   return decideMoves(reports, shares).map(({ from, to }) => [from, to])
 }
 
 test('a broker that leads more than 110 % of its share gives back what is beyond it', () => {
-  assert.deepEqual(decide({ 1: { led: 5, share: 4, strays: [2, 2] }, 2: { led: 3, share: 4 } }), [[1, 2]])
-  assert.deepEqual(decide({ 1: { led: 1, share: 0, strays: [2] }, 2: { led: 0, share: 1 } }), [[1, 2]])
+  assert.deepEqual(decide({ 1: { led: 5, share: 4, transferable: [2, 2] }, 2: { led: 3, share: 4 } }), [
+    [1, 2],
+  ])
+  assert.deepEqual(decide({ 1: { led: 1, share: 0, transferable: [2] }, 2: { led: 0, share: 1 } }), [[1, 2]])
 })
 
 test('within 110 % everything stays', () => {
-  assert.deepEqual(decide({ 1: { led: 11, share: 10, strays: [2] }, 2: { led: 9, share: 10 } }), [])
-  assert.deepEqual(decide({ 1: { led: 12, share: 10, strays: [2, 2] }, 2: { led: 8, share: 10 } }).length, 2)
+  assert.deepEqual(decide({ 1: { led: 11, share: 10, transferable: [2] }, 2: { led: 9, share: 10 } }), [])
+  assert.deepEqual(
+    decide({ 1: { led: 12, share: 10, transferable: [2, 2] }, 2: { led: 8, share: 10 } }).length,
+    2,
+  )
 })
 
 test('nothing goes to a broker that started a moment ago, is about to stop, or does not answer', () => {
-  const from = { led: 8, share: 4, strays: [2, 3, 4] }
+  const from = { led: 8, share: 4, transferable: [2, 3, 4] }
   assert.deepEqual(
     decide({
       1: from,
@@ -55,10 +64,10 @@ test('nothing goes to a broker that started a moment ago, is about to stop, or d
 })
 
 test('brokers take turns, and a round has at most ten moves', () => {
-  const strays = Array.from({ length: 20 }, () => 3)
+  const transferable = Array.from({ length: 20 }, () => 3)
   const moves = decide({
-    1: { led: 20, share: 2, strays },
-    2: { led: 30, share: 2, strays },
+    1: { led: 20, share: 2, transferable },
+    2: { led: 30, share: 2, transferable },
     3: { led: 0, share: 46 },
   })
   assert.equal(moves.length, MOVES_MAX)
@@ -76,7 +85,7 @@ test('no round makes a broker lead less than its share, whatever the reports', (
     share: fc.nat(15),
     upMs: fc.constantFrom(0, SETTLED_AFTER_MS),
     isUnfit: fc.boolean(),
-    strays: fc.array(fc.constantFrom(1, 2, 3), { maxLength: 20 }),
+    transferable: fc.array(fc.constantFrom(1, 2, 3), { maxLength: 20 }),
   })
   fc.assert(
     fc.property(said, said, said, (one, two, three) => {

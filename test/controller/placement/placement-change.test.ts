@@ -30,26 +30,26 @@ test('another order of the same brokers needs no new configuration', () => {
   assert.deepEqual(beginChange(PLACED, 'op1', ids(3, 1, 2)), placedOn(0, 7, 3, 1, 2))
 })
 
-test('a change that learns is called off without a trace', () => {
+test('cancelling a learning change restores the placement', () => {
   assert.deepEqual(cancelChange(beginChange(PLACED, 'op1', ids(4, 5, 6))), PLACED)
   assert.equal(cancelChange(PLACED), undefined)
 })
 
-test('a change that switches turns round, and nobody loses a copy before another configuration is recorded', () => {
+test('cancelling a switching change reverts it, and keeps all copies until a configuration is recorded', () => {
   const switching = switchOver(beginChange(PLACED, 'op1', ids(4, 5, 3)))
   const turned = cancelChange(switching)!
   assert.deepEqual(turned.change, { operation: 'op1', target: ids(1, 2, 3), phase: 'switching' })
   assert.deepEqual(holdersOf(turned), [1, 2, 3, 4, 5])
   assert.equal(cancelChange(turned), undefined)
-  // The order to change had been carried out already when it was called off.
+  // The reconfiguration had already happened when the change was cancelled.
   const there = recordConfiguration(turned, 2, ids(3, 4, 5))
   assert.deepEqual([there.replicas, there.learners], [ids(3, 4, 5), ids(1, 2)])
   assert.deepEqual(recordConfiguration(there, 3, ids(1, 2, 3)), { ...PLACED, configuration: 3 })
-  // Or it had not, and the group got a configuration of the same replicas to make sure of that.
+  // Or it had not, and a new configuration with the same replicas fences it.
   assert.deepEqual(recordConfiguration(turned, 2, ids(1, 2, 3)), { ...PLACED, configuration: 2 })
 })
 
-test('a configuration that nobody asked for is recorded as it is', () => {
+test('an unexpected configuration is recorded unchanged', () => {
   const recorded = recordConfiguration(PLACED, 4, ids(1, 2))
   assert.deepEqual(recorded, { ...placedOn(0, 7, 1, 2), configuration: 4 })
 })

@@ -115,7 +115,7 @@ test('a broker that is new takes its share first', () => {
   assert.ok(placed.every((replicas) => replicas[0] === 3))
 })
 
-test('who is second, and so takes over first, differs among the partitions of a leader', () => {
+test('the partitions of one leader have different second replicas', () => {
   const brokers = evenCluster(5, 1)
   const placed = place({ partitionCount: 100, replicationFactor: 3, brokers, seed: 7 })
   assert.ok(
