@@ -47,54 +47,40 @@ const CACHE_FACTOR = 100
 /** Short, so that a stalled broker that is not yet suspected does not delay the response. */
 const ASK_TIMEOUT_MS = 500
 
+interface Sources {
+  readonly self: BrokerId
+  readonly group: MetadataGroup
+  readonly heartbeats: Heartbeats
+  readonly registry: Registry
+  readonly router: Router
+  readonly leaderships: Leaderships
+  readonly clock: Clock
+  readonly diskFreeBytes: () => number | undefined
+  /** Why this broker itself is fenced. */
+  readonly fencedReason: () => string | undefined
+}
+
 /** The cluster as this broker sees it: members from the metadata, their state from the failure detector. */
 export class ClusterStatus {
-  readonly #self: BrokerId
-  readonly #group: MetadataGroup
-  readonly #heartbeats: Heartbeats
-  readonly #registry: Registry
-  readonly #router: Router
-  readonly #leaderships: Leaderships
-  readonly #clock: Clock
-  readonly #diskFreeBytes: () => number | undefined
-  readonly #fencedReason: () => string | undefined
+  readonly #sources: Sources
   #lastScan: Scan | undefined
 
-  constructor(options: {
-    self: BrokerId
-    group: MetadataGroup
-    heartbeats: Heartbeats
-    registry: Registry
-    router: Router
-    leaderships: Leaderships
-    clock: Clock
-    diskFreeBytes: () => number | undefined
-    /** Why this broker itself is fenced. */
-    fencedReason: () => string | undefined
-  }) {
-    this.#self = options.self
-    this.#group = options.group
-    this.#heartbeats = options.heartbeats
-    this.#registry = options.registry
-    this.#router = options.router
-    this.#leaderships = options.leaderships
-    this.#clock = options.clock
-    this.#diskFreeBytes = options.diskFreeBytes
-    this.#fencedReason = options.fencedReason
+  constructor(sources: Sources) {
+    this.#sources = sources
   }
 
   /** Undefined if the controller is unreachable. Without a majority, a replica keeps following a dead leader. */
   controller(): BrokerId | undefined {
-    const { group, paxos } = this.#group.replica
-    return this.#router.reachesLeader(group) ? paxos.leader : undefined
+    const { group, paxos } = this.#sources.group.replica
+    return this.#sources.router.reachesLeader(group) ? paxos.leader : undefined
   }
 
   featureLevel(): number {
-    return this.#group.metadata.level
+    return this.#sources.group.metadata.level
   }
 
   brokers(): readonly BrokerStatus[] {
-    const { metadata } = this.#group
+    const { metadata } = this.#sources.group
     const { leaderCounts, lags } = this.#count()
     return metadata.brokers().map((broker) => {
       const reason = this.#reasonOf(broker)
@@ -104,7 +90,7 @@ export class ClusterStatus {
         reason,
         leaderCount: leaderCounts.get(broker.id) ?? 0,
         replicaCount: metadata.load(broker.id).replicaCount,
-        diskFreeBytes: broker.id === this.#self ? this.#diskFreeBytes() : undefined,
+        diskFreeBytes: broker.id === this.#sources.self ? this.#sources.diskFreeBytes() : undefined,
         disk: this.#diskOf(broker.id),
         lag: lags.get(broker.id),
       }
@@ -122,10 +108,10 @@ export class ClusterStatus {
   }
 
   async #ledBy({ id, state }: BrokerStatus): Promise<number | undefined> {
-    if (id === this.#self) return this.#registry.leaderCount
+    if (id === this.#sources.self) return this.#sources.registry.leaderCount
     if (state === 'dead') return 0
     try {
-      return (await this.#leaderships.of(id, ASK_TIMEOUT_MS)).ledCount
+      return (await this.#sources.leaderships.of(id, ASK_TIMEOUT_MS)).ledCount
     } catch {
       // Fall back to the local hints.
       return undefined
@@ -134,8 +120,8 @@ export class ClusterStatus {
 
   /** Why a reachable broker is excluded from voting. */
   #reasonOf({ id, store }: BrokerInfo): string | undefined {
-    if (id === this.#self) return this.#fencedReason()
-    const peer = this.#heartbeats.view?.peers.get(id)
+    if (id === this.#sources.self) return this.#sources.fencedReason()
+    const peer = this.#sources.heartbeats.view?.peers.get(id)
     if (peer === undefined || !peer.alive || peer.store === undefined) return undefined
     if (peer.store.isFenced)
       return `The disk of broker ${id} (store ${peer.store.storeId}) has lost writes that it had confirmed. The broker does not vote.`
@@ -144,32 +130,32 @@ export class ClusterStatus {
   }
 
   #replacementProgress(broker: BrokerId): string {
-    const operation = this.#group.metadata.operationOn(broker)
+    const operation = this.#sources.group.metadata.operationOn(broker)
     if (operation?.subject.kind !== 'replace-store') return ''
     const { id, stepsDone, stepsTotal } = operation
     return ` Operation ${id} is replacing it: ${stepsDone} of ${stepsTotal} groups are done.`
   }
 
   #stateOf(broker: BrokerId): BrokerStatus['state'] {
-    if (broker === this.#self) return 'alive'
-    const peer = this.#heartbeats.view?.peers.get(broker)
+    if (broker === this.#sources.self) return 'alive'
+    const peer = this.#sources.heartbeats.view?.peers.get(broker)
     if (peer === undefined || !peer.alive) return 'dead'
     return peer.draining ? 'draining' : 'alive'
   }
 
   #diskOf(broker: BrokerId): BrokerStatus['disk'] {
     if (this.#stateOf(broker) === 'dead') return undefined
-    const { view } = this.#heartbeats
-    const isStalled = broker === this.#self ? view?.selfStalled : view?.peers.get(broker)?.stalled
+    const { view } = this.#sources.heartbeats
+    const isStalled = broker === this.#sources.self ? view?.selfStalled : view?.peers.get(broker)?.stalled
     if (isStalled === true) return 'stalled'
-    return this.#heartbeats.isFull(broker) ? 'full' : 'ok'
+    return this.#sources.heartbeats.isFull(broker) ? 'full' : 'ok'
   }
 
   #count(): Scan {
-    const beganMs = this.#clock.nowMs()
+    const beganMs = this.#sources.clock.nowMs()
     if (this.#lastScan !== undefined && beganMs < this.#lastScan.untilMs) return this.#lastScan
     const [leaderCounts, lags] = [this.#leaderCounts(), this.#lags()]
-    const endedMs = this.#clock.nowMs()
+    const endedMs = this.#sources.clock.nowMs()
     this.#lastScan = { leaderCounts, lags, untilMs: endedMs + (endedMs - beganMs) * CACHE_FACTOR }
     return this.#lastScan
   }
@@ -177,8 +163,8 @@ export class ClusterStatus {
   /** Only a partition's leader knows the progress of its replicas. */
   #lags(): ReadonlyMap<BrokerId, BrokerLag> {
     const lags = new Map<BrokerId, BrokerLag>()
-    const moment = this.#clock.moment()
-    for (const { replica } of this.#registry.partitions()) {
+    const moment = this.#sources.clock.moment()
+    for (const { replica } of this.#sources.registry.partitions()) {
       if (!replica.isLeader) continue
       for (const { broker, lagSlots, lagMs } of replica.paxos.progress(moment)) {
         const { slots, ms } = lags.get(broker) ?? { slots: 0, ms: 0 }
@@ -191,9 +177,11 @@ export class ClusterStatus {
   /** Covers the partitions that this broker hosts or has recently contacted. */
   #leaderCounts(): ReadonlyMap<BrokerId, number> {
     const counts = new Map<BrokerId, number>()
-    for (const topic of this.#group.metadata.topics()) {
+    for (const topic of this.#sources.group.metadata.topics()) {
       for (const { group } of topic.partitions) {
-        const leader = this.#registry.partition(group)?.replica.paxos.leader ?? this.#router.leaderOf(group)
+        const leader =
+          this.#sources.registry.partition(group)?.replica.paxos.leader ??
+          this.#sources.router.leaderOf(group)
         if (leader !== undefined) counts.set(leader, (counts.get(leader) ?? 0) + 1)
       }
     }

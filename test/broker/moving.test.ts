@@ -170,7 +170,7 @@ test('a drain whose only target is gone says what it waits for, and goes on when
   await cluster.until(() => {
     for (const at of [1, 2, 3]) {
       const [listed] = cluster.services(at).operations.list()
-      assert.match(listed?.problem ?? '', /^It waits\. .*broker.*4/)
+      assert.match(listed?.problem ?? '', /^The operation is waiting\. .*broker.*4/)
     }
   })
   await cluster.open(4)

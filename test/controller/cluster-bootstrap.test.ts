@@ -92,7 +92,7 @@ class Seeds {
       self: status,
       seeds: this.ids.map(brokerId),
       ask: (id) => this.#ask(id),
-      tell: () => Promise.reject(new Error('ClusterBootstrap itself tells nobody.')),
+      tell: () => Promise.reject(new Error('ClusterBootstrap itself tells no broker.')),
       adopt: async (configuration) => {
         await turns(1)
         seed.adopted.push(configuration)
@@ -240,7 +240,7 @@ test('a store accepts its own cluster repeatedly and rejects any other', async (
   const voters = [{ broker: brokerId(2), store: 'store-2' }]
   await formation.accept({ clusterId: 'first', voters })
   await formation.accept({ clusterId: 'first', voters })
-  await assert.rejects(formation.accept({ clusterId: 'second', voters }), /takes no other cluster/)
+  await assert.rejects(formation.accept({ clusterId: 'second', voters }), /cannot join another cluster/)
   assert.equal(adopted.length, 1)
 })
 

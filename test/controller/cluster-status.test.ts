@@ -99,5 +99,8 @@ test('a broker that is asked to stop hands over its partitions at once', async (
   const startedMs = cluster.clock.nowMs()
   const receipt = await cluster.finish(cluster.append(follower, topic, 'after'))
   assert.notEqual(Number(receipt.leader), leader)
-  assert.ok(cluster.clock.nowMs() - startedMs < 1_000, 'Nobody waits to suspect a broker that said goodbye.')
+  assert.ok(
+    cluster.clock.nowMs() - startedMs < 1_000,
+    'No broker waits to suspect a broker that said goodbye.',
+  )
 })

@@ -5,6 +5,7 @@ import { DEFAULT_TOPIC_CONFIG, type TopicConfig } from '../../src/types/topic-se
 import { ENTRY_KIND, type Entry } from '../../src/paxos/state.ts'
 import { encodeCommand } from '../../src/controller/metadata/command-codec.ts'
 import type { CommandOf, Command, OperationSpec } from '../../src/controller/metadata/commands.ts'
+import { Metadata } from '../../src/controller/metadata/metadata.ts'
 import { entryAt, noopAt } from '../partition/entries.ts'
 
 export function brokerInfo(id: number, change: Partial<BrokerInfo> = {}): BrokerInfo {
@@ -231,4 +232,12 @@ export function formed(brokerCount: number): Command[] {
     { kind: 'formCluster', clusterId: 'c' },
     ...registered.map((broker) => ({ kind: 'registerBroker', broker }) as const),
   ]
+}
+
+/** The metadata of a cluster of brokers 1 to `brokerCount`. `run` applies a command at the next slot. */
+export function formedMetadata(brokerCount = 3) {
+  const metadata = new Metadata()
+  const run = (command: Command) => metadata.apply(commandAt(metadata.appliedSlot + 1, command))
+  for (const command of formed(brokerCount)) run(command)
+  return { metadata, run }
 }

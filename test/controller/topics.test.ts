@@ -52,18 +52,18 @@ test('a delayed response to a create never returns a newer topic of the same nam
   const asker = cluster.others(controller())[0]!
   const { transport } = cluster.broker(asker)
   const request = transport.request.bind(transport)
-  let anew: string | undefined
+  let recreated: string | undefined
   transport.request = async (...call) => {
     const answer = await request(...call)
     transport.request = request
     await directory(controller()).delete('orders', undefined)
     const { topic } = await directory(controller()).create('orders', PLAIN)
-    anew = topic.id
+    recreated = topic.id
     while (cluster.broker(asker).control.group.metadata.topic('orders')?.id !== topic.id) await turns(1)
     return answer
   }
   await cluster.refused(directory(asker).create('orders', PLAIN), 'topic-not-found')
-  assert.equal((await cluster.finish(directory(asker).find('orders')))?.id, anew)
+  assert.equal((await cluster.finish(directory(asker).find('orders')))?.id, recreated)
 })
 
 /** Answers of the controller to `asker` get lost once `meanwhile` has happened; the request is sent again. */

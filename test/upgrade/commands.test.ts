@@ -2,9 +2,12 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 
 import type { Command } from '../../src/controller/metadata/commands.ts'
+import { decodeCommand, encodeProposal } from '../../src/controller/metadata/command-codec.ts'
 import { Metadata } from '../../src/controller/metadata/metadata.ts'
-import { DEFAULT_TOPIC_CONFIG } from '../../src/types/topic-settings.ts'
+import { RecordMachine } from '../../src/partition/records/record-machine.ts'
+import { DEFAULT_TOPIC_CONFIG, TOPIC_SETTINGS } from '../../src/types/topic-settings.ts'
 import { commandAt, createTopic, formed } from '../controller/command-arbitrary.ts'
+import { batch, dataAt } from '../partition/entries.ts'
 import { TestCluster } from '../support/cluster.ts'
 
 function replay(...commands: object[]): Metadata {
@@ -45,5 +48,33 @@ test('the controller does not propose a command that it could not apply', async 
   const cluster = await TestCluster.start(t)
   const controller = cluster.brokers.map(({ control }) => control.group).find((group) => group.isController)!
   await cluster.refused(controller.submit(withConfig({ colour: 'red' }), 1_000), 'malformed-request')
+  await cluster.refused(controller.submit(withConfig({ maxLagMs: 1 }), 1_000), 'invalid-config')
   assert.equal((await cluster.topic()).id, 't1')
+})
+
+test('below its level, a setting is omitted if it has its default and rejected otherwise', (t) => {
+  Object.assign(TOPIC_SETTINGS.closed, { level: 2 })
+  t.after(() => Object.assign(TOPIC_SETTINGS.closed, { level: 1 }))
+  const commands = (closed: boolean): Command[] => [
+    createTopic({ name: 'a', config: { closed } }),
+    { kind: 'alterTopic', name: 'a', requestId: 'r', config: { closed } },
+  ]
+  for (const command of commands(false))
+    assert.doesNotMatch(Buffer.from(encodeProposal(command, 1)).toString(), /closed/)
+  for (const command of commands(true)) {
+    assert.throws(() => encodeProposal(command, 1), { code: 'upgrade-unfinished' })
+    assert.deepEqual(decodeCommand(encodeProposal(command, 2), 2), command)
+  }
+})
+
+test('a command is not proposed below its level', () => {
+  assert.throws(() => encodeProposal({ kind: 'deleteTopic', name: 'a' }, 0), { code: 'upgrade-unfinished' })
+})
+
+test('a batch with an unknown flag is never skipped', () => {
+  const entry = dataAt(1, batch({}))
+  entry.body[1] = 0x80
+  assert.throws(() => new RecordMachine(DEFAULT_TOPIC_CONFIG).apply(entry), {
+    name: 'IncompatibleVersionError',
+  })
 })

@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict'
+import { rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { test, type TestContext } from 'node:test'
 
-import { startBroker, type RunningBroker } from '../../src/broker.ts'
+import { recoverUnsafely, startBroker, type RunningBroker } from '../../src/broker.ts'
 import { freePorts } from '../../src/cli/dev/ports.ts'
 import { loadConfig } from '../../src/config.ts'
 import { Metadata } from '../../src/controller/metadata/metadata.ts'
@@ -25,8 +26,7 @@ async function realCluster(t: TestContext, size: number) {
     .slice(0, size)
     .map((port, index) => `${index + 1}=127.0.0.1:${port}`)
     .join()
-  const start = async (id: number, max: number) => {
-    await brokers.get(id)?.stop()
+  const configOf = (id: number) => {
     const flags = {
       brokerId: `${id}`,
       dataFolder: join(folder, `${id}`),
@@ -35,16 +35,19 @@ async function realCluster(t: TestContext, size: number) {
       seeds,
       logLevel: 'error',
     }
-    const { config } = loadConfig({ file: undefined, env: {}, flags })
+    return loadConfig({ file: undefined, env: {}, flags }).config
+  }
+  const start = async (id: number, max: number) => {
+    await brokers.get(id)?.stop()
     const broker = await startBroker({
-      ...config,
+      ...configOf(id),
       overrides: { levels: { min: 1, max }, checkpointEntries: 2 },
     })
     brokers.set(id, broker)
     await Promise.race([broker.ready, broker.done])
     return broker
   }
-  return { folder, start, url: (id: number) => brokers.get(id)!.publicUrl }
+  return { folder, configOf, start, url: (id: number) => brokers.get(id)!.publicUrl }
 }
 
 test('upgrade, downgrade, finishUpgrade and a late joiner keep all topics, ids and records', async (t) => {
@@ -102,6 +105,28 @@ test('upgrade, downgrade, finishUpgrade and a late joiner keep all topics, ids a
         expected,
       )
     }, PATIENT)
+})
+
+test('unsafe recovery works on a trimmed metadata log without an index', async (t) => {
+  const { folder, configOf, start, url } = await realCluster(t, 2)
+  const brokers = await Promise.all([start(1, 2), start(2, 2)])
+  const create = (name: string) =>
+    eventually(async () => {
+      const { status, body } = await call(
+        url(1),
+        `/v1/topics/${name}`,
+        json('PUT', { replicationFactor: name === 'next' ? 1 : 2 }),
+      )
+      assert.ok(status < 300)
+      return body['id']
+    }, PATIENT)
+  for (const name of 'abcdefgh') await create(name)
+  await Promise.all(brokers.map((broker) => broker.stop()))
+  rmSync(join(folder, '1', 'index'), { recursive: true })
+  const { groups } = await recoverUnsafely(configOf(1), { isConfirmed: true, by: 'test', wallMs: 0 })
+  assert.ok(groups.some(({ name }) => name === 'a/0'))
+  await start(1, 2)
+  assert.deepEqual([await create('next'), (await produce(url(1), 'a', 'value')).status], ['t9', 201])
 })
 
 test('synod serve exits with one sentence on the folder of a newer version', async (t) => {

@@ -34,7 +34,7 @@ test('partitions fit exactly up to both bounds', () => {
   assert.equal(problem(0, 1, PARTITIONS_PER_CLUSTER_MAX - 1), undefined)
   assert.match(problem(0, 1, PARTITIONS_PER_CLUSTER_MAX)!.hint!, /cluster/)
   assert.equal(problem(0, 1, 0, GROUP_ID_MAX), undefined)
-  assert.match(problem(0, 2, 0, GROUP_ID_MAX)!.hint!, /deleted included/)
+  assert.match(problem(0, 2, 0, GROUP_ID_MAX)!.hint!, /including deleted/)
 })
 
 test('omitted values do not count as differences', () => {

@@ -20,21 +20,17 @@ import {
   brokerInfo,
   commandAt,
   createTopic,
-  formed,
+  formedMetadata,
   member,
   metadataLogArbitrary,
   placedOn,
 } from '../command-arbitrary.ts'
 
-/** Metadata that commands are given to at the next slot; formed, with brokers 1 to `brokerCount`. */
 function open(brokerCount = 3) {
-  const metadata = new Metadata()
-  let at = 0
-  const run = (command: Command): MetadataApplied => metadata.apply(commandAt(++at, command))
-  for (const command of formed(brokerCount)) run(command)
+  const { metadata, run } = formedMetadata(brokerCount)
   metadata.takeRows()
   const alter = (name: string, change: Omit<Partial<CommandOf<'alterTopic'>>, 'kind' | 'name'>) =>
-    run({ kind: 'alterTopic', name, requestId: `alter ${at}`, ...change })
+    run({ kind: 'alterTopic', name, requestId: `alter ${metadata.appliedSlot}`, ...change })
   return { metadata, run, alter }
 }
 
@@ -395,10 +391,7 @@ test('metadata restored from rows at any slot goes on as if it had never stopped
 })
 
 test('the state after a finished replacement equals the state restored from its rows', () => {
-  const metadata = new Metadata()
-  let at = 0
-  const run = (command: Command): MetadataApplied => metadata.apply(commandAt(++at, command))
-  for (const command of formed(3)) run(command)
+  const { metadata, run } = formedMetadata()
   const store = storeId('f'.repeat(32))
   const wish = { kind: 'replace-store', broker: brokerId(2), store } as const
   run({ ...wish, kind: 'replaceStore' })
@@ -413,7 +406,7 @@ test('the state after a finished replacement equals the state restored from its 
   const rows = new RowStore()
   rows.put(metadata.takeRows())
   const restored = new Metadata()
-  restored.restore(rows.rows, { slot: slot(at), nextOffset: 0, lastAppendedAtMs: 0 })
+  restored.restore(rows.rows, { slot: metadata.appliedSlot, nextOffset: 0, lastAppendedAtMs: 0 })
   assert.deepEqual(seen(restored), seen(metadata))
 })
 

@@ -3,7 +3,7 @@ import { test } from 'node:test'
 import fc from 'fast-check'
 import { brokerId, groupId, type GroupId } from '../../../src/types/ids.ts'
 import type { PartitionPlacement } from '../../../src/types/topic.ts'
-import type { Command, OperationSpec } from '../../../src/controller/metadata/commands.ts'
+import type { OperationSpec } from '../../../src/controller/metadata/commands.ts'
 import { Metadata } from '../../../src/controller/metadata/metadata.ts'
 import {
   OPERATIONS_KEPT_MAX,
@@ -12,18 +12,15 @@ import {
 import type { MetadataApplied } from '../../../src/controller/metadata/outcomes.ts'
 import { holdersOf, sameBrokers } from '../../../src/controller/placement/placement-change.ts'
 import { ENTRY_KIND } from '../../../src/paxos/state.ts'
-import { brokerInfo, commandAt, createTopic, formed, metadataLogArbitrary } from '../command-arbitrary.ts'
+import { brokerInfo, createTopic, formedMetadata, metadataLogArbitrary } from '../command-arbitrary.ts'
 
 const ids = (...numbers: number[]) => numbers.map(brokerId)
 const GROUP = groupId(1)
 
 /** Metadata with topic 'a' of one partition on brokers 1, 2 and 3. */
 function open(brokerCount = 5) {
-  const metadata = new Metadata()
-  let at = 0
+  const { metadata, run } = formedMetadata(brokerCount)
   let requestCount = 0
-  const run = (command: Command): MetadataApplied => metadata.apply(commandAt(++at, command))
-  for (const command of formed(brokerCount)) run(command)
   run(createTopic({ name: 'a' }))
   const start = (wish: OperationSpec, requestId = `r${++requestCount}`) =>
     run({ kind: 'startOperation', requestId, startedAtMs: 1_000, wish })

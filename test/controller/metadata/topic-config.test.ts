@@ -78,7 +78,7 @@ test('a problem becomes an error that names the value and what is allowed', () =
   const error = configError(configProblem({ ...DEFAULT_TOPIC_CONFIG, minInSync: 1 }, 3)!)
   assert.ok(error instanceof SynodError)
   assert.equal(error.code, 'invalid-config')
-  assert.equal(error.message, 'minInSync is 1, with 3 replicas a partition.')
+  assert.equal(error.message, 'minInSync is 1, but each partition has 3 replicas.')
   assert.match(error.hint!, /2 to 3/)
   assert.deepEqual(error.facts, { field: 'minInSync' })
 })
@@ -86,7 +86,7 @@ test('a problem becomes an error that names the value and what is allowed', () =
 test('a setting that is one of a few words takes no other', () => {
   const problem = configProblem({ ...DEFAULT_TOPIC_CONFIG, onFull: 'drop' as 'trim' }, 3)
   assert.equal(problem?.detail, 'onFull is "drop".')
-  assert.equal(problem?.hint, 'It is "trim" or "reject".')
+  assert.equal(problem?.hint, 'It must be "trim" or "reject".')
   assert.equal(configProblem({ ...DEFAULT_TOPIC_CONFIG, cleanup: 'none', onFull: 'reject' }, 3), undefined)
 })
 

@@ -38,7 +38,10 @@ test('a drain waits for a broker that could take a replica, and for a majority',
     "The operation is waiting. Partition 0 of 'a' has nowhere to go: every live broker already holds it. " +
       'Start a broker that is missing (4) or add another one first: GET /v1/brokers.',
   )
-  assert.match(why(1, 2) ?? '', /^It waits\. Partition 0 of 'a' has 1 of 3 replicas alive; 2 are needed/)
+  assert.match(
+    why(1, 2) ?? '',
+    /^The operation is waiting\. Partition 0 of 'a' has 1 of 3 replicas alive; 2 are needed/,
+  )
 })
 
 test('a drain waits for room', () => {
@@ -48,7 +51,7 @@ test('a drain waits for room', () => {
     "The operation is waiting. Partition 0 of 'a' has nowhere to go: the disks of the other brokers (4) are nearly full. " +
       'Free disk space there, or add another broker first: GET /v1/brokers.',
   )
-  assert.match(why(4) ?? '', /no other broker is alive/)
+  assert.match(why(4) ?? '', /every live broker already holds it/)
 })
 
 test('a replica on its way waits for the broker that it goes to', () => {
