@@ -54,7 +54,7 @@ test('A broker started from an old copy of its folder is fenced, and no record i
     assert.match(String(ready.body['reason']), /has lost writes that it had confirmed/)
     const { state, reason } = await stateOf(cluster)
     assert.equal(state, 'fenced')
-    assert.match(reason ?? '', /takes part in no vote/)
+    assert.match(reason ?? '', /does not vote/)
     assert.deepEqual((await call(url, '/v1/cluster')).body['fencedBrokers'], [OLD])
   }, PATIENT)
   await eventually(
