@@ -30,8 +30,8 @@ export class MemoryIdentityFile implements IdentityFile {
 }
 
 /**
- * Reads both copies and compares them, or formats an empty store. The journal's copy is written first and has a checksum, so
- * a file that is missing or damaged is restored from it.
+ * Reads and compares both copies, or formats an empty store. The journal's copy is written first and has a checksum, so
+ * a missing or damaged file is restored from it.
  */
 export async function openIdentity(
   { journal, identity: file, notes }: { journal: KeyValue; identity: IdentityFile; notes?: Notes },

@@ -13,11 +13,11 @@ interface Setting {
   readonly back: Link
   readonly fromThird: Link
   readonly proxy: BrokerProxy
-  /** A connection to broker 2 that says that it is of this broker, and all that came back on it. */
+  /** Connects to broker 2 under the given broker id, and collects the received data. */
   open(opener: number): { readonly socket: Socket; readonly received: () => string }
 }
 
-/** Broker 2 gives back what it is sent. */
+/** Broker 2 is an echo server. */
 async function setUp(t: TestContext): Promise<Setting> {
   const target = createServer((socket) => socket.on('error', () => undefined).pipe(socket))
   target.listen(0, '127.0.0.1')
@@ -50,7 +50,7 @@ async function setUp(t: TestContext): Promise<Setting> {
   }
 }
 
-test('holds back what a cut link carries, one way or both, and gives it on when it is mended', async (t) => {
+test('buffers data while a link is cut in one or both directions, and delivers it afterwards', async (t) => {
   const { there, back, open } = await setUp(t)
   const [first, third] = [open(1), open(3)]
   first.socket.write('a')
@@ -68,7 +68,7 @@ test('holds back what a cut link carries, one way or both, and gives it on when 
   }
 })
 
-test('tells of the end of a connection only when the link is mended', async (t) => {
+test('delays the close of a connection until the link is restored', async (t) => {
   const { there, open, proxy } = await setUp(t)
   const { socket, received } = open(1)
   socket.write('a')
@@ -83,7 +83,7 @@ test('tells of the end of a connection only when the link is mended', async (t) 
   await eventually(() => assert.ok(socket.closed))
 })
 
-test('delays by as much as all faults together say', async (t) => {
+test('adds up the delays of all faults', async (t) => {
   const { there, back, open } = await setUp(t)
   const { socket, received } = open(1)
   socket.write('a')
@@ -98,7 +98,7 @@ test('delays by as much as all faults together say', async (t) => {
   assert.ok(tookMs >= 195, `${tookMs} ms`)
 })
 
-test('lets only so many bytes pass in a second, and all of them in the end', async (t) => {
+test('limits the bandwidth without losing data', async (t) => {
   const { there, open } = await setUp(t)
   const { socket, received } = open(1)
   socket.write('a')
@@ -112,7 +112,7 @@ test('lets only so many bytes pass in a second, and all of them in the end', asy
   assert.ok(tookMs >= 350, `${tookMs} ms`)
 })
 
-test('makes a sender wait that has much under way on a cut link', async (t) => {
+test('applies backpressure to a sender on a cut link', async (t) => {
   const { there, open } = await setUp(t)
   const [first, third] = [open(1), open(3)]
   const cut = { isCut: true }

@@ -10,8 +10,8 @@ const HEAD_BYTES_MAX = 16 * 1024
 const OPENER = new RegExp(`\\r\\n${HEADER.FROM}: *(\\d+)\\r\\n`, 'i')
 
 /**
- * Stands before the internal port of one broker, at the address that all brokers know. Whoever opens a connection says in
- * the first head who it is, so each pair of brokers has links of its own, one for each direction.
+ * A proxy for one broker's internal port, at the address that its peers know. The first request header identifies the
+ * dialer, so each pair of brokers has its own link in each direction.
  */
 export class BrokerProxy {
   readonly #port: number
@@ -24,7 +24,7 @@ export class BrokerProxy {
   constructor(options: {
     readonly port: number
     readonly targetPort: number
-    /** The way from an opener to this broker, and the way back. */
+    /** The links from a dialer to this broker and back. */
     readonly linkFrom: (opener: number) => Link
     readonly linkTo: (opener: number) => Link
   }) {
@@ -34,7 +34,7 @@ export class BrokerProxy {
     this.#linkTo = options.linkTo
   }
 
-  /** Connections are accepted. Call it when the broker's process begins. */
+  /** Starts accepting connections. Call it when the broker's process starts. */
   async open(): Promise<void> {
     if (this.#server !== undefined) return
     const server = createServer({ allowHalfOpen: true }, (near) => this.#accept(near))
@@ -42,7 +42,7 @@ export class BrokerProxy {
     await this.#listen(server)
   }
 
-  /** While the port was free somebody else's connection may have been given it, on its way out. That one ends. */
+  /** An outgoing connection may have taken the port while it was free, but only temporarily. */
   async #listen(server: Server): Promise<void> {
     for (const startMs = performance.now(); ; await pause(PORT_RETRY_MS))
       try {
@@ -54,7 +54,7 @@ export class BrokerProxy {
       }
   }
 
-  /** New connections are refused, as by a machine whose process is gone. What is under way goes its way. */
+  /** Refuses new connections, as a machine does after the process has exited. Data in flight is still delivered. */
   refuse(): void {
     this.#server?.close()
     this.#server = undefined

@@ -15,44 +15,43 @@ interface Broker {
   readonly url: string
   readonly args: readonly string[]
   readonly logFile: string
-  /** Undefined where the processes run on the system's disk as it is. */
+  /** Undefined if the cluster runs without the disk shim. */
   readonly disk: ShimmedDisk | undefined
   readonly dataFolder: string
-  /** It may end itself, because its disk fails. */
+  /** The broker may exit because its disk is failing. */
   mayFail: boolean
-  /** Its files were damaged once: it may find so at any time after, and end itself. */
+  /** Its files were damaged. It may detect that and exit at any later time. */
   isDamaged: boolean
-  /** A fault wants it to be down. */
+  /** A fault is keeping the broker down. */
   isHeldDown: boolean
   child: ChildProcess | undefined
 }
 
-/** What a broker ends with when its disk fails or is damaged (docs/operations.md). */
+/** How a broker exits when its disk fails or is damaged (docs/operations.md). */
 const DISK_FAILED_EXIT_CODE = 73
-/** By these LevelDB ends a process whose files contradict each other. */
+/** Signals with which LevelDB crashes on corrupt files. */
 const DAMAGE_SIGNALS: readonly (NodeJS.Signals | null)[] = ['SIGABRT', 'SIGSEGV']
 
 export interface ChaosClusterOptions {
   readonly folder: string
   readonly brokers: number
-  /** The library by which disks can be spoiled. */
+  /** The library that injects disk faults. */
   readonly diskShim?: string | undefined
-  /** More of them, each with its value, for all brokers. */
+  /** Extra flags and their values, for all brokers. */
   readonly flags?: Readonly<Record<string, string>>
 }
 
-/** A broker that ended though nobody ended it. */
+/** A broker exit that the test did not cause. */
 export interface UnexpectedEnd {
   readonly broker: number
   readonly reason: string
 }
 
 /**
- * Brokers as real processes, started with `synod serve`. The address that each has in the seeds, and so in the metadata, is
- * that of a proxy before it: brokers reach each other only over links that can be spoiled; clients reach them directly.
+ * Brokers as real `synod serve` processes. The seeds and the metadata contain the address of each broker's proxy, so
+ * all traffic between brokers is subject to network faults. Clients connect directly.
  */
 export class ChaosCluster {
-  /** Processes that ended by themselves. */
   readonly unexpectedEnds: UnexpectedEnd[] = []
   readonly #brokers: readonly Broker[]
   readonly #network: Network
@@ -123,7 +122,6 @@ export class ChaosCluster {
     return this.#broker(id).url
   }
 
-  /** Where a broker has its data. */
   dataFolderOf(id: number): string {
     return this.#broker(id).dataFolder
   }
@@ -163,17 +161,17 @@ export class ChaosCluster {
     await this.#network.open(id)
   }
 
-  /** Starts a broker that ended by itself, or was asked to end; not one that a fault wants to be down. */
+  /** Restarts a broker that has exited, unless a fault is keeping it down. */
   async revive(id: number): Promise<void> {
     if (!this.#broker(id).isHeldDown) await this.launch(id)
   }
 
-  /** Whoever revives it starts it again. */
+  /** The next `revive` restarts the broker. */
   askToEnd(id: number): void {
     this.#broker(id).child?.kill('SIGTERM')
   }
 
-  /** Resolves when the process is gone; at once if there is none. It stays down until it is launched. */
+  /** Resolves when the process has exited. It stays down until `launch` is called. */
   async end(id: number, signal: 'SIGKILL' | 'SIGTERM'): Promise<void> {
     const broker = this.#broker(id)
     const { child } = broker
@@ -192,32 +190,32 @@ export class ChaosCluster {
     trySignal(this.#broker(id).child?.pid, 'SIGCONT')
   }
 
-  /** The disk of a broker. It is there only where the cluster was started with a shim. */
+  /** Requires a cluster that was started with the shim. */
   disk(id: number): ShimmedDisk {
     const { disk } = this.#broker(id)
-    invariant(disk !== undefined, `The disk of broker ${id} cannot be spoiled.`)
+    invariant(disk !== undefined, `Broker ${id} runs without the disk shim.`)
     return disk
   }
 
-  /** Whether the broker may end itself because of its disk. */
+  /** Sets whether the broker may exit because of its disk. */
   allowDiskFailure(id: number, isAllowed: boolean): void {
     this.#broker(id).mayFail = isAllowed
   }
 
-  /** Its files are about to be damaged: from now on it may end itself because of that. */
+  /** Call it before damaging the broker's files. The broker may then exit because of the damage. */
   allowDamage(id: number): void {
     this.#broker(id).isDamaged = true
   }
 
-  spoil(from: number, to: number, fault: LinkFault): Promise<void> {
-    return this.#network.spoil(from, to, fault)
+  inject(from: number, to: number, fault: LinkFault): Promise<void> {
+    return this.#network.inject(from, to, fault)
   }
 
   repair(from: number, to: number, fault: LinkFault): Promise<void> {
     return this.#network.repair(from, to, fault)
   }
 
-  /** What brokers have said in their logs of invariants that do not hold, such as replicas that differ: damage is no excuse. */
+  /** Invariant violations in the brokers' logs, such as diverged replicas. Disk damage does not excuse them. */
   get brokenInvariants(): readonly string[] {
     return this.#brokers.flatMap(({ id, logFile }) =>
       [...readFileSync(logFile, 'utf8').matchAll(/"message":"(I\d+: [^"]*)"/g)].map(
@@ -226,7 +224,7 @@ export class ChaosCluster {
     )
   }
 
-  /** Resident memory in MiB of the process; undefined where the system does not tell or the process is gone. */
+  /** Resident memory in MiB. Undefined if it is unavailable or the process has exited. */
   memoryOf(id: number): { readonly pid: number; readonly mib: number } | undefined {
     const pid = this.#broker(id).child?.pid
     if (pid === undefined) return undefined
@@ -263,7 +261,7 @@ export class ChaosCluster {
   }
 }
 
-/** Resolves with the first line that says so. */
+/** Resolves when the broker prints its ready line. */
 async function readiness({ child, id, logFile }: Broker): Promise<void> {
   invariant(child?.stdout, 'A broker that was launched has an output.')
   let text = ''
@@ -278,6 +276,6 @@ function trySignal(pid: number | undefined, signal: NodeJS.Signals): void {
   try {
     if (pid !== undefined) process.kill(pid, signal)
   } catch {
-    // It has ended by itself meanwhile, which its exit tells.
+    // The process has already exited, and its exit handler reports that.
   }
 }

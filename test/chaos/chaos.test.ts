@@ -9,7 +9,7 @@ import { runChaos } from './run-chaos.ts'
 /** Draws wipe-disk, truncate-file with cut-one-way, kill-all, kill-one and pause-one, one after the other. */
 const SEED = 1
 
-test('Keeps every promise while brokers die, pause, lose each other and their disks', async (t) => {
+test('keeps all guarantees under crashes, pauses, network partitions and disk loss', async (t) => {
   // Kept when the test fails: it holds the history, and data and logs of the brokers.
   const folder = mkdtempSync(join(tmpdir(), 'synod-chaos-'))
   const report = await runChaos({

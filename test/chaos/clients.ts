@@ -14,12 +14,12 @@ export interface ClientsOptions {
   readonly topic: string
   readonly partitions: number
   readonly random: Random
-  /** Of each producer, between two operations. */
+  /** Each producer's pause between two operations. */
   readonly pauseMs: number
   record(operation: Operation): void
-  /** A reader was told that what is below this offset is trimmed. */
+  /** A reader learned that the records below this offset were trimmed. */
   trimmed(partition: number, logStart: number): void
-  /** An answer that no fault explains. */
+  /** Reports a response that no fault explains. */
   unexpected(sentence: string): void
 }
 
@@ -30,7 +30,7 @@ const PRODUCER_KINDS = {
   batch: { Producer: BatchProducer, count: 1 },
 } as const
 
-/** Some of each kind, all sending from now on. */
+/** Starts several producers of each kind. */
 export function startProducers(options: ClientsOptions): readonly RunningProducer[] {
   return Object.entries(PRODUCER_KINDS).flatMap(([kind, { Producer, count }]) =>
     Array.from({ length: count }, (_, index) => {
@@ -42,7 +42,7 @@ export function startProducers(options: ClientsOptions): readonly RunningProduce
 
 const READER_KINDS = { client: ClientReader, socket: SocketReader, pages: PageReader } as const
 
-/** One of each kind at each broker. */
+/** Starts one reader of each kind per broker. */
 export function startReaders(options: ClientsOptions): readonly Reader[] {
   const { urls } = options
   return urls.flatMap((url, index) =>

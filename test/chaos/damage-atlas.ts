@@ -1,73 +1,70 @@
 import { invariant } from '../../src/types/invariant.ts'
 
-/** A disk that gave less back than was written to it. */
-export interface Wound {
+/** A disk that has lost or corrupted data. */
+export interface Incident {
   readonly broker: number
   /** The store that was on it. */
   readonly storeId: string | undefined
   readonly sinceMs: number
 }
 
-/** A disk that holds again all that it should. */
-export interface Cure {
+/** A damaged disk that is complete again. */
+export interface Recovery {
   readonly broker: number
   readonly healedMs: number
-  /** The broker was given the votes of its old store with an empty one. */
+  /** An empty store took over the votes of the old one. */
   readonly isReplaced: boolean
 }
 
-/**
- * Which disks have lost something and do not hold all of it again. They are never more than a minority of a partition's
- * replicas: beyond that nothing is promised.
- */
-export class DamageAtlas {
-  readonly #cures: Cure[] = []
-  readonly #woundsMax: number
-  readonly #wounds = new Map<number, Wound>()
-  readonly #everWounded = new Set<number>()
+/** Tracks the damaged disks. It limits them to a minority of a partition's replicas, as the guarantees require. */
+export class DamagedDisks {
+  readonly #recoveries: Recovery[] = []
+  readonly #incidentsMax: number
+  readonly #incidents = new Map<number, Incident>()
+  readonly #everDamaged = new Set<number>()
 
   constructor(replicas: number) {
-    this.#woundsMax = Math.floor((replicas - 1) / 2)
-    invariant(this.#woundsMax > 0, `Of ${replicas} replicas no disk may be damaged.`)
+    this.#incidentsMax = Math.floor((replicas - 1) / 2)
+    invariant(this.#incidentsMax > 0, `With ${replicas} replicas, no disk may be damaged.`)
   }
 
-  /** The broker whose disk may be damaged now: this one, or else one that is damaged anyway. */
+  /** Returns the wanted broker if its disk may be damaged now, and otherwise one that is already damaged. */
   victim(wanted: number): number {
-    const [already] = this.#wounds.keys()
-    if (this.#wounds.has(wanted) || this.#wounds.size < this.#woundsMax || already === undefined)
+    const [already] = this.#incidents.keys()
+    if (this.#incidents.has(wanted) || this.#incidents.size < this.#incidentsMax || already === undefined)
       return wanted
     return already
   }
 
-  /** `storeId`: of the store that is there before. */
-  wound(broker: number, storeId: string | undefined): void {
+  /** `storeId` identifies the store before the damage. */
+  markDamaged(broker: number, storeId: string | undefined): void {
     invariant(this.victim(broker) === broker, `Broker ${broker} would be one damaged too many.`)
-    this.#everWounded.add(broker)
-    const before = this.#wounds.get(broker)
+    this.#everDamaged.add(broker)
+    const before = this.#incidents.get(broker)
     const sinceMs = before?.sinceMs ?? performance.now()
-    this.#wounds.set(broker, { broker, storeId: before === undefined ? storeId : before.storeId, sinceMs })
+    this.#incidents.set(broker, { broker, storeId: before === undefined ? storeId : before.storeId, sinceMs })
   }
 
-  /** `storeId`: of the store that is there now. Undefined if the disk was damaged again since. */
-  cure(wound: Wound, storeId: string): Cure | undefined {
-    if (this.#wounds.get(wound.broker) !== wound) return undefined
-    this.#wounds.delete(wound.broker)
-    const healedMs = performance.now() - wound.sinceMs
-    const cure = { broker: wound.broker, healedMs, isReplaced: storeId !== wound.storeId }
-    this.#cures.push(cure)
-    return cure
+  /** `storeId` identifies the current store. Returns undefined if the disk has been damaged again. */
+  markRecovered(incident: Incident, storeId: string): Recovery | undefined {
+    if (this.#incidents.get(incident.broker) !== incident) return undefined
+    this.#incidents.delete(incident.broker)
+    const healedMs = performance.now() - incident.sinceMs
+    const recovery = { broker: incident.broker, healedMs, isReplaced: storeId !== incident.storeId }
+    this.#recoveries.push(recovery)
+    return recovery
   }
 
-  get cures(): readonly Cure[] {
-    return this.#cures
+  get recoveries(): readonly Recovery[] {
+    return this.#recoveries
   }
 
-  get wounds(): readonly Wound[] {
-    return [...this.#wounds.values()]
+  get incidents(): readonly Incident[] {
+    return [...this.#incidents.values()]
   }
 
-  /** Damage may be found late, so these may end themselves long after they were cured. */
-  get everWounded(): readonly number[] {
-    return [...this.#everWounded]
+  /** These brokers may exit long after they recovered, because damage can be detected late. */
+  get everDamaged(): readonly number[] {
+    return [...this.#everDamaged]
   }
 }

@@ -7,7 +7,7 @@ import { call, json } from '../system/api.ts'
 import type { LinkFault } from './link.ts'
 import type { Fault } from './schedule.ts'
 
-/** What clients work on meanwhile. */
+/** The topic that clients use during the faults. */
 export interface Load {
   readonly topic: string
   readonly partitions: number
@@ -15,7 +15,7 @@ export interface Load {
   readonly damage?: DamageNotes | undefined
 }
 
-/** Makes a fault happen; what it returns ends it. */
+/** Injects a fault. Returns a function that ends it. */
 export async function inflict(cluster: ChaosCluster, fault: Fault, load: Load): Promise<() => Promise<void>> {
   const { brokers, amount } = fault
   const [first, second] = brokers
@@ -44,15 +44,15 @@ export async function inflict(cluster: ChaosCluster, fault: Fault, load: Load): 
     case 'disk-error':
       return failDisk(cluster, first!)
     case 'disk-slow':
-      return spoilDisk(cluster, first!, { kind: 'delay', delayMs: amount })
+      return injectDiskFault(cluster, first!, { kind: 'delay', delayMs: amount })
     case 'disk-hang':
-      return spoilDisk(cluster, first!, { kind: 'hang' })
+      return injectDiskFault(cluster, first!, { kind: 'hang' })
     case 'disk-full':
-      return spoilDisk(cluster, first!, { kind: 'full' })
+      return injectDiskFault(cluster, first!, { kind: 'full' })
     case 'flip-bits':
     case 'truncate-file':
     case 'wipe-disk':
-      invariant(load.damage !== undefined, 'Who damages a disk notes it.')
+      invariant(load.damage !== undefined, 'Disk damage must be tracked.')
       return damage(cluster, fault, load.damage)
     case 'move-leaders':
       return order(cluster, fault, load, (path) => ['POST', `${path}/leader`, { broker: String(first) }])
@@ -63,23 +63,23 @@ export async function inflict(cluster: ChaosCluster, fault: Fault, load: Load): 
         { brokers: brokers.map(String) },
       ])
     case 'isolate':
-      return spoil(cluster, both(first!, others(cluster, first!)), { isCut: true })
+      return inject(cluster, both(first!, others(cluster, first!)), { isCut: true })
     case 'cut-pair':
-      return spoil(cluster, both(first!, [second!]), { isCut: true })
+      return inject(cluster, both(first!, [second!]), { isCut: true })
     case 'cut-one-way':
-      return spoil(cluster, [[first!, second!]], { isCut: true })
+      return inject(cluster, [[first!, second!]], { isCut: true })
     case 'slow-link':
-      return spoil(cluster, both(first!, [second!]), { bytesPerSecond: amount })
+      return inject(cluster, both(first!, [second!]), { bytesPerSecond: amount })
     case 'delay':
-      return spoil(cluster, both(first!, others(cluster, first!)), { delayMs: amount })
+      return inject(cluster, both(first!, others(cluster, first!)), { delayMs: amount })
   }
 }
 
-/** Partitions that one order of an administrator is about, at most. */
+/** Maximum number of partitions per admin request. */
 const MOVED_MAX = 5
 const ORDER_MS_MAX = 3_000
 
-/** No fault at all, but what an administrator may do at any time. What is refused, or gets no answer, is not done again. */
+/** Sends an admin request, which may coincide with any fault. It is not retried. */
 async function order(
   cluster: ChaosCluster,
   { amount }: Fault,
@@ -111,18 +111,18 @@ function both(id: number, peers: readonly number[]): readonly Pair[] {
   ])
 }
 
-async function spoil(
+async function inject(
   cluster: ChaosCluster,
   pairs: readonly Pair[],
   fault: LinkFault,
 ): Promise<() => Promise<void>> {
-  await Promise.all(pairs.map(([from, to]) => cluster.spoil(from, to, fault)))
+  await Promise.all(pairs.map(([from, to]) => cluster.inject(from, to, fault)))
   return async () => {
     await Promise.all(pairs.map(([from, to]) => cluster.repair(from, to, fault)))
   }
 }
 
-function spoilDisk(cluster: ChaosCluster, id: number, mode: DiskMode): () => Promise<void> {
+function injectDiskFault(cluster: ChaosCluster, id: number, mode: DiskMode): () => Promise<void> {
   cluster.disk(id).behave(mode)
   return () => {
     cluster.disk(id).behave({ kind: 'sound' })
@@ -130,13 +130,13 @@ function spoilDisk(cluster: ChaosCluster, id: number, mode: DiskMode): () => Pro
   }
 }
 
-/** The broker ends itself at its next write; it is started again on a disk that works. */
+/** The broker exits at its next write. It is then restarted on a working disk. */
 function failDisk(cluster: ChaosCluster, id: number): () => Promise<void> {
   cluster.allowDiskFailure(id, true)
   cluster.disk(id).behave({ kind: 'error' })
   return async () => {
     cluster.disk(id).behave({ kind: 'sound' })
-    // It has nothing written, or is about to end.
+    // The broker has written nothing, or is about to exit.
     await cluster.end(id, 'SIGKILL')
     cluster.allowDiskFailure(id, false)
     await cluster.launch(id)

@@ -3,10 +3,12 @@ import { crc32 } from 'node:zlib'
 import type { Operation, SeenRecord } from '../history/operation.ts'
 import { topicOf } from '../system/api.ts'
 import { eventually } from '../support/eventually.ts'
-import { beginsAt } from './begins.ts'
+import { firstOffsets } from './begins.ts'
 import { valueOf } from './sending.ts'
 
-/** Until every broker says that each partition has a leader and all its replicas in sync. The high watermarks. */
+/**
+ * Waits until every broker reports a leader and all replicas in sync for each partition. Returns the high watermarks.
+ */
 export function untilInSync(
   urls: readonly string[],
   topic: string,
@@ -28,8 +30,8 @@ export function untilInSync(
   )
 }
 
-/** Until every broker says that each partition begins at the same offset: that one. */
-export function untilEqualBegins(
+/** Waits until all brokers agree on each partition's first offset, and returns these offsets. */
+export function untilEqualFirstOffsets(
   urls: readonly string[],
   topic: string,
   options: { readonly partitions: Iterable<number>; readonly timeoutMs: number },
@@ -37,7 +39,7 @@ export function untilEqualBegins(
   const partitions = [...options.partitions]
   return eventually(
     async () => {
-      const [first, ...others] = await Promise.all(urls.map((url) => beginsAt(url, topic, partitions)))
+      const [first, ...others] = await Promise.all(urls.map((url) => firstOffsets(url, topic, partitions)))
       for (const [partition, begin] of first!)
         for (const other of others)
           if (other.get(partition) !== begin)
@@ -48,7 +50,7 @@ export function untilEqualBegins(
   )
 }
 
-/** What one broker serves of one partition: a checksum for each record with all its fields, and one over everything. */
+/** One broker's view of a partition: a checksum of each complete record, and one of all records. */
 interface ServedPartition {
   readonly checksums: readonly number[]
   readonly digest: string
@@ -57,8 +59,8 @@ interface ServedPartition {
 const PAGE_RECORDS = 1_000
 
 /**
- * Reads everything from each broker, as one more reader each in the history, and compares what they serve byte for byte:
- * offsets, times, keys, headers, values. A sentence for each partition in which two differ.
+ * Reads all records from each broker, adds the reads to the history, and compares offsets, times, keys, headers and
+ * values. Returns one message per difference between two brokers in a partition.
  */
 export async function compareBrokers(
   urls: readonly string[],
@@ -67,7 +69,7 @@ export async function compareBrokers(
     readonly highWatermarks: ReadonlyMap<number, number>
     /** The first offsets. */
     readonly begins: ReadonlyMap<number, number>
-    /** For how long a broker may serve nothing more of a partition before the comparison goes on without the rest. */
+    /** How long to wait for more records from a broker before comparing without them. */
     readonly timeoutMs: number
     record(operation: Operation): void
   },

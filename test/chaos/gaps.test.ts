@@ -20,7 +20,7 @@ function acknowledged(
   }
 }
 
-test('puts each gap down to the faults of its time', () => {
+test('attributes each gap to the faults that overlap it', () => {
   const watch = new GapWatch()
   for (const endMs of [0, 50, 1_550, 1_600, 5_000, 5_050]) watch.add(acknowledged('a', endMs))
   for (const endMs of [0, 1_200, 4_900, 4_950]) watch.add(acknowledged('b', endMs))

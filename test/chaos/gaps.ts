@@ -1,7 +1,7 @@
 import type { ProduceOperation } from '../history/operation.ts'
 import type { FaultKind } from './schedule.ts'
 
-/** Faults of one time, in the milliseconds of `performance.now()`. */
+/** Simultaneous faults. Times are from `performance.now()`. */
 export interface PastEpisode {
   readonly kinds: readonly FaultKind[]
   readonly startMs: number
@@ -9,17 +9,20 @@ export interface PastEpisode {
 }
 
 export interface Gap {
-  /** Longest time between two acknowledgements of one producer; which one, and when it began on the clock of the history. */
+  /**
+   * The longest time between two acknowledgements of one producer, with the producer and the start on the history's
+   * clock.
+   */
   longestMs: number
   producer: string
   fromMs: number
-  /** The longest of each time with these faults, and of these the one in the middle; 0 for one without any gap. */
+  /** The median of each episode's longest gap. An episode without a gap counts as 0. */
   medianMs: number
-  /** Longest time from the end of the faults to the first acknowledgement of a producer that they had held up. */
+  /** The longest time from the end of the faults to a stalled producer's next acknowledgement. */
   afterHealingMs: number
 }
 
-/** 'quiet': nothing was wrong. 'two at once': which of them made it cannot be told. */
+/** 'quiet': there was no fault. 'two at once': the gap cannot be attributed to a single fault. */
 export type GapKind = FaultKind | 'two at once' | 'quiet'
 
 const GAP_MS_MIN = 100
@@ -29,7 +32,7 @@ export class GapWatch {
   readonly #lastMs = new Map<string, number>()
   readonly #gaps: { readonly producer: string; readonly fromMs: number; readonly toMs: number }[] = []
 
-  /** Producers that send once and wait for the answer for long measure their own patience, and are left out. */
+  /** Excludes producers that do not retry, because their gaps only measure their own timeout. */
   add({ producer, identity, outcome, endMs }: ProduceOperation): void {
     if (outcome !== 'ok' || identity === 'none') return
     const lastMs = this.#lastMs.get(producer) ?? endMs
@@ -37,7 +40,7 @@ export class GapWatch {
     if (endMs - lastMs >= GAP_MS_MIN) this.#gaps.push({ producer, fromMs: lastMs, toMs: endMs })
   }
 
-  /** The longest, by the kind of fault that overlapped it. */
+  /** The longest gap for each kind of fault. */
   byKind(episodes: readonly PastEpisode[]): ReadonlyMap<GapKind, Gap> {
     const result = new Map<GapKind, Gap>()
     const longest = new Map(episodes.map((episode) => [episode, 0]))

@@ -1,15 +1,15 @@
 import type { Socket } from 'node:net'
 
-/** What is wrong with the way from one broker to another. Several at once add up. */
+/** A fault on the link from one broker to another. Simultaneous faults add up. */
 export interface LinkFault {
-  /** Nothing gets through, not even the word that a connection was closed; it comes when the fault is over. */
+  /** Blocks all data, including connection closes, until the fault ends. */
   readonly isCut?: boolean
   readonly delayMs?: number
-  /** For all connections of the link together. */
+  /** Shared by all connections on the link. */
   readonly bytesPerSecond?: number
 }
 
-/** The way from one broker to another, for all connections that either of them opened. */
+/** One direction between two brokers, for the connections that either of them opened. */
 export class Link {
   readonly #faults = new Set<LinkFault>()
   readonly #pipes = new Set<Pipe>()
@@ -62,17 +62,17 @@ export class Link {
   }
 }
 
-/** What is on its way in one direction of a connection: bytes, or the word that no more come, or that the sender is gone. */
+/** An item in flight on a connection: data, the end of the stream, or a close. */
 interface Parcel {
   readonly dueAtMs: number
   readonly content: Buffer | 'end' | 'gone'
 }
 
 const RETRY_MS = 20
-/** Like the buffers of a network: a sender that has so much under way waits. */
+/** Models network buffers: the sender blocks when this much is in flight. */
 const UNDERWAY_BYTES_MAX = 256 * 1024
 
-/** One direction of a connection: takes from a socket what comes and gives it to another, as the link allows. */
+/** One direction of a connection. Copies from one socket to another, subject to the link's faults. */
 export class Pipe {
   readonly #link: Link
   readonly #source: Socket
@@ -91,7 +91,7 @@ export class Pipe {
     source.on('close', () => this.#take('gone'))
   }
 
-  /** From now on what has come, and what comes, goes there. */
+  /** Sets the destination of buffered and future data. */
   connect(sink: Socket): void {
     this.#sink = sink
     sink.on('drain', () => this.pump())

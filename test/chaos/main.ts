@@ -9,7 +9,7 @@ import { DISK_KINDS, FAULT_KINDS } from './schedule.ts'
 
 const USAGE = `npm run chaos -- --minutes N [--brokers 3] [--partitions 12] [--seed S] [--retention-s 60] [--only KIND,KIND] [--keep]
 kinds: ${FAULT_KINDS.join(', ')}
---retention-s: for so long the topic keeps records; 0: until they are trimmed.
+--retention-s: how long the topic keeps records; 0: until they are trimmed.
 --keep keeps the history, data and logs of a run that is clean, too.`
 
 async function main(): Promise<number> {
@@ -48,7 +48,7 @@ async function main(): Promise<number> {
   console.log(`seed ${seed}, ${brokers} brokers, ${partitions} partitions, ${minutes} minutes, in ${folder}`)
   const shim = buildDiskShim(folder)
   if ('missing' in shim) {
-    console.log(`${shim.missing} Faults of disks do not come.`)
+    console.log(`${shim.missing} Disk faults are skipped.`)
     if (kinds?.every((kind) => DISK_KINDS.includes(kind)) === true) return 2
   }
   const report = await runChaos({
@@ -75,6 +75,6 @@ async function main(): Promise<number> {
   return 1
 }
 
-// Brokers that were stopped by a signal would outlive this process; at an orderly exit none is left.
+// Exit normally on a signal, because paused brokers would otherwise outlive this process.
 for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => process.exit(130))
 process.exitCode = await main()

@@ -4,7 +4,7 @@ import { MemoryWatch } from './memory.ts'
 
 const MINUTE_MS = 60_000
 
-test('the slope is that within the lives of processes, after their first minute', () => {
+test('the slope is measured within each process lifetime, after the first minute', () => {
   const watch = new MemoryWatch()
   for (const [pid, startMs, baseMib] of [
     [1, 0, 100],
@@ -17,7 +17,7 @@ test('the slope is that within the lives of processes, after their first minute'
   assert.ok(slopeMibPerHour !== undefined && Math.abs(slopeMibPerHour - 60) < 1e-6, `${slopeMibPerHour}`)
 })
 
-test('processes that live for less than a minute tell no slope', () => {
+test('processes that run for less than a minute yield no slope', () => {
   const watch = new MemoryWatch()
   for (let pid = 1; pid < 5; pid++) watch.add({ pid, atMs: pid * 50_000, mib: 100 * pid })
   assert.equal(watch.use.slopeMibPerHour, undefined)

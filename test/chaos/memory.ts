@@ -1,8 +1,8 @@
-/** Of a process: its memory in its first minute says nothing of a leak. */
+/** Memory growth during a process's first minute does not indicate a leak. */
 const WARM_UP_MS = 60_000
 const HOUR_MS = 3_600_000
 
-/** Sums of one life of a process, for least squares. */
+/** Least-squares sums for one process lifetime. */
 interface Life {
   readonly startMs: number
   count: number
@@ -21,8 +21,8 @@ export interface MemoryUse {
 }
 
 /**
- * The resident memory of one broker. It falls at each start, so the slope is that within the lives of its processes: one
- * straight line through each, all equally steep.
+ * Tracks a broker's resident memory. It drops at each restart, so the fit uses one line per process with a common
+ * slope.
  */
 export class MemoryWatch {
   readonly #lives = new Map<number, Life>()

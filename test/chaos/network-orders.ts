@@ -1,31 +1,31 @@
 import type { LinkFault } from './link.ts'
 
-/** What a network stands before: the address that all know, and where the broker itself listens. */
+/** A proxy's public port, and the port on which its broker listens. */
 export interface Gate {
   readonly id: number
   readonly port: number
   readonly targetPort: number
 }
 
-/** What the network is told. Each order is answered by its number once it is carried out. */
-export type NetworkOrder =
+/** A command for the network thread, which replies with the command's number when it is done. */
+export type NetworkCommand =
   | { readonly kind: 'open' | 'refuse'; readonly id: number }
   | {
-      readonly kind: 'spoil' | 'repair'
+      readonly kind: 'inject' | 'repair'
       readonly from: number
       readonly to: number
-      /** Names the fault: the one that is mended is the one that was there. */
+      /** Identifies the fault, so that a repair removes the right one. */
       readonly name: number
       readonly fault: LinkFault
     }
 
-export interface NumberedOrder {
+export interface NumberedCommand {
   readonly number: number
-  readonly order: NetworkOrder
+  readonly order: NetworkCommand
 }
 
 export interface Answer {
   readonly number: number
-  /** Why it could not be carried out. */
+  /** Set if the command failed. */
   readonly error?: string | undefined
 }

@@ -2,9 +2,9 @@ import { parentPort, workerData } from 'node:worker_threads'
 import { invariant } from '../../src/types/invariant.ts'
 import { BrokerProxy } from './broker-proxy.ts'
 import { Link, type LinkFault } from './link.ts'
-import type { Answer, Gate, NetworkOrder, NumberedOrder } from './network-orders.ts'
+import type { Answer, Gate, NetworkCommand, NumberedCommand } from './network-orders.ts'
 
-/** The links between all brokers and the proxies before them, in a thread of their own (`network.ts`). */
+/** All links and proxies. They run in a worker thread (see `network.ts`). */
 class Wires {
   readonly #proxies: ReadonlyMap<number, BrokerProxy>
   readonly #links = new Map<string, Link>()
@@ -24,21 +24,21 @@ class Wires {
     )
   }
 
-  async carryOut(order: NetworkOrder): Promise<void> {
+  async carryOut(order: NetworkCommand): Promise<void> {
     switch (order.kind) {
       case 'open':
         return this.#proxy(order.id).open()
       case 'refuse':
         return this.#proxy(order.id).refuse()
-      case 'spoil':
+      case 'inject':
         return this.#link(order.from, order.to).add(this.#fault(order))
       case 'repair':
         return this.#link(order.from, order.to).remove(this.#fault(order))
     }
   }
 
-  /** One object for all links that it is on, though each order brings a copy. */
-  #fault({ name, fault }: Extract<NetworkOrder, { readonly kind: 'spoil' | 'repair' }>): LinkFault {
+  /** All links share one object per fault, although each command carries a copy. */
+  #fault({ name, fault }: Extract<NetworkCommand, { readonly kind: 'inject' | 'repair' }>): LinkFault {
     const known = this.#faults.get(name)
     if (known === undefined) this.#faults.set(name, fault)
     return known ?? fault
@@ -61,7 +61,7 @@ class Wires {
 const port = parentPort
 invariant(port !== null, 'The network runs in a thread of its own.')
 const wires = new Wires(workerData as readonly Gate[])
-port.on('message', ({ number, order }: NumberedOrder) => {
+port.on('message', ({ number, order }: NumberedCommand) => {
   wires.carryOut(order).then(
     () => port.postMessage({ number } satisfies Answer),
     (error: unknown) => port.postMessage({ number, error: String(error) } satisfies Answer),

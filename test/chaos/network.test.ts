@@ -12,7 +12,7 @@ interface Wire {
   received(): string
 }
 
-/** Three brokers that give back what they are sent, each behind its gate. */
+/** Three echo servers, each behind its proxy. */
 async function setUp(t: TestContext): Promise<{ network: Network; open(from: number, to: number): Wire }> {
   const ports = await freePorts(3, '127.0.0.1', new Set())
   const servers = ports.map(() => createServer((socket) => socket.on('error', () => undefined).pipe(socket)))
@@ -42,7 +42,7 @@ async function setUp(t: TestContext): Promise<{ network: Network; open(from: num
   return { network, open }
 }
 
-test('a fault on several links is on each of them, and gone from each when it is mended', async (t) => {
+test('a fault on several links affects each of them until it is repaired', async (t) => {
   const { network, open } = await setUp(t)
   await Promise.all([1, 2, 3].map((id) => network.open(id)))
   const wires = [open(1, 2), open(1, 3)]
@@ -54,7 +54,7 @@ test('a fault on several links is on each of them, and gone from each when it is
     ),
   )
   const fault = { isCut: true }
-  await Promise.all([network.spoil(1, 2, fault), network.spoil(1, 3, fault)])
+  await Promise.all([network.inject(1, 2, fault), network.inject(1, 3, fault)])
   for (const { socket } of wires) socket.write('b')
   const control = open(2, 3)
   control.socket.write('c')
@@ -84,7 +84,7 @@ test('a broker that is gone refuses connections until it is back', async (t) => 
   await eventually(() => assert.equal(received(), 'a'))
 })
 
-test('what cannot be carried out is told', async (t) => {
+test('a failed command is reported', async (t) => {
   const { network } = await setUp(t)
   await assert.rejects(network.open(9), /There is no broker 9/)
 })

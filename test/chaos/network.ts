@@ -1,7 +1,7 @@
 import { Worker } from 'node:worker_threads'
 import { invariant } from '../../src/types/invariant.ts'
 import type { LinkFault } from './link.ts'
-import type { Answer, Gate, NetworkOrder, NumberedOrder } from './network-orders.ts'
+import type { Answer, Gate, NetworkCommand, NumberedCommand } from './network-orders.ts'
 
 interface OpenOrder {
   resolve(): void
@@ -9,9 +9,8 @@ interface OpenOrder {
 }
 
 /**
- * The network between the brokers. It has a thread of its own: were it in that of the clients and of the checks, a machine that
- * is busy with these would cut all brokers off from each other, for as long as they ask. (Five brokers found no leader for
- * fourteen minutes, each with a processor that was idle.)
+ * The network between the brokers. It runs in its own thread, because busy clients and checks would otherwise starve
+ * the proxies and partition the whole cluster. That once left five idle brokers leaderless for fourteen minutes.
  */
 export class Network {
   readonly #worker: Worker
@@ -30,20 +29,20 @@ export class Network {
     return this.#order({ kind: 'open', id })
   }
 
-  /** New connections to it are refused, as by a machine whose process is gone. What is under way goes its way. */
+  /** Refuses new connections, as a machine does after the process has exited. Data in flight is still delivered. */
   refuse(id: number): Promise<void> {
     return this.#order({ kind: 'refuse', id })
   }
 
-  spoil(from: number, to: number, fault: LinkFault): Promise<void> {
+  inject(from: number, to: number, fault: LinkFault): Promise<void> {
     const name = this.#faultNames.get(fault) ?? ++this.#count
     this.#faultNames.set(fault, name)
-    return this.#order({ kind: 'spoil', from, to, fault, name })
+    return this.#order({ kind: 'inject', from, to, fault, name })
   }
 
   repair(from: number, to: number, fault: LinkFault): Promise<void> {
     const name = this.#faultNames.get(fault)
-    invariant(name !== undefined, 'Only what was spoiled is mended.')
+    invariant(name !== undefined, 'Only an active fault can be repaired.')
     return this.#order({ kind: 'repair', from, to, fault, name })
   }
 
@@ -52,11 +51,11 @@ export class Network {
     this.#failAll(new Error('The network is closed.'))
   }
 
-  #order(order: NetworkOrder): Promise<void> {
+  #order(order: NetworkCommand): Promise<void> {
     const number = ++this.#count
     return new Promise((resolve, reject) => {
       this.#open.set(number, { resolve, reject })
-      this.#worker.postMessage({ number, order } satisfies NumberedOrder)
+      this.#worker.postMessage({ number, order } satisfies NumberedCommand)
     })
   }
 

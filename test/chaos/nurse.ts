@@ -3,11 +3,11 @@ import { join } from 'node:path'
 import { call } from '../system/api.ts'
 import type { ChaosCluster } from './chaos-cluster.ts'
 import { storeIdIn } from './damage.ts'
-import type { DamageAtlas, Wound } from './damage-atlas.ts'
+import type { DamagedDisks, Incident } from './damage-atlas.ts'
 
-interface NurseOptions {
+interface OperatorOptions {
   readonly cluster: ChaosCluster
-  readonly atlas: DamageAtlas
+  readonly damagedDisks: DamagedDisks
   readonly topic: string
   say(sentence: string): void
 }
@@ -35,23 +35,23 @@ const ROUND_MS = 500
 const ASK_MS_MAX = 3_000
 
 /**
- * Does what an operator does for brokers with a damaged disk, and no more (docs/operations.md): starts one again that ended
- * itself or takes part in no vote. Says of each when it holds everything again.
+ * Follows docs/operations.md for brokers with a damaged disk: it only restarts those that exited or were fenced.
+ * Reports when each one has recovered.
  */
-export class Nurse {
-  readonly #options: NurseOptions
+export class Operator {
+  readonly #options: OperatorOptions
   readonly #done: Promise<void>
   #isStopping = false
   #reason = ''
 
-  constructor(options: NurseOptions) {
+  constructor(options: OperatorOptions) {
     this.#options = options
     this.#done = this.#run()
   }
 
-  /** Undefined when no disk is damaged any more, else why one is thought to be. */
+  /** Returns the reason why a disk still counts as damaged, or undefined if all have recovered. */
   get whyNotWell(): string | undefined {
-    return this.#options.atlas.wounds.length === 0 ? undefined : this.#reason
+    return this.#options.damagedDisks.incidents.length === 0 ? undefined : this.#reason
   }
 
   async stop(): Promise<void> {
@@ -60,39 +60,41 @@ export class Nurse {
   }
 
   async #run(): Promise<void> {
-    const { cluster, atlas } = this.#options
+    const { cluster, damagedDisks } = this.#options
     while (!this.#isStopping) {
       await new Promise((resolve) => setTimeout(resolve, ROUND_MS))
-      for (const id of atlas.everWounded) await cluster.revive(id)
-      for (const wound of atlas.wounds) await this.#examine(wound)
+      for (const id of damagedDisks.everDamaged) await cluster.revive(id)
+      for (const incident of damagedDisks.incidents) await this.#examine(incident)
     }
   }
 
-  async #examine(wound: Wound): Promise<void> {
-    const id = wound.broker
-    const { cluster, atlas, say } = this.#options
+  async #examine(incident: Incident): Promise<void> {
+    const id = incident.broker
+    const { cluster, damagedDisks, say } = this.#options
     const folder = cluster.dataFolderOf(id)
     const storeId = storeIdIn(folder)
     try {
       for (const url of cluster.urls)
-        await this.#ask(url, id, storeId === wound.storeId ? undefined : storeId)
+        await this.#ask(url, id, storeId === incident.storeId ? undefined : storeId)
       const { text } = (await this.#get(cluster.urlOf(id), '/metrics')) as { readonly text?: string }
       if (!/^synod_damaged_entries 0$/m.test(text ?? '')) throw new Error('It knows of damaged entries.')
       if (storeIdIn(folder) !== storeId || storeId === undefined || !cluster.isRunning(id))
         throw new Error('It has just changed.')
     } catch (error) {
       this.#reason = `Broker ${id}: ${String(error)}`
-      // A store that forgot something is set aside by the next start.
+      // The next startup sets aside a store that lost writes.
       if (existsSync(join(folder, 'outsider.json'))) cluster.askToEnd(id)
       return
     }
-    const cure = atlas.cure(wound, storeId)
-    if (cure === undefined) return
-    const how = cure.isReplaced ? ', with a new store' : ''
-    say(`  broker ${id} is well after ${(cure.healedMs / 1_000).toFixed(1)} s${how}`)
+    const recovery = damagedDisks.markRecovered(incident, storeId)
+    if (recovery === undefined) return
+    const how = recovery.isReplaced ? ', with a new store' : ''
+    say(`  broker ${id} recovered after ${(recovery.healedMs / 1_000).toFixed(1)} s${how}`)
   }
 
-  /** Throws unless this broker says that the other one votes and is in sync everywhere. `newStore`: one that needs votes. */
+  /**
+   * Throws unless `url` reports the broker as a voter that is in sync everywhere. `newStore` is its replacement store.
+   */
   async #ask(url: string, id: number, newStore: string | undefined): Promise<void> {
     const { items: brokers } = (await this.#get(url, '/v1/brokers')) as { items: readonly BrokerBody[] }
     const broker = brokers.find((each) => each.id === String(id))
@@ -102,7 +104,7 @@ export class Nurse {
     const replacements = items.filter((each) => each.kind === 'replace-store' && each.broker === String(id))
     const isReplaced = replacements.some(({ state, store }) => state === 'done' && store === newStore)
     if (replacements.some(({ state }) => state === 'running') || (newStore !== undefined && !isReplaced))
-      throw new Error(`${url} knows no end of the replacement by ${newStore}.`)
+      throw new Error(`${url} reports no completed replacement by ${newStore}.`)
     const { partitions } = (await this.#get(url, `/v1/topics/${this.#options.topic}`)) as {
       partitions: readonly PartitionBody[]
     }

@@ -1,4 +1,5 @@
 import { WebSocket } from 'ws'
+import { setTimeout as pause } from 'node:timers/promises'
 import {
   createSynodClient,
   NoAnswer,
@@ -18,7 +19,7 @@ export interface ProducerOptions {
   /** Between two operations. */
   readonly pauseMs: number
   record(operation: ProduceOperation): void
-  /** An answer that no fault explains. */
+  /** Reports a response that no fault explains. */
   unexpected(sentence: string): void
 }
 
@@ -27,7 +28,7 @@ interface Sent {
   readonly records: readonly ProducedRecord[]
 }
 
-/** Operations one after the other, from the start until `stop`. */
+/** Runs operations sequentially until `stop` is called. */
 abstract class Producer {
   protected readonly options: ProducerOptions
   protected isStopping = false
@@ -39,7 +40,7 @@ abstract class Producer {
     this.options = options
     this.#identity = identity
     this.#turn = options.random.integer(options.urls.length)
-    // Not before the constructors of the kinds have run.
+    // Wait until the subclass constructor has run.
     this.#done = Promise.resolve().then(() => this.#run())
   }
 
@@ -82,16 +83,16 @@ abstract class Producer {
   }
 }
 
-/** A refusal comes fast; so many of them say nothing new. */
+/** Rejections return quickly, and a flood of them adds nothing to the history. */
 const AFTER_FAILURE_MS = 200
 const PLAIN_TRY_MS = 8_000
-/** Shorter than a broker takes to say that it does not know: what recognises a record makes it safe not to wait. */
+/** Shorter than the broker's own timeout. Deduplication makes an early retry safe. */
 const REPEATED_TRY_MS = 2_000
 const REPEAT_PAUSE_MS = 50
-/** Even without healing an operation ends. */
+/** An operation ends even if the cluster never recovers. */
 const OPERATION_MS_MAX = 90_000
 
-/** One try, no idempotency: what became of it may stay unknown. Goes from broker to broker. */
+/** Sends each record once, without idempotency, so its outcome may stay unknown. Rotates through the brokers. */
 export class PlainProducer extends Producer {
   constructor(options: ProducerOptions) {
     super(options, 'none')
@@ -110,14 +111,14 @@ export class PlainProducer extends Producer {
   }
 }
 
-/** Sends again, to the next broker, until it is stored or patience ends. */
+/** Retries at the next broker until the record is stored or the deadline passes. */
 abstract class RepeatingProducer extends Producer {
   protected abstract headers(count: number): Readonly<Record<string, string>>
   protected abstract triesMax(): number
 
-  /** Nobody knows whether the record is stored, and it is not sent again. */
+  /** Called when the producer gives up on a record whose outcome is unknown. */
   protected gaveUp(_count: number): void {
-    // Nothing depends on it, mostly.
+    // Most producers need no cleanup.
   }
 
   protected async send(count: number): Promise<Sent> {
@@ -144,7 +145,7 @@ abstract class RepeatingProducer extends Producer {
   }
 }
 
-/** Each record has a key of its own by which it is recognised. Sometimes it gives up after a try or two. */
+/** Gives each record an idempotency key. Sometimes gives up after one or two attempts. */
 export class KeyProducer extends RepeatingProducer {
   constructor(options: ProducerOptions) {
     super(options, 'key')
@@ -159,7 +160,7 @@ export class KeyProducer extends RepeatingProducer {
   }
 }
 
-/** Numbers its records in one partition, and never leaves one out: after one that it gave up it begins anew. */
+/** Numbers its records in one partition without gaps. Starts a new sequence after giving up on a record. */
 export class SequenceProducer extends RepeatingProducer {
   #epoch = 0
   #epochFrom = 0
@@ -230,7 +231,3 @@ export class BatchProducer extends Producer {
 }
 
 export type RunningProducer = Pick<Producer, 'name' | 'stop'>
-
-function pause(delayMs: number): Promise<void> {
-  return new Promise((resolve) => setTimeout(resolve, delayMs))
-}

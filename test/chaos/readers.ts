@@ -1,24 +1,25 @@
 import { WebSocket } from 'ws'
+import { setTimeout as pause } from 'node:timers/promises'
 import { createSynodClient, SynodProblem, type SynodRecord } from '../../clients/typescript/src/client.ts'
 import type { Operation, SeenRecord } from '../history/operation.ts'
-import { beginsAt } from './begins.ts'
+import { firstOffsets } from './begins.ts'
 import { isUnexpected, valueOf } from './sending.ts'
 
 export interface ReaderOptions {
   readonly name: string
   readonly url: string
-  /** For readers that go on at another broker. */
+  /** For readers that fail over to another broker. */
   readonly otherUrls: readonly string[]
   readonly topic: string
   readonly partitions: number
   record(operation: Operation): void
-  /** It was told that what is below this offset is trimmed. */
+  /** The reader learned that the records below this offset were trimmed. */
   trimmed(partition: number, logStart: number): void
-  /** An answer that no fault explains. */
+  /** Reports a response that no fault explains. */
   unexpected(sentence: string): void
 }
 
-/** Reads from the first record on and says what it is given, as it is given. */
+/** Reads from the first record, and adds every received record to the history unchanged. */
 export abstract class Reader {
   readonly name: string
   protected readonly options: ReaderOptions
@@ -31,7 +32,7 @@ export abstract class Reader {
     this.name = options.name
     this.options = options
     for (let partition = 0; partition < options.partitions; partition++) this.positions.set(partition, 0)
-    // Not before the constructors of the kinds have run.
+    // Wait until the subclass constructor has run.
     this.#done = Promise.resolve().then(() => this.run())
   }
 
@@ -49,7 +50,7 @@ export abstract class Reader {
 
   protected abstract run(): Promise<void>
 
-  /** From here on exactly the records from the present positions on are due. */
+  /** From now on, the history expects exactly the records from the current positions. */
   protected seek(): void {
     this.options.record({ type: 'seek', reader: this.name, next: Object.fromEntries(this.positions) })
   }
@@ -64,23 +65,23 @@ export abstract class Reader {
     })
   }
 
-  /** Reads on where the partition begins now, and not before. */
+  /** Skips to the partition's current first offset. */
   protected skipTo(partition: number, logStart: number): void {
     if (this.isStopped) return
     this.options.trimmed(partition, logStart)
     if ((this.positions.get(partition) ?? 0) < logStart) this.positions.set(partition, logStart)
   }
 
-  /** Asks where each partition begins, after something that was due is said to be trimmed. */
+  /** Fetches each partition's first offset, after an expected record was reported as trimmed. */
   protected async skipTrimmed(): Promise<void> {
     const { url, otherUrls, topic } = this.options
     for (const each of [url, ...otherUrls])
       try {
-        for (const [partition, logStart] of await beginsAt(each, topic, this.positions.keys()))
+        for (const [partition, logStart] of await firstOffsets(each, topic, this.positions.keys()))
           this.skipTo(partition, logStart)
         return
       } catch {
-        // It is away; another one knows, too.
+        // The broker is down. Try the next one.
       }
   }
 
@@ -91,7 +92,7 @@ export abstract class Reader {
 
 const SILENCE_MS = 3_000
 
-/** The TypeScript client: it begins at one broker and goes on at others by itself. */
+/** Uses the TypeScript client, which fails over to other brokers by itself. */
 export class ClientReader extends Reader {
   protected async run(): Promise<void> {
     const { url, otherUrls, topic } = this.options
@@ -116,11 +117,11 @@ export class ClientReader extends Reader {
 }
 
 const RETRY_MS = 200
-/** Of this topic, which nobody deletes. */
+/** The test never deletes this topic. */
 const TRIMMED_STATUS = 410
 const FRAME_RECORDS = 50
 
-/** A bare WebSocket to one broker, so that nothing between hides what that broker sends. */
+/** Uses a plain WebSocket to one broker, so that no client library can hide a fault. */
 export class SocketReader extends Reader {
   #isTrimmed = false
 
@@ -175,10 +176,10 @@ export class SocketReader extends Reader {
 
 const PAGE_TRY_MS = 3_000
 const PAGE_RECORDS = 200
-/** So long a page waits for a record before it is empty. */
+/** Long-poll timeout of a page. */
 const PAGE_WAIT_MS = 100
 
-/** Pages of one broker, partition after partition: of each all that there is, or it would never come after many producers. */
+/** Reads pages from one broker. Drains each partition in turn, because it could not keep up otherwise. */
 export class PageReader extends Reader {
   protected async run(): Promise<void> {
     this.seek()
@@ -215,12 +216,8 @@ export class PageReader extends Reader {
       if (isUnexpected(response.status))
         this.options.unexpected(`${this.name}: ${response.status} ${page.code} at ${partition}@${from}.`)
     } catch {
-      // The broker is away; what is due stays due.
+      // The broker is down. Retry from the same position.
     }
     return 'none'
   }
-}
-
-function pause(delayMs: number): Promise<void> {
-  return new Promise((resolve) => setTimeout(resolve, delayMs))
 }

@@ -1,14 +1,13 @@
 import { ANOMALIES } from '../history/findings.ts'
 import type { ChaosReport } from './run-chaos.ts'
 
-/** Whether nothing at all is wrong. */
 export function isClean({ verdict, wrongs }: ChaosReport): boolean {
   return verdict.anomalies.size === 0 && wrongs.length === 0
 }
 
-/** What a run came to, for people. */
+/** Formats the report as text. */
 export function showReport(report: ChaosReport): string {
-  const { verdict, operations, faults, startMs, gaps, memory, cures, trims, wrongs } = report
+  const { verdict, operations, faults, startMs, gaps, memory, recoveries, trims, wrongs } = report
   const sections = [
     table(
       ['operations', 'ok', 'unknown', 'failed'],
@@ -29,7 +28,7 @@ export function showReport(report: ChaosReport): string {
       ]),
     ),
     `trims: ${trims.done} orders done, ${trims.unknown} without an answer; gone by ${[...trims.reasons].join(' and ') || 'nothing'}`,
-    ...(cures.length === 0 ? [] : [showCures(cures)]),
+    ...(recoveries.length === 0 ? [] : [showRecoveries(recoveries)]),
     table(
       ['memory MiB', 'first', 'last', 'most', 'MiB/h'],
       [...memory].map(([id, each]) => [
@@ -51,10 +50,10 @@ export function showReport(report: ChaosReport): string {
   return sections.join('\n\n')
 }
 
-function showCures(cures: ChaosReport['cures']): string {
-  const longestS = Math.max(...cures.map(({ healedMs }) => healedMs)) / 1_000
-  const replaced = cures.filter(({ isReplaced }) => isReplaced).length
-  return `disks: ${cures.length} times damaged and whole again, ${replaced} of them with a new store; at most after ${longestS.toFixed(1)} s`
+function showRecoveries(recoveries: ChaosReport['recoveries']): string {
+  const longestS = Math.max(...recoveries.map(({ healedMs }) => healedMs)) / 1_000
+  const replaced = recoveries.filter(({ isReplaced }) => isReplaced).length
+  return `disks: ${recoveries.length} damaged and recovered, ${replaced} of them with a new store; slowest recovery ${longestS.toFixed(1)} s`
 }
 
 function seconds(atMs: number | undefined, startMs: number): string {

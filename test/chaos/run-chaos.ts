@@ -1,5 +1,6 @@
 import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
+import { setTimeout as pause } from 'node:timers/promises'
 import type { Verdict } from '../history/check-history.ts'
 import { checkHistoryFile, HistoryFile } from '../history/history-file.ts'
 import type { Operation, Outcome } from '../history/operation.ts'
@@ -7,13 +8,13 @@ import { Random } from '../support/random.ts'
 import { eventually } from '../support/eventually.ts'
 import { ChaosCluster } from './chaos-cluster.ts'
 import { startProducers, startReaders } from './clients.ts'
-import { DamageAtlas, type Cure } from './damage-atlas.ts'
+import { DamagedDisks, type Recovery } from './damage-atlas.ts'
 import { inflict } from './faults.ts'
-import { compareBrokers, untilEqualBegins, untilInSync } from './final-state.ts'
+import { compareBrokers, untilEqualFirstOffsets, untilInSync } from './final-state.ts'
 import { GapWatch, type Gap, type GapKind, type PastEpisode } from './gaps.ts'
 import { MemoryWatch, type MemoryUse } from './memory.ts'
-import { Nurse } from './nurse.ts'
-import { createTopic, keepRest } from './topic.ts'
+import { Operator } from './nurse.ts'
+import { createTopic, disableRetention } from './topic.ts'
 import { Trimmer, type TrimCounts } from './trimmer.ts'
 import type { Reader } from './readers.ts'
 import {
@@ -27,23 +28,23 @@ import {
 } from './schedule.ts'
 
 export interface ChaosOptions {
-  /** Data, logs and the history go there; it exists. */
+  /** An existing folder for data, logs and the history. */
   readonly folder: string
   readonly brokers: number
   readonly partitions: number
   readonly seed: number
-  /** How long faults go on. */
+  /** Duration of the fault phase. */
   readonly faultsMs: number
-  /** How long one lasts. */
+  /** Duration of one fault. */
   readonly durationMs: { readonly min: number; readonly max: number }
   readonly quietMs: { readonly min: number; readonly max: number }
   /** The kinds of fault to draw from; all if left out. */
   readonly kinds?: readonly FaultKind[] | undefined
-  /** The library by which disks can be spoiled; without it faults of disks do not come. */
+  /** The library that injects disk faults. They are skipped without it. */
   readonly diskShim?: string | undefined
-  /** Of each producer, between two operations. */
+  /** Each producer's pause between two operations. */
   readonly producerPauseMs: number
-  /** How long the topic keeps records; null: until somebody trims it. */
+  /** How long the topic keeps records. With null, only explicit trims remove them. */
   readonly retentionMs: number | null
   say(sentence: string): void
 }
@@ -51,18 +52,18 @@ export interface ChaosOptions {
 export interface ChaosReport {
   readonly verdict: Verdict
   readonly historyPath: string
-  /** Operations by producer and what it was told. */
+  /** Operation counts by producer and outcome. */
   readonly operations: ReadonlyMap<string, Readonly<Record<Outcome, number>>>
   readonly faults: ReadonlyMap<FaultKind, number>
-  /** When the time of faults began. */
+  /** Start of the fault phase. */
   readonly startMs: number
   readonly gaps: ReadonlyMap<GapKind, Gap>
   /** Resident MiB of each broker when the load had begun, at the end, and the most seen. */
   readonly memory: ReadonlyMap<number, MemoryUse>
-  /** Disks that were damaged and hold everything again. */
-  readonly cures: readonly Cure[]
+  /** Disks that were damaged and have recovered. */
+  readonly recoveries: readonly Recovery[]
   readonly trims: TrimCounts
-  /** What is wrong beside the anomalies of the history: a sentence each. */
+  /** Failures other than anomalies in the history. */
   readonly wrongs: readonly string[]
 }
 
@@ -71,7 +72,7 @@ const HEAL_MS_MAX = 90_000
 const SAMPLE_MS = 1_000
 const WRONGS_MAX = 50
 
-/** Starts a cluster, loads it, spoils it, heals it, and judges what everybody was told and saw. */
+/** Starts a cluster, injects faults under load, heals it, and checks the history of all clients. */
 export async function runChaos(options: ChaosOptions): Promise<ChaosReport> {
   mkdirSync(options.folder, { recursive: true })
   const cluster = await ChaosCluster.start(options)
@@ -94,7 +95,7 @@ class ChaosRun {
   readonly #gaps = new GapWatch()
   readonly #memory = new Map<number, MemoryWatch>()
   readonly #wrongs: string[] = []
-  readonly #atlas = new DamageAtlas(REPLICAS)
+  readonly #damagedDisks = new DamagedDisks(REPLICAS)
   #startMs = 0
 
   constructor(options: ChaosOptions, cluster: ChaosCluster) {
@@ -122,28 +123,28 @@ class ChaosRun {
         this.#record(operation)
         if (operation.type === 'produce') trimmer.stored(operation)
       },
-      trimmed: (partition: number, logStart: number) => trimmer.told(partition, logStart),
+      trimmed: (partition: number, logStart: number) => trimmer.observed(partition, logStart),
       unexpected: (sentence: string) => this.#wrong(sentence),
     }
     const producers = startProducers(clients)
     const readers = startReaders(clients)
     const sampling = setInterval(() => this.#sampleMemory(), SAMPLE_MS)
-    const nurse = new Nurse({
+    const operator = new Operator({
       cluster: this.#cluster,
-      atlas: this.#atlas,
+      damagedDisks: this.#damagedDisks,
       topic: TOPIC,
       say: this.#options.say,
     })
     let trims: TrimCounts
     try {
-      await this.#spoil()
+      await this.#inject()
       await Promise.all([trimmer, ...producers].map((each) => each.stop()))
-      await this.#untilWell(nurse)
-      await keepRest(urls, TOPIC).catch((error: unknown) => this.#wrong(String(error)))
+      await this.#untilWell(operator)
+      await disableRetention(urls, TOPIC).catch((error: unknown) => this.#wrong(String(error)))
       await this.#settle(readers, { replicas, trimmer })
     } finally {
       clearInterval(sampling)
-      await Promise.all([nurse, trimmer, ...producers, ...readers].map((each) => each.stop()))
+      await Promise.all([operator, trimmer, ...producers, ...readers].map((each) => each.stop()))
       trims = trimmer.finish((partition, below) => this.#history.add({ type: 'trim', partition, below }))
       await this.#history.close()
     }
@@ -159,14 +160,14 @@ class ChaosRun {
       startMs: this.#startMs,
       gaps: this.#gaps.byKind(this.#episodes),
       memory: new Map([...this.#memory].map(([id, watch]) => [id, watch.use])),
-      cures: this.#atlas.cures,
+      recoveries: this.#damagedDisks.recoveries,
       trims,
       wrongs: this.#wrongs,
     }
   }
 
-  /** Faults and quiet in turn, until the time is over; none is left. */
-  async #spoil(): Promise<void> {
+  /** Alternates faults and quiet periods until the time is up. No fault is active afterwards. */
+  async #inject(): Promise<void> {
     const { faultsMs, say, durationMs, quietMs, kinds, diskShim } = this.#options
     const startMs = performance.now()
     this.#startMs = startMs
@@ -200,7 +201,11 @@ class ChaosRun {
     for (const { kind } of faults) this.#faults.set(kind, (this.#faults.get(kind) ?? 0) + 1)
     const heals = await Promise.all(
       faults.map((fault) =>
-        inflict(this.#cluster, fault, { topic: TOPIC, partitions, damage: { atlas: this.#atlas, say } }),
+        inflict(this.#cluster, fault, {
+          topic: TOPIC,
+          partitions,
+          damage: { damagedDisks: this.#damagedDisks, say },
+        }),
       ),
     )
     await pause(durationMs)
@@ -208,18 +213,20 @@ class ChaosRun {
     this.#episodes.push({ kinds: faults.map(({ kind }) => kind), startMs, endMs: performance.now() })
   }
 
-  /** Every damaged disk holds again all that it should. */
-  async #untilWell(nurse: Nurse): Promise<void> {
+  /** Waits until every damaged disk has recovered. */
+  async #untilWell(operator: Operator): Promise<void> {
     await Promise.all(this.#cluster.ids.map((id) => this.#cluster.launch(id)))
     await eventually(
       () => {
-        if (nurse.whyNotWell !== undefined) throw new Error(nurse.whyNotWell)
+        if (operator.whyNotWell !== undefined) throw new Error(operator.whyNotWell)
       },
       { timeoutMs: HEAL_MS_MAX },
-    ).catch((error: unknown) => this.#wrong(`Not well within ${HEAL_MS_MAX} ms: ${String(error)}`))
+    ).catch((error: unknown) =>
+      this.#wrong(`Disks did not recover within ${HEAL_MS_MAX} ms: ${String(error)}`),
+    )
   }
 
-  /** Waits until all replicas are equal and all readers are through, and reads everything once more. */
+  /** Waits until all replicas are equal and all readers have caught up, then reads everything again. */
   async #settle(
     readers: readonly Reader[],
     { replicas, trimmer }: { readonly replicas: number; readonly trimmer: Trimmer },
@@ -231,8 +238,8 @@ class ChaosRun {
     try {
       highWatermarks = await untilInSync(urls, TOPIC, { replicas, timeoutMs: HEAL_MS_MAX })
       const partitions = highWatermarks.keys()
-      begins = await untilEqualBegins(urls, TOPIC, { partitions, timeoutMs: HEAL_MS_MAX })
-      for (const [partition, begin] of begins) trimmer.told(partition, begin)
+      begins = await untilEqualFirstOffsets(urls, TOPIC, { partitions, timeoutMs: HEAL_MS_MAX })
+      for (const [partition, begin] of begins) trimmer.observed(partition, begin)
     } catch (error) {
       this.#wrong(`Not healed within ${HEAL_MS_MAX} ms: ${String(error)}`)
       return
@@ -276,8 +283,4 @@ class ChaosRun {
       watch.add({ ...sample, atMs: performance.now() })
     }
   }
-}
-
-function pause(delayMs: number): Promise<void> {
-  return new Promise((resolve) => setTimeout(resolve, delayMs))
 }

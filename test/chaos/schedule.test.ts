@@ -18,12 +18,12 @@ function episodes(
   return Array.from({ length: count }, () => all.next().value)
 }
 
-test('the same seed makes the same faults, another one others', () => {
+test('the seed determines the faults', () => {
   assert.deepEqual(episodes(7, 100), episodes(7, 100))
   assert.notDeepEqual(episodes(7, 100), episodes(8, 100))
 })
 
-test('each kind comes before any comes again', () => {
+test('every kind occurs before any kind repeats', () => {
   for (let seed = 0; seed < 20; seed++) {
     const first = episodes(seed, FAULT_KINDS.length).map(({ faults }) => faults[0]!.kind)
     assert.deepEqual(first.toSorted(), FAULT_KINDS.toSorted())
@@ -53,7 +53,7 @@ test('faults hit brokers that are there, last as long as allowed, and come one o
   assert.ok(double > 50 && double < 250, `${double} of 500 are double`)
 })
 
-test('only the kinds that are asked for come, one at a time', () => {
+test('only the requested kinds occur, one at a time', () => {
   const all = episodes(1, 100, { kinds: ['isolate', 'restart'] })
   assert.deepEqual(
     new Set(all.map(({ faults }) => faults.map(({ kind }) => kind).join())),

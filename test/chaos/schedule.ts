@@ -1,3 +1,4 @@
+import { FILE_DAMAGES, type FileDamage } from '../flips/kinds.ts'
 import type { Random } from '../support/random.ts'
 
 /** Every kind of fault, and how often it is drawn. */
@@ -30,7 +31,7 @@ export type FaultKind = keyof typeof FAULT_WEIGHTS
 
 export const FAULT_KINDS = Object.keys(FAULT_WEIGHTS) as readonly FaultKind[]
 
-/** Faults that need a disk that can be spoiled. */
+/** Faults that require the disk shim. */
 export const DISK_KINDS: readonly FaultKind[] = [
   'power-cut-one',
   'power-cut-all',
@@ -40,20 +41,22 @@ export const DISK_KINDS: readonly FaultKind[] = [
   'disk-full',
 ]
 
-/** Faults that take from one disk what had been written: there have to be others that hold it. */
-export const DAMAGE_KINDS: readonly FaultKind[] = ['flip-bits', 'truncate-file', 'wipe-disk']
+/** Faults that destroy data on one disk, so other replicas must hold it. */
+export const DAMAGE_KINDS: readonly FaultKind[] = Object.keys(FILE_DAMAGES) as FileDamage[]
 
-/** Replicas of a partition in this load: a move of them needs more brokers. */
+/** The replication factor. Moving replicas requires more brokers than this. */
 export const REPLICAS = 3
 
-/** Faults of the network: they can be laid over a fault of processes. */
+/** Network faults, which can overlap a process fault. */
 const LINK_KINDS: readonly FaultKind[] = ['isolate', 'cut-pair', 'cut-one-way', 'slow-link', 'delay']
 
 export interface Fault {
   readonly kind: FaultKind
   /** The brokers that it hits; for a link, from the first to the second. */
   readonly brokers: readonly number[]
-  /** `delay`: one way, ms; `slow-link`: bytes per second; `disk-slow`: ms a sync; power cuts and damage: seed of what is lost; moves: seed of what is moved. */
+  /**
+   * `delay`: one-way ms. `slow-link`: bytes per second. `disk-slow`: ms per sync. Power cuts, damage and moves: a seed.
+   */
   readonly amount: number
 }
 
@@ -77,7 +80,7 @@ export interface ScheduleOptions {
 
 const SECOND_FAULT_CHANCE = 0.25
 
-/** What happens to the cluster: endless, and the same for the same seed. Each kind comes once before any comes again. */
+/** An endless, deterministic sequence of episodes. Every kind occurs once before any kind repeats. */
 export function* schedule(options: ScheduleOptions): Generator<Episode, never, void> {
   const { random, durationMs, quietMs, kinds, without = [] } = options
   const possible = (kinds ?? FAULT_KINDS).filter((kind) => !without.includes(kind))
@@ -96,7 +99,7 @@ export function* schedule(options: ScheduleOptions): Generator<Episode, never, v
   }
 }
 
-/** All kinds by their weights, in an order of chance, but one of each before the rest. */
+/** All kinds by weight in random order, starting with one of each. */
 function shuffledKinds(random: Random, kinds: readonly FaultKind[]): FaultKind[] {
   const rest = kinds.flatMap((kind) => Array.from({ length: FAULT_WEIGHTS[kind] - 1 }, () => kind))
   return [...shuffled(rest, random), ...shuffled(kinds, random)]

@@ -1,12 +1,12 @@
 import { crc32 } from 'node:zlib'
 import type { Random } from '../support/random.ts'
 
-/** What one try came to. */
+/** The outcome of one attempt. */
 export type Try =
   | { readonly kind: 'stored'; readonly partition: number; readonly offset: number | undefined }
-  /** A broker answered with a problem; `isUnclear`: it may be stored all the same. */
+  /** The broker returned a problem. With `isUnclear`, the record may still have been stored. */
   | { readonly kind: 'refused'; readonly isUnclear: boolean; readonly status: number; readonly code: string }
-  /** Nobody answered; not unclear only if nobody can have heard it. */
+  /** No response arrived. The outcome is unclear unless the request certainly reached no broker. */
   | { readonly kind: 'silence'; readonly isUnclear: boolean }
 
 interface AnswerBody {
@@ -16,7 +16,7 @@ interface AnswerBody {
   readonly sideEffects?: 'none' | 'possible'
 }
 
-/** One request, one try: the body is the value of one record. */
+/** Sends one record without retrying. */
 export async function sendRecord(
   url: string,
   text: string,
@@ -43,18 +43,18 @@ function isRefusedConnection(error: unknown): boolean {
   return cause instanceof Error && 'code' in cause && cause.code === 'ECONNREFUSED'
 }
 
-/** Answers that no fault explains: the request was right. */
+/** Statuses that no fault explains, given a valid request. */
 export function isUnexpected(status: number): boolean {
   return status < 503 && status !== 408 && status !== 429
 }
 
-/** A text that begins with its name; mostly short, now and then of many kilobytes. */
+/** A text that starts with `name`. Usually short, occasionally many kilobytes. */
 export function textOf(name: string, random: Random): string {
   const length = random.chance(0.9) ? random.integer(200) : random.integer(20_000)
   return `${name} ${'synod '.repeat(length / 6)}`
 }
 
-/** How a history calls it: its name, and a checksum so that damage of any byte makes it another value. */
+/** The text's id in the history: its name plus a checksum, so that any corruption changes it. */
 export function valueOf(text: string): string {
   const [name = ''] = text.split(' ', 1)
   return `${name}#${crc32(text).toString(16)}`

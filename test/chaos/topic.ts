@@ -14,8 +14,8 @@ export function createTopic(urls: readonly string[], topic: string, spec: TopicS
   return change(urls, `/v1/topics/${topic}`, json('PUT', spec))
 }
 
-/** Nothing more goes by its age, so that all brokers can be compared. */
-export function keepRest(urls: readonly string[], topic: string): Promise<void> {
+/** Disables time-based retention, so that the brokers can be compared. */
+export function disableRetention(urls: readonly string[], topic: string): Promise<void> {
   return change(urls, `/v1/topics/${topic}`, json('PATCH', { config: { retentionMs: null } }, MERGE_PATCH))
 }
 

@@ -9,7 +9,7 @@ import { Trimmer } from './trimmer.ts'
 
 const STORED = 5
 
-/** At a broker that answers each order by this, and says that its partition begins there. */
+/** Runs against a fake broker with the given trim response and first offset. */
 async function startTrimmer(
   t: TestContext,
   options: { readonly retentionMs?: number; readonly logStart?: number; readonly ageMs?: number } = {},
@@ -17,7 +17,7 @@ async function startTrimmer(
   const { retentionMs = null, logStart = 0, ageMs = 1_000 } = options
   const server = createServer((request, response) => {
     response.setHeader('content-type', 'application/json')
-    // To an order it says more than later, to whom asks.
+    // The trim response reports a higher offset than later queries do.
     response.end(JSON.stringify(request.method === 'POST' ? { logStart } : { earliest: 0, leader: '1' }))
   })
   server.listen(0, '127.0.0.1')
@@ -50,18 +50,18 @@ async function startTrimmer(
   return { trimmer, wrongs }
 }
 
-test('finds records gone that nobody ordered to be trimmed', async (t) => {
+test('detects records that disappear without a trim request', async (t) => {
   const { trimmer, wrongs } = await startTrimmer(t)
-  trimmer.told(0, STORED)
+  trimmer.observed(0, STORED)
   assert.equal(wrongs.length, STORED)
 })
 
-test('lets records go by their age, and not before', async (t) => {
+test('allows records to expire, but not early', async (t) => {
   const old = await startTrimmer(t, { retentionMs: 900 })
-  old.trimmer.told(0, STORED)
+  old.trimmer.observed(0, STORED)
   assert.deepEqual(old.wrongs, [])
   const young = await startTrimmer(t, { retentionMs: 60_000 })
-  young.trimmer.told(0, STORED)
+  young.trimmer.observed(0, STORED)
   assert.equal(young.wrongs.length, STORED)
 })
 

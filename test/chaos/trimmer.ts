@@ -10,15 +10,15 @@ interface TrimmerOptions {
   readonly topic: string
   readonly partitions: number
   readonly random: Random
-  /** How long records are kept at least; null: until somebody orders otherwise. */
+  /** Minimum retention. With null, only explicit trims remove records. */
   readonly retentionMs: number | null
   uptimeMs(broker: number): number
-  /** Something is gone that nobody may have trimmed, or is shown though it is. */
+  /** Reports records that disappeared without cause, or reappeared after a trim. */
   wrong(sentence: string): void
 }
 
 export interface TrimCounts {
-  /** Orders that were answered as done, and that nobody knows of. */
+  /** Trim requests that succeeded, and those with an unknown outcome. */
   readonly done: number
   readonly unknown: number
   /** Why records are gone in some partition. */
@@ -27,14 +27,14 @@ export interface TrimCounts {
 
 const ROUND_MS = 200
 const ORDER_MS_MAX = 5_000
-/** At most twice of what is to be kept is left; faults may keep a partition from being trimmed for a while. */
+/** Records may remain for twice the retention, and faults may delay trimming further. */
 const LATE_MS_MAX = 60_000
-/** Looks in a row that find old records: where nobody led for minutes, they go once somebody has led for a while. */
+/** Consecutive checks that may find expired records. After a long outage, a new leader needs time before it trims. */
 const LATE_LOOKS_MAX = 3
-/** Mostly readers that are up to date have what is trimmed. */
+/** Usually trim only records that up-to-date readers have already received. */
 const TO_THE_END_CHANCE = 0.2
 
-/** Trims every other partition as an operator does, and judges every first offset that anybody is told. */
+/** Trims every second partition as an operator would, and checks every first offset that a client observes. */
 export class Trimmer {
   readonly #options: TrimmerOptions
   readonly #truth: TrimOracle
@@ -62,7 +62,7 @@ export class Trimmer {
     this.#done = this.#run()
   }
 
-  /** Who stored something tells, so that it is known what may be gone. */
+  /** Records an acknowledged write, to determine later which records may have been removed. */
   stored({ outcome, startMs, records }: ProduceOperation): void {
     if (outcome !== 'ok') return
     const atMs = Date.now() - (performance.now() - startMs)
@@ -73,8 +73,8 @@ export class Trimmer {
     }
   }
 
-  /** Somebody was told that the partition begins there. */
-  told(partition: number, logStart: number): void {
+  /** Checks a first offset that a client observed. */
+  observed(partition: number, logStart: number): void {
     this.#truth.reported(this.#topic, partition, logStart)
   }
 
@@ -83,7 +83,7 @@ export class Trimmer {
     await this.#done
   }
 
-  /** Says of each partition below where nobody has to have seen anything. */
+  /** Records for each partition the offset below which readers need not have seen records. */
   finish(trimmed: (partition: number, below: number) => void): TrimCounts {
     const reasons = this.#truth.finish({
       trimmed: (_topic, partition, below) => trimmed(partition, below),
@@ -97,7 +97,7 @@ export class Trimmer {
       const { random, urls, topic, partitions } = this.#options
       const any = random.integer(partitions)
       const isOrder = random.chance(0.5)
-      // The others show that nothing goes where nobody ordered it. A partition alone is trimmed too.
+      // The other partitions verify that nothing disappears without a request. A single partition is always trimmed.
       const partition = isOrder ? Math.min(any | 1, partitions - 1) : any
       const path = `${random.pick(urls)}/v1/topics/${topic}/partitions/${partition}`
       await (isOrder ? this.#order(path, partition) : this.#look(path, partition))
@@ -120,13 +120,13 @@ export class Trimmer {
     this.#counts.done++
   }
 
-  /** Who asks now for the newest state is not shown what was trimmed before. */
+  /** A read of the latest state must not show records that were trimmed earlier. */
   async #look(path: string, partition: number): Promise<void> {
     const shownFrom = this.#truth.shownFrom(this.#topic, partition)
     const answer = await this.#ask(`${path}/offsets?linearizable=true`, {})
     if (answer === undefined) return
     const earliest = Number(answer['earliest'])
-    this.told(partition, earliest)
+    this.observed(partition, earliest)
     if (earliest < shownFrom)
       this.#options.wrong(
         `Partition ${partition} begins at ${earliest}, and was trimmed up to ${shownFrom} before.`,
@@ -154,7 +154,7 @@ export class Trimmer {
     return leader !== undefined && this.#options.uptimeMs(Number(leader)) > retentionMs + LATE_MS_MAX
   }
 
-  /** Undefined where nobody knows. */
+  /** Returns undefined if the result is unavailable. */
   async #ask(address: string, request: RequestInit): Promise<Record<string, unknown> | undefined> {
     try {
       const signal = AbortSignal.timeout(ORDER_MS_MAX)
@@ -162,7 +162,7 @@ export class Trimmer {
       if (status === 200) return body
       if (isUnexpected(status)) this.#options.wrong(`${address} answered ${status}: ${JSON.stringify(body)}`)
     } catch {
-      // The broker is away.
+      // The broker is down.
     }
     return undefined
   }

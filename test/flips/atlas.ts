@@ -1,7 +1,9 @@
 /**
- * What became of one flipped bit. `harmless`: in bytes that nobody uses, or that are written anew at a start. `restarted`: the
- * broker ended, said why, and was well after the next start. `given up`: the broker began anew without a vote. `wrong`: all
- * that must not be.
+ * The outcome of one bit flip:
+ * - `harmless`: the bytes are unused, or are rewritten at startup.
+ * - `restarted`: the broker exited with an explanation and recovered at the next startup.
+ * - `given up`: the broker set its store aside and started with an empty one that cannot vote.
+ * - `wrong`: a guarantee was violated.
  */
 export type Outcome = 'harmless' | 'repaired' | 'index rebuilt' | 'restarted' | 'given up' | 'wrong'
 
@@ -25,7 +27,7 @@ export function countOf(flips: readonly Flip[], outcome: Outcome): number {
 }
 
 /** A table with a line for each kind of file. Everything that is neither harmless nor wrong was detected. */
-export function formatAtlas(flips: readonly Flip[]): string {
+export function formatOutcomes(flips: readonly Flip[]): string {
   const rows = [['kind of file', 'flips', 'detected', ...COLUMNS]]
   const kinds = [...new Set(flips.map(({ kind }) => kind))].sort()
   for (const kind of [...kinds, 'all']) {

@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { tempDir } from '../support/temp-dir.ts'
-import { countOf, formatAtlas } from './atlas.ts'
+import { countOf, formatOutcomes } from './atlas.ts'
 import { KINDS } from './kinds.ts'
 import { runFlips } from './run-flips.ts'
 
 const SEED = 11
 
-/** Each kind of file once, then some of them on two brokers at once; `npm run flips` does as many as one likes. */
+/** Flips each kind of file once, then some on two brokers at once. `npm run flips` runs any number of flips. */
 for (const [victims, count] of [
   [1, KINDS.length],
   [2, 6],
@@ -17,7 +17,7 @@ for (const [victims, count] of [
     { timeout: 600_000 },
     async (t) => {
       const flips = await runFlips({ folder: tempDir(t), count, seed: SEED, victims })
-      t.diagnostic(formatAtlas(flips))
+      t.diagnostic(formatOutcomes(flips))
       const wrong = flips.filter(({ outcome }) => outcome === 'wrong').map(({ what }) => what)
       assert.deepEqual(wrong, [])
       assert.ok(flips.length - countOf(flips, 'harmless') > 0, 'Some bit was noticed.')

@@ -25,7 +25,7 @@ test('one bit of one file is flipped', (t) => {
   assert.equal([...flipped].filter((byte) => byte !== 0).length, 1)
 })
 
-test('a file that is cut is shorter, and the same up to there', (t) => {
+test('a truncated file is a prefix of the original', (t) => {
   const { folder, path } = dataFolder(t)
   assert.match(truncateIn(folder, JOURNAL_LOG, new Random(1)) ?? '', /^journal\/000003\.log cut to/)
   const rest = readFileSync(path)
@@ -33,7 +33,7 @@ test('a file that is cut is shorter, and the same up to there', (t) => {
   assert.deepEqual(rest, BYTES.subarray(0, rest.length))
 })
 
-test('where there is no file of a kind nothing is damaged', (t) => {
+test('nothing is damaged if no file of the kind exists', (t) => {
   for (const damage of [flipIn, truncateIn])
     for (const kind of KINDS) assert.equal(damage(tempDir(t), kind, new Random(1)), undefined)
 })

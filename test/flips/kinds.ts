@@ -1,14 +1,26 @@
-import { existsSync, readdirSync, readFileSync, statSync, truncateSync, writeFileSync } from 'node:fs'
+import {
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  truncateSync,
+  writeFileSync,
+} from 'node:fs'
 import { join } from 'node:path'
 import type { Random } from '../support/random.ts'
 
-/** Files of a data folder by what they are: each kind is flipped as often as the others, however many bytes it has. */
+/** A kind of file in a data folder. Every kind is damaged equally often, regardless of its size. */
 export interface Kind {
   readonly name: string
-  /** Within the data folder. */
+  /** Relative to the data folder. */
   readonly folder: string
   readonly pattern: RegExp
-  /** The end of a log that the index has not seen is missed by nobody on its disk: only other brokers remember it. */
+  /**
+   * Damage it only after a clean shutdown. After a kill, only peers can detect a lost journal tail, and only up to the
+   * last heartbeat (docs/guarantees.md).
+   */
   readonly needsStop: boolean
 }
 
@@ -16,7 +28,7 @@ function kind(name: string, folder: string, pattern: RegExp, needsStop = false):
   return { name, folder, pattern, needsStop }
 }
 
-/** LOCK is empty, and what LevelDB says in LOG is read by people only. */
+/** Omits LevelDB's LOCK, which is empty, and its LOG, which no program reads. */
 export const KINDS: readonly Kind[] = [
   kind('journal/*.ldb', 'journal', /\.ldb$/),
   kind('journal/*.log', 'journal', /\.log$/, true),
@@ -30,7 +42,7 @@ export const KINDS: readonly Kind[] = [
   kind('other *.json', '', /^((clean|seen|replaces)\.json|outsider\.json)$/),
 ]
 
-/** Flips one bit of one file of this kind and says which; undefined when there is none. */
+/** Flips one bit in a file of this kind. Returns a description, or undefined if there is no such file. */
 export function flipIn(dataFolder: string, kind: Kind, random: Random): string | undefined {
   const file = pickFile(dataFolder, kind, random)
   if (file === undefined) return undefined
@@ -43,7 +55,7 @@ export function flipIn(dataFolder: string, kind: Kind, random: Random): string |
   return `${file} bit ${bit} of byte ${at} of ${bytes.length}`
 }
 
-/** Cuts off the end of one file of this kind and says of which; undefined when there is none. */
+/** Truncates a file of this kind. Returns a description, or undefined if there is no such file. */
 export function truncateIn(dataFolder: string, kind: Kind, random: Random): string | undefined {
   const file = pickFile(dataFolder, kind, random)
   if (file === undefined) return undefined
@@ -61,4 +73,34 @@ function pickFile(dataFolder: string, { folder, pattern }: Kind, random: Random)
     (name) => pattern.test(name) && statSync(join(place, name)).size > 0,
   )
   return names.length === 0 ? undefined : join(folder, random.pick(names))
+}
+
+/** Maximum number of bit flips per fault. */
+const FLIPS_MAX = 3
+
+/** All damage that tests do to a stopped broker's data folder. Each function returns a description of what it did. */
+export const FILE_DAMAGES = {
+  'flip-bits': (folder: string, random: Random): string =>
+    Array.from({ length: 1 + random.integer(FLIPS_MAX) }, () => damageAny(folder, random, flipIn)).join(', '),
+  'truncate-file': (folder: string, random: Random): string => damageAny(folder, random, truncateIn),
+  'wipe-disk': wipe,
+}
+export type FileDamage = keyof typeof FILE_DAMAGES
+
+function wipe(folder: string): string {
+  rmSync(folder, { recursive: true, force: true, maxRetries: 10 })
+  mkdirSync(folder)
+  return 'wiped'
+}
+
+/** Damages a file of a random kind, or of the next kind that has a file. */
+function damageAny(folder: string, random: Random, how: typeof flipIn): string {
+  const isClean = existsSync(join(folder, 'clean.json'))
+  const possible = KINDS.filter(({ needsStop }) => isClean || !needsStop)
+  const first = random.integer(possible.length)
+  for (let step = 0; step < possible.length; step++) {
+    const done = how(folder, possible[(first + step) % possible.length]!, random)
+    if (done !== undefined) return done
+  }
+  return 'nothing there to damage'
 }

@@ -1,25 +1,25 @@
 import assert from 'node:assert/strict'
 import { cpSync, rmSync } from 'node:fs'
-import { createServer } from 'node:net'
 import { join } from 'node:path'
+import { freePorts } from '../../src/cli/dev/ports.ts'
 import { eventually } from '../support/eventually.ts'
+import { Random } from '../support/random.ts'
 import { launchBroker, type Ending, type ServedBroker } from '../support/served-broker.ts'
 import { call, json, produce } from '../system/api.ts'
 import { readAll } from '../system/read-all.ts'
-import { Random } from '../support/random.ts'
 import type { Flip, Outcome } from './atlas.ts'
 import { flipIn, KINDS } from './kinds.ts'
 
 const TOPIC = 'ledger'
 const PARTITIONS = 2
-/** Between two ends of all brokers. */
+/** Records produced between two cluster shutdowns. */
 const RECORDS = 15
-/** Starts within which a damaged broker has to be well, as the manual says: one that ends is started again. */
+/** A damaged broker must recover within this many startups. */
 const STARTS_MAX = 3
 
 export interface FlipOptions {
   readonly folder: string
-  /** Flipped bits, all in all. */
+  /** Total number of flips. */
   readonly count: number
   readonly seed: number
   /** Brokers damaged at once, a minority: 1 of three or 2 of five. */
@@ -28,13 +28,13 @@ export interface FlipOptions {
 }
 
 /**
- * Some brokers as processes, brought back again and again from the folders they once ended with, all of them and at one moment;
- * each time with another bit flipped in the files of a minority. A broker that serves something else than was acknowledged,
- * or does not come back as the manual says, is counted as wrong; all others have to serve everything as well.
+ * Repeatedly restores a cluster of real brokers from a snapshot of their folders, with one bit flipped on each broker
+ * of a minority. A flip counts as wrong if any broker does not serve exactly the acknowledged records, or a damaged
+ * broker does not recover as documented.
  */
 export async function runFlips(options: FlipOptions): Promise<readonly Flip[]> {
   const { folder, count, seed, victims, say } = options
-  const ports = await freePorts(victims * 2 + 1)
+  const ports = await freePorts(victims * 2 + 1, '127.0.0.1', new Set())
   const cluster = new FlippedCluster(folder, new Random(seed), ports)
   const flips: Flip[] = []
   try {
@@ -52,16 +52,16 @@ export async function runFlips(options: FlipOptions): Promise<readonly Flip[]> {
   return flips
 }
 
-/** How the brokers ended whose folders are used: an index is closed by a stop, and left behind the journal by a kill. */
+/** How the brokers stopped before the snapshot. SIGTERM closes the index, and SIGKILL leaves it behind the journal. */
 type End = 'SIGTERM' | 'SIGKILL'
 
-/** A broker with a flipped bit, and what it said of it in all its starts. */
+/** A damaged broker, with its output from all startups. */
 interface Victim {
   readonly id: number
   readonly kind: string
   readonly what: string
   starts: number
-  said: string
+  output: string
 }
 
 class FlippedCluster {
@@ -72,7 +72,7 @@ class FlippedCluster {
   readonly #running = new Map<number, ServedBroker>()
   readonly #starting = new Set<Promise<ServedBroker>>()
   #isEnding = false
-  /** Acknowledged in the folders of each kind. */
+  /** The acknowledged values in each snapshot. */
   readonly #values: Record<End, readonly string[]> = { SIGTERM: [], SIGKILL: [] }
 
   constructor(folder: string, random: Random, ports: readonly number[]) {
@@ -82,7 +82,7 @@ class FlippedCluster {
     this.#ids = ports.map((_, at) => at + 1)
   }
 
-  /** Folders with records in tables and logs of each database. */
+  /** Creates snapshots that have records in both the tables and the logs of each database. */
   async makeFolders(): Promise<void> {
     await this.#launchAll()
     const { status } = await call(
@@ -104,7 +104,9 @@ class FlippedCluster {
     }
   }
 
-  /** Damages that many brokers, and asks all of them for everything. `before`: bits flipped so far, which choose the files. */
+  /**
+   * Damages some brokers and reads all records from every broker. `before` counts earlier flips and selects the files.
+   */
   async flipOnce(victimCount: number, before: number): Promise<readonly Flip[]> {
     const kinds = Array.from({ length: victimCount }, (_, at) => KINDS[(before + at) % KINDS.length]!)
     const end = kinds.some(({ needsStop }) => needsStop) || this.#random.chance(0.5) ? 'SIGTERM' : 'SIGKILL'
@@ -118,7 +120,7 @@ class FlippedCluster {
     const runs = victims.map((victim) => this.#runDamaged(victim))
     try {
       const others = this.#ids.slice(victimCount).map((id) => this.#launch(id))
-      // Each is waited for, so that what went wrong with one is not taken for a fault of another.
+      // Wait for every victim, so that one's failure is not attributed to another.
       const [settled] = await Promise.all([
         Promise.allSettled(victims.map((victim, at) => this.#checkDamaged(victim, runs[at]!, values))),
         Promise.all(others),
@@ -143,7 +145,7 @@ class FlippedCluster {
     }
   }
 
-  /** Ends all that run, also those that are just being started; which of them had ended by themselves. */
+  /** Stops all brokers, including those still starting. Returns the ids of those that had already exited. */
   async endAll(signal: End): Promise<readonly number[]> {
     this.#isEnding = true
     await Promise.allSettled(this.#starting)
@@ -154,34 +156,34 @@ class FlippedCluster {
     return ended
   }
 
-  /** Runs a damaged broker until `endAll`: as the manual says, one that ends has to say why, and is started again. */
+  /** Keeps restarting a damaged broker until `endAll`. Each exit must have a documented cause. */
   async #runDamaged(victim: Victim): Promise<void> {
     while (victim.starts < STARTS_MAX && !this.#isEnding) {
       victim.starts++
       const started = await this.#launch(victim.id).catch((error: unknown) => String(error))
       if (typeof started === 'string') {
-        assertSaid(started)
-        victim.said += started
+        assertDocumentedExit(started)
+        victim.output += started
         continue
       }
       const ending = await started.ended
-      victim.said += ending.stderr
+      victim.output += ending.stderr
       if (ending.signal === 'SIGKILL') return
       this.#running.delete(victim.id)
-      assertSaid(describe(ending))
+      assertDocumentedExit(describe(ending))
     }
-    if (!this.#isEnding) throw new Error(`The broker ended ${STARTS_MAX} times.\n${victim.said}`)
+    if (!this.#isEnding) throw new Error(`The broker ended ${STARTS_MAX} times.\n${victim.output}`)
   }
 
-  /** The damaged broker serves everything and has nothing left to mend, or what it said when it did not. */
+  /** Checks that the damaged broker serves all records and has finished its repairs, and classifies the outcome. */
   async #checkDamaged(victim: Victim, run: Promise<void>, values: readonly string[]): Promise<Outcome> {
     const checked = this.#check([victim.id], values).then(() => this.#repaired(victim.id))
     const repaired = await Promise.race([checked, run])
-    const said = victim.said + (this.#running.get(victim.id)?.stderr() ?? '')
-    return outcomeOf(said, { repaired: repaired ?? 0, starts: victim.starts })
+    const output = victim.output + (this.#running.get(victim.id)?.stderr() ?? '')
+    return outcomeOf(output, { repaired: repaired ?? 0, starts: victim.starts })
   }
 
-  /** Every record is served, by each of these brokers from its own disk or, where that is damaged, all the same. */
+  /** Checks that each broker serves every record, even if its own copy is damaged. */
   async #check(ids: readonly number[], values: readonly string[]): Promise<void> {
     for (const id of ids) {
       await eventually(
@@ -197,7 +199,7 @@ class FlippedCluster {
     }
   }
 
-  /** Nothing that was read is damaged any more; how many entries were mended. */
+  /** Waits until no damaged entries remain, and returns the number of repairs. */
   async #repaired(id: number): Promise<number> {
     return await eventually(
       async () => {
@@ -221,7 +223,7 @@ class FlippedCluster {
       if (kind.needsStop && end === 'SIGKILL') continue
       const what = flipIn(this.#dataOf(id), kind, this.#random)
       if (what !== undefined) {
-        return { id, kind: kind.name, what: `${end} broker ${id} ${what}`, starts: 0, said: '' }
+        return { id, kind: kind.name, what: `${end} broker ${id} ${what}`, starts: 0, output: '' }
       }
     }
   }
@@ -282,35 +284,17 @@ function describe({ code, signal, stderr }: Ending): string {
 }
 
 function outcomeOf(
-  said: string,
+  output: string,
   { repaired, starts }: { readonly repaired: number; readonly starts: number },
 ): Outcome {
-  if (/set aside as .*damaged-/.test(said)) return 'given up'
+  if (/set aside as .*damaged-/.test(output)) return 'given up'
   if (starts > 1) return 'restarted'
   if (repaired > 0) return 'repaired'
-  return /rebuilt (from the journal|at the next start)/.test(said) ? 'index rebuilt' : 'harmless'
+  return /rebuilt (from the journal|at the next start)/.test(output) ? 'index rebuilt' : 'harmless'
 }
 
-/** A broker that ends has said why, or LevelDB has found its files contradicting each other and ended the process. */
-function assertSaid(text: string): void {
+/** The broker must exit with the code for storage failures, unless LevelDB crashed on corrupt files. */
+function assertDocumentedExit(text: string): void {
   if (/signal SIG(ABRT|SEGV)/.test(text)) return
   assert.match(text, /code 73/)
-}
-
-/** Ports that were free a moment ago: seeds need addresses before anybody listens. */
-async function freePorts(count: number): Promise<number[]> {
-  const servers = Array.from({ length: count }, () => createServer())
-  const ports = await Promise.all(
-    servers.map(
-      (server) =>
-        new Promise<number>((resolve) =>
-          server.listen(0, '127.0.0.1', () => {
-            const address = server.address()
-            resolve(typeof address === 'object' && address !== null ? address.port : 0)
-          }),
-        ),
-    ),
-  )
-  await Promise.all(servers.map((server) => new Promise((resolve) => server.close(resolve))))
-  return ports
 }

@@ -1,13 +1,13 @@
 import { Random } from '../support/random.ts'
 
-/** How one stretch of bytes is spoiled. Where and by what is drawn from the source. */
-const SPOILS = ['flip', 'overwrite', 'cut', 'insert', 'drop', 'repeat', 'number'] as const
-export type Spoil = (typeof SPOILS)[number]
+/** The ways to mutate a range of bytes. */
+const MUTATIONS = ['flip', 'overwrite', 'cut', 'insert', 'drop', 'repeat', 'number'] as const
+export type Mutation = (typeof MUTATIONS)[number]
 
-/** Numbers at which lengths, counts and their arithmetic go wrong. */
+/** Boundary values for lengths and counts. */
 const EDGES = [0, 1, 0x7f, 0x80, 0xff, 0x7fff, 0xffff, 0x1fffff, 0x7fffffff, 0x80000000, 0xffffffff]
 
-/** Bytes and what spoils them, all from one seed. */
+/** Random bytes and mutations from one seed. */
 export class ByteSource {
   readonly random: Random
 
@@ -21,24 +21,24 @@ export class ByteSource {
     return bytes
   }
 
-  /** Mostly short, now and then long. */
+  /** Usually short, occasionally long. */
   length(max: number): number {
     return Math.floor(max * this.random.next() ** 4)
   }
 
-  /** A changed copy: `count` times one of the ways to spoil bytes. */
-  spoil(original: Uint8Array, count = 1 + this.random.integer(3)): Buffer<ArrayBuffer> {
+  /** Returns a copy with `count` random mutations. */
+  mutate(original: Uint8Array, count = 1 + this.random.integer(3)): Buffer<ArrayBuffer> {
     let bytes: Buffer<ArrayBuffer> = Buffer.from(original)
-    for (let turn = 0; turn < count; turn++) bytes = this.#spoilOnce(bytes, this.random.pick(SPOILS))
+    for (let turn = 0; turn < count; turn++) bytes = this.#spoilOnce(bytes, this.random.pick(MUTATIONS))
     return bytes
   }
 
-  /** One bit of a copy is another. */
+  /** Returns a copy with one bit flipped. */
   flip(original: Uint8Array): Buffer<ArrayBuffer> {
     return this.#spoilOnce(Buffer.from(original), 'flip')
   }
 
-  /** The bytes in pieces, as a socket may bring them. */
+  /** Splits the bytes into chunks, as a socket might. */
   pieces(bytes: Buffer): Buffer[] {
     const pieces: Buffer[] = []
     for (let at = 0; at < bytes.length;) {
@@ -49,12 +49,12 @@ export class ByteSource {
     return pieces
   }
 
-  #spoilOnce(bytes: Buffer<ArrayBuffer>, spoil: Spoil): Buffer<ArrayBuffer> {
+  #spoilOnce(bytes: Buffer<ArrayBuffer>, mutate: Mutation): Buffer<ArrayBuffer> {
     const { random } = this
     if (bytes.length === 0) return this.bytes(random.integer(8))
     const at = random.integer(bytes.length)
     const end = Math.min(bytes.length, at + 1 + random.integer(8))
-    switch (spoil) {
+    switch (mutate) {
       case 'flip':
         bytes[at] = (bytes[at] ?? 0) ^ (1 << random.integer(8))
         return bytes

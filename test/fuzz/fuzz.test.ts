@@ -1,7 +1,7 @@
 import { test } from 'node:test'
 import { TARGETS } from './targets.ts'
 
-/** New cases in each run would make a change look guilty of what it did not do; the long form draws others. */
+/** A fixed seed keeps unrelated changes from failing this test. `npm run fuzz` explores other seeds. */
 const SEED = 20_261_122
 
 for (const target of TARGETS) {

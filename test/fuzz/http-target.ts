@@ -4,7 +4,7 @@ import type { Topic } from '../../src/types/topic.ts'
 import { openGateway, rawConnection, type Answer, type OpenGateway } from '../gateway/support/open-gateway.ts'
 import type { Random } from '../support/random.ts'
 import { ByteSource } from './byte-source.ts'
-import { looseJson, spoilJson } from './json-source.ts'
+import { looseJson, mutateJson } from './json-source.ts'
 import { asTestContext, type FuzzTarget, type Scope } from './target.ts'
 
 const PATHS = [
@@ -14,7 +14,7 @@ const PATHS = [
   '/v1/topics/one/batches',
 ]
 const JSON_TYPE = 'application/json'
-/** Small, so that the bounds are met. */
+/** Small, so that requests reach the limits. */
 const RECORD_BYTES_MAX = 2_000
 const REQUEST_BYTES_MAX = 20_000
 
@@ -45,12 +45,12 @@ class FuzzedGateway {
     return this.open.ports.topics.list({ prefix: '', after: '', limit: 100 }).length
   }
 
-  /** Sends it, and checks the answer against what changed. `call` has checked that the document promises such an answer. */
+  /** Sends a request and compares the response with its effects. `call` validates it against the OpenAPI document. */
   async send(path: string, headers: Record<string, string>, body: string | Uint8Array): Promise<Answer> {
     const before = this.recordCount
     const answer = await this.open.call('POST', path, { headers, body })
     const { logged } = this.open
-    assert.deepEqual(logged, [], `An error of the inside: ${JSON.stringify(logged)}`)
+    assert.deepEqual(logged, [], `Internal error: ${JSON.stringify(logged)}`)
     assert.ok(answer.status < 500, `${path} answers ${answer.text}`)
     const stored = this.recordCount - before
     assert.equal(this.topicCount, this.#topics.length, 'No topic comes or goes.')
@@ -62,7 +62,7 @@ class FuzzedGateway {
   }
 }
 
-/** Records that an answer says are new. One about several partitions may be a problem and tell of both. */
+/** Counts the records that a response reports as new. A problem for several partitions may include successes. */
 function storedBy(answer: Answer): number {
   const body = answer.json() as { duplicate?: boolean; results?: readonly { duplicate?: boolean }[] }
   return (body.results ?? [body]).filter(({ duplicate }) => duplicate === false).length
@@ -141,18 +141,18 @@ function drawRecord(random: Random): Record<string, unknown> {
   }
 }
 
-/** A batch that could be meant, changed in its structure, then now and then in its bytes. */
+/** A plausible batch with a mutated structure, and occasionally mutated bytes. */
 function drawBatch(source: ByteSource): Uint8Array {
   const { random } = source
   const count = random.chance(0.02) ? 1_001 : 1 + random.integer(4)
   const batch = { records: Array.from({ length: count }, () => drawRecord(random)) }
   if (random.chance(0.03)) return Buffer.from('['.repeat(1 + random.integer(9_000)))
-  const json = random.chance(0.8) ? spoilJson(batch, random) : batch
+  const json = random.chance(0.8) ? mutateJson(batch, random) : batch
   const bytes = Buffer.from(looseJson(json, random))
-  return random.chance(0.3) ? source.spoil(bytes) : bytes
+  return random.chance(0.3) ? source.mutate(bytes) : bytes
 }
 
-/** Bodies of produce requests: an answer that the document knows, and nothing stored by a refused one. */
+/** Every produce request gets a documented response, and a rejected request stores nothing. */
 export const produceTarget: FuzzTarget = {
   name: 'produce requests with odd bodies, headers and queries',
   boundedCases: 800,
@@ -183,7 +183,7 @@ export const produceTarget: FuzzTarget = {
   },
 }
 
-/** Where each request is what a client could have sent, before something happens to its bytes. */
+/** A valid request, before its bytes are mutated. */
 function drawRequest(source: ByteSource): Buffer {
   const { random } = source
   const body = Buffer.from(drawBatch(source))
@@ -200,7 +200,7 @@ function drawRequest(source: ByteSource): Buffer {
   return Buffer.concat([head, ...framed].map((part) => Buffer.from(part)))
 }
 
-/** Requests of which bytes are changed, cut or missing: the broker answers or hangs up, and lives. */
+/** The broker responds to a mutated request or closes the connection, and keeps running. */
 export const rawHttpTarget: FuzzTarget = {
   name: 'HTTP requests with changed bytes',
   boundedCases: 250,
@@ -214,7 +214,7 @@ export const rawHttpTarget: FuzzTarget = {
         const own = { after: (run: () => void) => void cleanups.push(run) } as unknown as Scope
         const before = gateway.recordCount
         const connection = await rawConnection(asTestContext(own), open.port)
-        for (const piece of source.pieces(source.spoil(drawRequest(source)))) connection.socket.write(piece)
+        for (const piece of source.pieces(source.mutate(drawRequest(source)))) connection.socket.write(piece)
         connection.socket.end()
         await connection.closed
         for (const cleanup of cleanups) cleanup()

@@ -1,6 +1,6 @@
 import type { Random } from '../support/random.ts'
 
-/** Values that are legal JSON and seldom meant. */
+/** Valid but unusual JSON values. */
 const ODD_VALUES: readonly unknown[] = [
   null,
   true,
@@ -37,7 +37,7 @@ const ODD_NAMES = [
   '\u0000',
 ]
 
-/** A copy, because it becomes part of what is changed further. */
+/** Returns a copy, because later mutations modify it. */
 function oddValue(random: Random): unknown {
   return structuredClone(random.pick(ODD_VALUES))
 }
@@ -56,7 +56,7 @@ function containersOf(value: unknown, found: Container[] = []): Container[] {
 }
 
 /** A changed copy of a JSON value: parts replaced, left out, renamed, doubled, nested or added. */
-export function spoilJson(original: unknown, random: Random, count = 1 + random.integer(3)): unknown {
+export function mutateJson(original: unknown, random: Random, count = 1 + random.integer(3)): unknown {
   let value: unknown = structuredClone(original)
   for (let turn = 0; turn < count; turn++) {
     const containers = containersOf(value)
@@ -64,12 +64,12 @@ export function spoilJson(original: unknown, random: Random, count = 1 + random.
       value = oddValue(random)
       continue
     }
-    spoilContainer(random.pick(containers), random)
+    mutateContainer(random.pick(containers), random)
   }
   return value
 }
 
-function spoilContainer(container: Container, random: Random): void {
+function mutateContainer(container: Container, random: Random): void {
   const fields = container as Record<string, unknown>
   const names = Object.keys(container)
   const name = names.length === 0 ? undefined : random.pick(names)
@@ -93,12 +93,12 @@ function spoilContainer(container: Container, random: Random): void {
   }
 }
 
-/** As JSON.parse does it: also a name such as __proto__ becomes an ordinary member. */
+/** Like JSON.parse, treats names such as __proto__ as ordinary members. */
 function define(fields: Record<string, unknown>, name: string, value: unknown): void {
   Object.defineProperty(fields, name, { value, enumerable: true, configurable: true, writable: true })
 }
 
-/** Text of a JSON value that a writer of another kind might make: other spaces, escapes, doubled members. */
+/** Serializes a value as another JSON library might, with different whitespace, escapes and duplicate members. */
 export function looseJson(value: unknown, random: Random): string {
   const space = (): string => (random.chance(0.2) ? random.pick([' ', '\n', '\t ', '\r\n']) : '')
   if (Array.isArray(value))

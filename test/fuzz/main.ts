@@ -4,9 +4,8 @@ import type { FuzzTarget, Scope } from './target.ts'
 
 /*
  * node dist/test/fuzz/main.js --cases N --seed S [--only WORDS]
- *
- * Runs N cases of each target whose name holds the words. Prints one line a target as JSON; of one that finds something the
- * case with which to repeat it. Exit code 1 when any did.
+ * Runs N cases of each target whose name contains the words. Prints one JSON line per target, including the failing
+ * case if there is one. Exits with code 1 after any failure.
  */
 const USAGE = 'fuzz [--cases 10000] [--seed S] [--only WORDS]'
 
@@ -35,7 +34,7 @@ async function runTarget(target: FuzzTarget, cases: number, seed: number): Promi
   return { target: target.name, seed, cases, seconds, rssMiB, finding }
 }
 
-/** The case, and beneath it what went wrong in it. */
+/** The failing case, followed by its error. */
 function describe(error: unknown): string {
   if (!(error instanceof Error)) return String(error)
   const cause = error.cause === undefined ? '' : `\n${describe(error.cause)}`

@@ -8,7 +8,7 @@ import { startSubscribeServer, type SubscribeServer } from '../gateway/ws/subscr
 import { eventually } from '../support/eventually.ts'
 import type { Random } from '../support/random.ts'
 import { ByteSource } from './byte-source.ts'
-import { looseJson, spoilJson } from './json-source.ts'
+import { looseJson, mutateJson } from './json-source.ts'
 import { asTestContext, type FuzzTarget } from './target.ts'
 
 const PROTOCOLS = ['synod.v1.json', 'synod.v1.bin'] as const
@@ -25,7 +25,7 @@ const FROMS = [
   'time:2026-01-31T12:00:00Z',
   '99999',
 ]
-/** Codes with which the broker ends a session whose client does not keep to the rules; 1005: the client had enough. */
+/** Close codes for protocol violations. 1005 means that the client closed the session. */
 const CLOSE_CODES = [1002, 1005, 1007, 1009, 4500, 4505, 4506]
 const CREDIT_MAX = Number.MAX_SAFE_INTEGER
 
@@ -34,7 +34,7 @@ interface DrawnFrame {
   readonly values: readonly Buffer[]
 }
 
-/** A frame as a client that means well would send it. */
+/** A valid client frame. */
 function drawFrame(source: ByteSource, isBinary: boolean): DrawnFrame {
   const { random } = source
   const id = `${random.integer(1_000)}`
@@ -91,20 +91,20 @@ function drawProduce(source: ByteSource, id: string, isBinary: boolean): DrawnFr
   return { frame: { type: 'produce', id, topic: random.pick(TOPICS), records, ...producer }, values }
 }
 
-/** One message, as it was meant or changed: its JSON, its bytes, or where its header ends. */
+/** A message that is either valid or has mutated JSON, bytes or header length. */
 function drawMessage(source: ByteSource, isBinary: boolean): Buffer | string {
   const { random } = source
   const { frame, values } = drawFrame(source, isBinary)
-  const meant = random.chance(0.1) ? spoilJson(frame, random, 1) : frame
+  const meant = random.chance(0.1) ? mutateJson(frame, random, 1) : frame
   const header = random.chance(0.2) ? looseJson(meant, random) : JSON.stringify(meant)
-  if (!isBinary) return random.chance(0.05) ? source.spoil(Buffer.from(header)).toString('latin1') : header
+  if (!isBinary) return random.chance(0.05) ? source.mutate(Buffer.from(header)).toString('latin1') : header
   const message = encodeBinary(meant, values)
-  return random.chance(0.07) ? source.spoil(message) : message
+  return random.chance(0.07) ? source.mutate(message) : message
 }
 
-/** What holds of each session whatever its client sends: rules 1, 2 and 3 as far as they show from outside. */
+/** Checks the observable part of rules 1 to 3 in docs/sessions.md, which hold whatever the client sends. */
 function assertRules({ frames, faults }: SessionClient): void {
-  assert.deepEqual(faults, [], 'Each frame is one of the documents.')
+  assert.deepEqual(faults, [], 'Every frame matches the API documents.')
   assert.equal(frames[0]?.type, 'welcome')
   const next = new Map<string, number>()
   const begun = new Set<string>()
@@ -127,7 +127,7 @@ function assertRules({ frames, faults }: SessionClient): void {
   }
 }
 
-/** When the broker has taken all so far, or has had enough. */
+/** Resolves when the broker has processed all frames so far, or has closed the session. */
 async function answered({ socket, closed }: SessionClient, isBinary: boolean): Promise<void> {
   const ping = { type: 'ping', id: 'all so far' }
   const pong = new Promise<void>((resolve) => {
@@ -162,7 +162,7 @@ async function speak(server: SubscribeServer, source: ByteSource): Promise<void>
   assert.ok(code === 1006 || CLOSE_CODES.includes(code), `The session was closed with ${code}.`)
 }
 
-/** Clients of sessions that mean well, badly or nothing: the rules hold for each, and nobody else notices. */
+/** The session rules hold for valid, invalid and random input, and other sessions are unaffected. */
 export const sessionTarget: FuzzTarget = {
   name: 'frames of WebSocket sessions with changed JSON and bytes',
   boundedCases: 400,
@@ -179,7 +179,7 @@ export const sessionTarget: FuzzTarget = {
       fc.asyncProperty(fc.noBias(fc.nat()), async (draw) => {
         await speak(server, new ByteSource(draw))
         assert.deepEqual(server.errors, [])
-        // The fake remembers every read and append, and each of them its session.
+        // The fake records every read and append, which keeps their sessions in memory.
         server.ports.log.reads.length = 0
         server.ports.log.appends.length = 0
       }),

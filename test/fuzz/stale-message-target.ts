@@ -7,16 +7,16 @@ import { VirtualCluster, type Letter, type VirtualReplica } from '../paxos/virtu
 import { Random } from '../support/random.ts'
 import type { FuzzTarget } from './target.ts'
 
-/** Letters of the past that are kept to be delivered again. */
+/** Number of past messages that are kept for redelivery. */
 const PAST_MAX = 400
 const HEALED_MS = 15_000
 
-/** A whole group whose network repeats, delays and reorders without end, over crashes, ballots and new leaders. */
-class Ordeal {
+/** A group whose network duplicates, delays and reorders messages across crashes and leader changes. */
+class FuzzedGroup {
   readonly cluster: VirtualCluster
   readonly #random: Random
   readonly #past: Letter[] = []
-  /** Texts by slot, as any replica of any life applied them (I4). */
+  /** The values that any replica has ever applied, by slot (I4). */
   readonly #chosen: string[] = []
   /** Chain values by ballot and slot (I2). */
   readonly #proposed = new Map<string, number>()
@@ -82,7 +82,7 @@ class Ordeal {
     cluster.deliver(letter)
   }
 
-  /** To whoever has the name of the addressee now, also in another life of it. */
+  /** Delivers to the current process of the recipient, even after a restart. */
   #deliverAgain(): void {
     if (this.#past.length === 0) return
     const { from, to, message } = this.#random.pick(this.#past)
@@ -113,7 +113,7 @@ class Ordeal {
     this.cluster.link()
   }
 
-  /** With a network that works again all replicas come to the same log, and to one value more. */
+  /** After the network heals, all replicas converge and choose one more value. */
   heal(): void {
     const { cluster } = this
     cluster.link()
@@ -129,16 +129,16 @@ class Ordeal {
   }
 }
 
-/** Every message was true once. However late and often it comes, nothing is chosen twice and nobody stops. */
+/** However late or often a genuine message arrives, no slot gets two values and no replica stops. */
 export const staleMessageTarget: FuzzTarget = {
   name: 'stale and repeated messages in a group',
   boundedCases: 150,
   async run({ cases, seed }) {
     fc.assert(
       fc.property(fc.noBias(fc.nat()), fc.integer({ min: 1, max: 1_500 }), (draw, steps) => {
-        const ordeal = new Ordeal(draw)
-        for (let step = 0; step < steps; step++) ordeal.step()
-        ordeal.heal()
+        const fuzzed = new FuzzedGroup(draw)
+        for (let step = 0; step < steps; step++) fuzzed.step()
+        fuzzed.heal()
       }),
       { numRuns: cases, seed, interruptAfterTimeLimit: 600_000 },
     )

@@ -5,7 +5,7 @@ import type { Paxos } from '../../src/paxos/paxos.ts'
 import type { Entry, StateRecord } from '../../src/paxos/state.ts'
 import type { Slot } from '../../src/types/ids.ts'
 
-/** What a replica is seen to be between two steps. */
+/** A replica's observable state between two steps. */
 interface Seen {
   readonly promised: Ballot
   readonly acceptedBallot: Ballot
@@ -17,8 +17,8 @@ function seen({ promised, acceptedBallot, commit }: Paxos): Seen {
 }
 
 /**
- * Watches one replica from outside, whatever it is told: I1, I2, I5 and I6 of the protocol, and that what it writes to its
- * disk is what it holds in memory. It keeps its own copy of the disk, by nothing but the meaning of a write.
+ * Checks I1, I2, I5 and I6 (docs/protocol.md#invariants) on one replica for any input, and that its disk matches its
+ * memory. The oracle builds its own copy of the disk from the replica's writes.
  */
 export class StepOracle {
   readonly #paxos: Paxos
@@ -37,7 +37,7 @@ export class StepOracle {
     this.#before = seen(paxos)
   }
 
-  /** To be called after each step with what came of it. */
+  /** Call it after each step, with the step's effects. */
   stepped(event: PaxosEvent, effects: readonly Effect[]): void {
     const before = this.#before
     const now = seen(this.#paxos)
@@ -83,7 +83,7 @@ export class StepOracle {
 
   #apply(entry: Entry): void {
     assert.equal(entry.slot, this.#applied.length + 1, 'I7: entries are applied in order, each once.')
-    assert.equal(this.log[entry.slot - 1]?.chain, entry.chain, 'What is applied is what the disk holds.')
+    assert.equal(this.log[entry.slot - 1]?.chain, entry.chain, 'Applied entries match the disk.')
     this.#applied.push(entry)
   }
 
@@ -97,7 +97,10 @@ export class StepOracle {
     )
   }
 
-  /** I5: a log is replaced by AcceptSync at the promised ballot, or by leading; chosen entries that come raise nothing. */
+  /**
+   * I5: only an AcceptSync at the promised ballot, or becoming leader, raises the accepted ballot. Chosen entries do
+   * not.
+   */
   #checkAccepted(event: PaxosEvent, before: Seen, now: Seen): void {
     if (sameBallot(before.acceptedBallot, now.acceptedBallot)) return
     assert.ok(sameBallot(now.acceptedBallot, now.promised), 'Only what was promised is accepted.')
@@ -110,7 +113,7 @@ export class StepOracle {
     )
   }
 
-  /** I6: commit moves by counting, by the leader's word about the log of its ballot, or by chosen entries. */
+  /** I6: the commit index advances through a quorum, a message from the accepted ballot's leader, or chosen entries. */
   #checkCommit(event: PaxosEvent, before: Seen, now: Seen): void {
     assert.ok(now.commit >= before.commit, 'Commit never falls.')
     if (now.commit === before.commit) return
@@ -129,7 +132,7 @@ export class StepOracle {
       case 'accept':
       case 'acceptSync':
       case 'learn':
-        assert.ok(sameBallot(message.ballot, now.acceptedBallot), 'I6: the word of a foreign ballot.')
+        assert.ok(sameBallot(message.ballot, now.acceptedBallot), 'I6: commit from another ballot.')
         assert.ok(now.commit <= message.commit, 'I6: no further than the leader says.')
         return
       case 'syncChunk':

@@ -20,7 +20,7 @@ import type { FuzzTarget } from './target.ts'
 
 const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve))
 
-/** What a group said before the damage. */
+/** A group's contents before the damage. */
 interface Written {
   readonly round: number
   readonly bodies: readonly string[]
@@ -78,8 +78,8 @@ async function writeDisk(): Promise<WrittenDisk> {
 const everything = { from: Buffer.from([0]), below: Buffer.from([0xff]), countMax: 10_000 }
 
 /**
- * What happened to the databases. Of the journal only values change: that keys are missing there shows by their numbers. Whole
- * index batches that a power cut takes are in test/storage/recovery-property.test.ts.
+ * Damage to the databases. Only values change in the journal, because gaps in the LSNs reveal missing keys.
+ * test/storage/recovery-property.test.ts covers index batches lost in a power failure.
  */
 type Damage =
   | { readonly kind: 'value'; readonly database: 'journal' | 'index' }
@@ -94,14 +94,14 @@ const damage: fc.Arbitrary<Damage> = fc.oneof(
   },
 )
 
-async function spoil(database: MemoryKeyValue, { kind }: Damage, source: ByteSource): Promise<void> {
+async function mutate(database: MemoryKeyValue, { kind }: Damage, source: ByteSource): Promise<void> {
   const pairs = (await database.scan(everything)).filter(({ key }) => Buffer.compare(key, IDENTITY_KEY) !== 0)
   const { random } = source
   const { key, value } = random.pick(pairs)
   const other: Pair = random.pick(pairs)
   const operations: Operation[] =
     kind === 'value'
-      ? [{ type: 'put', key, value: random.chance(0.7) ? source.flip(value) : source.spoil(value) }]
+      ? [{ type: 'put', key, value: random.chance(0.7) ? source.flip(value) : source.mutate(value) }]
       : kind === 'swap'
         ? [
             { type: 'put', key, value: other.value },
@@ -123,7 +123,7 @@ function expectTyped(error: unknown): void {
   assert.ok(isTyped, error instanceof Error ? error.stack : String(error))
 }
 
-/** What was read is what was written; what cannot be read says so. */
+/** Every read returns the written data or reports damage. */
 async function check(
   store: JournaledStore,
   found: readonly RecoveredGroup[],
@@ -133,13 +133,13 @@ async function check(
   for (const recovered of found) {
     const { group, state, applied: done } = recovered
     const written = groups.get(group) as Written
-    assert.equal(state.promised.round, written.round, 'A promise is never forgotten in silence.')
+    assert.equal(state.promised.round, written.round, 'A promise is never forgotten silently.')
     checkTail(recovered, written)
     await checkEntries(store, group, written)
     await tolerate(async () => {
       const marks = await store.readMarks(group, 0, 100)
       const offsets = marks.map((mark) => mark.baseOffset)
-      assert.deepEqual(offsets, [...Array(done.nextOffset).keys()], 'No record is skipped in silence.')
+      assert.deepEqual(offsets, [...Array(done.nextOffset).keys()], 'No record is skipped silently.')
     })
     await tolerate(async () => {
       const rows = (await store.recoverRows(group)).map(({ value }) => Buffer.from(value ?? []).toString())
@@ -152,7 +152,7 @@ async function check(
   }
 }
 
-/** Every slot above the applied one is there as it was written, or is told as damaged by what proves another copy. */
+/** Every unapplied slot is intact, or is reported as damaged with the chain values needed to verify a repair. */
 function checkTail({ applied: done, chainAtApplied, tail, damaged }: RecoveredGroup, written: Written): void {
   const { bodies, chains } = written
   assert.equal(chainAtApplied, chains[done.slot])
@@ -162,21 +162,21 @@ function checkTail({ applied: done, chainAtApplied, tail, damaged }: RecoveredGr
   for (const { slot, chain, chainBefore } of damaged) {
     assert.deepEqual([chain, chainBefore], [chains[slot], chains[slot - 1]])
   }
-  const told = [...tail, ...damaged].map(({ slot }) => slot).filter((slot) => slot > done.slot)
+  const reported = [...tail, ...damaged].map(({ slot }) => slot).filter((slot) => slot > done.slot)
   assert.deepEqual(
-    told.sort((a, b) => a - b),
+    reported.sort((a, b) => a - b),
     Array.from({ length: bodies.length - done.slot }, (_, index) => done.slot + 1 + index),
-    'No slot is missing in silence.',
+    'No slot is missing silently.',
   )
 }
 
-/** Reads on behind every entry that says that it is damaged. */
+/** Continues reading after each damaged entry. */
 async function checkEntries(store: JournaledStore, group: GroupId, { bodies }: Written): Promise<void> {
   for (let slot = 1; slot <= bodies.length;) {
     let read: readonly string[] = []
     await tolerate(async () => {
       read = await bodiesOf(store, slot, 100, group)
-      assert.ok(read.length > 0, 'No slot is missing in silence.')
+      assert.ok(read.length > 0, 'No slot is missing silently.')
     })
     assert.deepEqual(read, bodies.slice(slot - 1, slot - 1 + read.length))
     slot += Math.max(1, read.length)
@@ -205,7 +205,7 @@ async function open(disk: {
   }
 }
 
-/** A start on damaged databases finds everything, or says that something is damaged; it never guesses. */
+/** Recovery from damaged databases either finds all data or reports damage. */
 export const storageTarget: FuzzTarget = {
   name: 'a store with flipped, lost and misplaced bytes',
   boundedCases: 1_500,
@@ -216,7 +216,7 @@ export const storageTarget: FuzzTarget = {
       fc.asyncProperty(fc.array(damage, { minLength: 1, maxLength: 3 }), fc.nat(), async (damages, draw) => {
         const source = new ByteSource(draw)
         const left = { journal: disk.journal.copy(), index: disk.index.copy(), identity: disk.identity }
-        for (const one of damages) await spoil(left[one.database], one, source)
+        for (const one of damages) await mutate(left[one.database], one, source)
         const opened = await open(left)
         if (opened === undefined) return
         openedCount++

@@ -6,13 +6,13 @@ import { brokerId, slot } from '../../src/types/ids.ts'
 import { logOf } from '../paxos/lone-replica.ts'
 import type { Random } from '../support/random.ts'
 
-/** The replica that strangers speak to. */
+/** The replica under test. */
 export const SELF = 2
 const SLOTS_MAX = 6
 /** Leaves room for the few slots that follow it in a message. */
 const SLOT_MAX = Number.MAX_SAFE_INTEGER - 100
 
-/** Several logs that part at some slot, so that what strangers say fits together often enough to be believed. */
+/** Several logs with a common prefix, so that random messages are often consistent enough to be accepted. */
 function branches(random: Random): readonly (readonly Entry[])[] {
   const stem = logValues(random, 1 + random.integer(3), 1)
   return Array.from({ length: 4 }, (_, place) => {
@@ -32,7 +32,7 @@ function logValues(random: Random, count: number, roundMin: number): Value[] {
   })
 }
 
-/** Draws messages that are well formed and seldom true. */
+/** Generates messages that are well formed but rarely truthful. */
 export class Stranger {
   readonly random: Random
   readonly size: number
@@ -59,7 +59,7 @@ export class Stranger {
     return { config: random.chance(0.05) ? 2 : 1, round, broker: brokerId(broker) }
   }
 
-  /** A stretch of one of the logs, whole or with something wrong in the middle. */
+  /** A range of one of the logs, either intact or with an error in the middle. */
   entries(): { readonly base: number; readonly chainAtBase: number; readonly entries: readonly Entry[] } {
     const { random } = this
     const log = random.pick(this.logs)
@@ -67,12 +67,12 @@ export class Stranger {
     const part = log.slice(base, base + random.integer(log.length - base + 1))
     const chainAtBase = random.chance(0.1) ? random.integer(1000) : (log[base - 1]?.chain ?? 0)
     if (part.length > 1 && random.chance(0.1)) part.splice(random.integer(part.length), 1)
-    const spoiled = random.chance(0.1) ? random.integer(part.length) : -1
-    const entries = part.map((entry, place) => (place === spoiled ? this.#spoiled(entry) : entry))
+    const mutated = random.chance(0.1) ? random.integer(part.length) : -1
+    const entries = part.map((entry, place) => (place === mutated ? this.#mutated(entry) : entry))
     return { base: random.chance(0.1) ? this.slot() : base, chainAtBase, entries }
   }
 
-  #spoiled(entry: Entry): Entry {
+  #mutated(entry: Entry): Entry {
     const { random } = this
     const changes: readonly Partial<Entry>[] = [
       { chain: random.integer(2 ** 32) },
@@ -84,7 +84,7 @@ export class Stranger {
     return { ...entry, ...random.pick(changes) }
   }
 
-  /** The ballot that a message is about: seldom any, mostly one that means something to the replica. */
+  /** Usually a ballot that the replica knows, and occasionally a random one. */
   about(from: number, { promised, ballot }: Paxos): Ballot {
     const { random } = this
     const turn = random.integer(8)

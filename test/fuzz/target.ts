@@ -1,6 +1,6 @@
 import type { TestContext } from 'node:test'
 
-/** What a fuzz target needs of a test: something to clean up after. The long form has its own. */
+/** The cleanup hook that a fuzz target needs. `main.ts` supplies its own. */
 export type Scope = Pick<TestContext, 'after'>
 
 export interface FuzzRun {
@@ -10,16 +10,16 @@ export interface FuzzRun {
   readonly scope: Scope
 }
 
-/** One thing that takes bytes or messages from outside, and the sentence that must hold whatever it is given. */
+/** A component that takes external input, and the property that must hold for any input. */
 export interface FuzzTarget {
   readonly name: string
-  /** How many cases a bounded run takes, so that all targets together need some seconds. */
+  /** Number of cases in a short run, chosen so that all targets finish within seconds. */
   readonly boundedCases: number
-  /** Rejects with the first case that breaks the sentence. */
+  /** Rejects with the first case that violates the property. */
   run(options: FuzzRun): Promise<void>
 }
 
-/** A helper of tests made for `TestContext` needs no more of it than `Scope`. */
+/** The test helpers take a `TestContext` but use only its `Scope` part. */
 export function asTestContext(scope: Scope): TestContext {
   return scope as TestContext
 }

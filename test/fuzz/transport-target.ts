@@ -26,7 +26,7 @@ import {
   MESSAGE_KINDS,
 } from '../support/arbitrary-messages.ts'
 import { ByteSource } from './byte-source.ts'
-import { spoilJson } from './json-source.ts'
+import { mutateJson } from './json-source.ts'
 import type { FuzzTarget } from './target.ts'
 import fc from 'fast-check'
 import * as requests from '../../src/transport/codec/request-codec.ts'
@@ -66,7 +66,7 @@ function sealed(sequence: number, bytes: Buffer): Buffer {
   return Buffer.concat([header, bytes, flushTag(KEY, sequence, [bytes])])
 }
 
-/** What both sides of a lane do with a frame, whichever lane it is. */
+/** Decodes a frame of any type, as either side of a lane would. */
 function decode({ type, payload }: ReceivedFrame): void {
   const reader = new ByteReader(payload)
   switch (type) {
@@ -86,7 +86,7 @@ function decode({ type, payload }: ReceivedFrame): void {
   const kind = messageKindOf(type)
   if (kind === undefined) throw new MalformedBytesError(`There is no frame of type ${type}.`)
   const decoded = decodeMessage(kind, reader)
-  // Bytes that are read as a message are the bytes of that message: there is one way to write each.
+  // The encoding is canonical, so encoding the message again must give the same bytes.
   const [again] = [...framesOf(Buffer.concat(encodeMessageFrame(groupId(3), decoded).chunks))]
   assert.ok(again !== undefined && again.payload.equals(payload), `${kind} has two encodings.`)
 }
@@ -99,7 +99,7 @@ function isTyped(error: unknown): boolean {
   )
 }
 
-/** A lane closes on an error of its own kinds; any other ends the broker. */
+/** A typed error only closes the lane. Any other error would crash the broker. */
 function expectTyped(run: () => void): void {
   try {
     run()
@@ -108,7 +108,7 @@ function expectTyped(run: () => void): void {
   }
 }
 
-/** A network that changes bytes: of what was sent only whole flushes are handed on, in order, and none after the first bad one. */
+/** On a corrupting network, only intact flushes are delivered, in order, and none after the first bad one. */
 export const flushTarget: FuzzTarget = {
   name: 'flushes with changed bytes',
   boundedCases: 600,
@@ -116,7 +116,7 @@ export const flushTarget: FuzzTarget = {
     fc.assert(
       fc.property(fc.array(frames, { minLength: 1, maxLength: 3 }), fc.nat(), (sent, draw) => {
         const source = new ByteSource(draw)
-        const stream = source.spoil(Buffer.concat(sent.map((bytes, place) => sealed(place, bytes))))
+        const stream = source.mutate(Buffer.concat(sent.map((bytes, place) => sealed(place, bytes))))
         const received: Buffer[] = []
         const reader = new FlushReader({
           key: KEY,
@@ -134,7 +134,7 @@ export const flushTarget: FuzzTarget = {
   },
 }
 
-/** A peer with a bug: what it sends has the session's code and makes no sense. */
+/** A buggy peer sends invalid frames with a valid authentication tag. */
 export const frameTarget: FuzzTarget = {
   name: 'frames with changed bytes, well signed',
   boundedCases: 2_000,
@@ -142,11 +142,11 @@ export const frameTarget: FuzzTarget = {
     fc.assert(
       fc.property(frames, fc.nat(), fc.boolean(), (sent, draw, isNoise) => {
         const source = new ByteSource(draw)
-        const flush = isNoise ? source.bytes(source.length(400)) : source.spoil(sent)
+        const flush = isNoise ? source.bytes(source.length(400)) : source.mutate(sent)
         expectTyped(() => {
           for (const each of framesOf(flush)) decode(each)
         })
-        // Unspoiled all of it is read.
+        // Without mutations, every frame decodes.
         for (const each of framesOf(sent)) decode(each)
       }),
       { numRuns: cases, seed },
@@ -154,7 +154,7 @@ export const frameTarget: FuzzTarget = {
   },
 }
 
-/** Messages that a person types: read as a message that can be sent on, or refused with the field that is wrong. */
+/** A JSON message either parses to an encodable message, or is rejected with the name of the invalid field. */
 export const typedMessageTarget: FuzzTarget = {
   name: 'typed messages with changed JSON',
   boundedCases: 1_000,
@@ -162,7 +162,7 @@ export const typedMessageTarget: FuzzTarget = {
     fc.assert(
       fc.property(message, fc.nat(), (sent, draw) => {
         const { random } = new ByteSource(draw)
-        const json = spoilJson(messageToJson(sent), random)
+        const json = mutateJson(messageToJson(sent), random)
         if (typeof json !== 'object' || json === null || Array.isArray(json)) return
         const kind: MessageKind = random.chance(0.9) ? sent.kind : random.pick(MESSAGE_KINDS)
         let read: Message

@@ -13,7 +13,7 @@ const HANDSHAKE =
   'Sec-WebSocket-Version: 13\r\nSec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\n\r\n'
 const OPCODES = [0x0, 0x1, 0x2, 0x3, 0x7, 0x8, 0x9, 0xa, 0xb, 0xf]
 const LENGTHS = [0, 1, 2, 125, 126, 200, 65_535, 65_536, 70_000]
-/** Codes that may stand in a close frame (RFC 6455 section 7.4). */
+/** Valid close codes (RFC 6455 section 7.4). */
 const isCloseCode = (code: number): boolean =>
   (code >= 1000 && code <= 1014 && ![1004, 1005, 1006].includes(code)) || (code >= 3000 && code <= 4999)
 
@@ -25,7 +25,7 @@ interface Frame {
   readonly payload: Buffer
 }
 
-/** What the server sent, which has to be whole and unmasked frames up to the last, which may be cut by the end. */
+/** Parses the server's output. Frames must be unmasked and complete, except that the last may be truncated. */
 function serverFrames(bytes: Buffer): Frame[] {
   const frames: Frame[] = []
   for (let at = 0; at + 2 <= bytes.length;) {
@@ -64,13 +64,13 @@ function checkServerFrames(bytes: Buffer): void {
   assert.deepEqual(offsets, [...offsets.keys()], 'Records come in order, without gap, from the earliest.')
 }
 
-/** Frames of a client that means well, badly or nothing at all. */
+/** Valid, invalid or random client frames. */
 function drawClientBytes(source: ByteSource): Buffer {
   const { random } = source
   if (random.chance(0.1)) return source.bytes(source.length(5_000))
   const frames = Array.from({ length: 1 + random.integer(6) }, () => clientFrame(source))
   const bytes = Buffer.concat(frames)
-  return random.chance(0.4) ? source.spoil(bytes) : bytes
+  return random.chance(0.4) ? source.mutate(bytes) : bytes
 }
 
 function clientFrame(source: ByteSource): Buffer {
@@ -97,7 +97,7 @@ interface Spoken {
   readonly frames: Buffer
 }
 
-/** Opens a connection, says it all, and reads until the server hangs up. */
+/** Connects, sends all pieces, and reads until the server closes the connection. */
 async function speak(port: number, pieces: readonly Buffer[]): Promise<Spoken> {
   const socket: Socket = connect(port, '127.0.0.1')
   const parts: Buffer[] = []
@@ -114,7 +114,7 @@ async function speak(port: number, pieces: readonly Buffer[]): Promise<Spoken> {
   return { answer: bytes.toString('latin1', 0, split), frames: bytes.subarray(split) }
 }
 
-/** Clients that do not keep the protocol: each gets legal frames until it is hung up on, and nobody else notices. */
+/** A misbehaving client receives only valid frames until it is disconnected, and other clients are unaffected. */
 export const webSocketTarget: FuzzTarget = {
   name: 'WebSocket handshakes and frames with changed bytes',
   boundedCases: 400,
@@ -129,13 +129,13 @@ export const webSocketTarget: FuzzTarget = {
         if (putCount < RECORDS_MAX) server.ports.log.put(topic, 0, [{ value: `record ${putCount++}` }])
         const isHandshakeOdd = source.random.chance(0.2)
         const handshake = Buffer.from(HANDSHAKE)
-        const head = isHandshakeOdd ? source.spoil(handshake) : handshake
+        const head = isHandshakeOdd ? source.mutate(handshake) : handshake
         const { answer, frames } = await speak(server.port, [head, ...source.pieces(drawClientBytes(source))])
         assert.match(answer, /^(?:HTTP\/1\.1 (?:101|4\d\d) |$)/)
         if (!isHandshakeOdd) assert.match(answer, /^HTTP\/1\.1 101 /)
         if (answer.startsWith('HTTP/1.1 101')) checkServerFrames(frames)
         assert.deepEqual(server.errors, [])
-        // The fake remembers every read, and each of them its subscriber.
+        // The fake records every read, which keeps its subscriber in memory.
         server.ports.log.reads.length = 0
       }),
       { numRuns: cases, seed },

@@ -16,8 +16,8 @@ import { SELF, Stranger } from './stranger.ts'
 import type { FuzzTarget } from './target.ts'
 
 /**
- * Sentences at which a replica may stop when a *peer* breaks the protocol; such peers are outside the threat model, and each
- * of these also says that this replica itself may be the one that is wrong, so going on would be a guess.
+ * Invariants on which a replica may stop when a peer violates the protocol. Such peers are outside the threat model. In
+ * each case the replica itself could be the faulty one, so continuing would be unsafe.
  */
 const STOPS: ReadonlySet<string> = new Set([
   // Two replicas hold different values for one chosen slot: one of both disks or programs is wrong.
@@ -25,13 +25,13 @@ const STOPS: ReadonlySet<string> = new Set([
   'I4: entries chosen elsewhere continue the locally chosen log.',
   // As above, or two replicas hold different values that one ballot accepted at a slot.
   'P2c: the best log of a quorum continues the kept part of the local log.',
-  // The own ballot was accepted further than this leader sent: it led before and has forgotten it.
+  // A follower accepted more than this leader sent, so the leader may have forgotten an earlier use of its ballot.
   'A follower accepts only entries that its leader sent.',
 ])
 
 type Event = Parameters<LoneReplica['step']>[0]
 
-/** One replica in the hands of strangers. */
+/** One replica that receives arbitrary messages. */
 class Victim {
   readonly stranger: Stranger
   readonly replica: LoneReplica
@@ -61,7 +61,7 @@ class Victim {
     this.#lastPersist = Math.max(this.#lastPersist, this.replica.persistId)
   }
 
-  /** Peers that keep the rules make it a leader, so that strangers meet one. */
+  /** Elects the replica with valid messages, so that the leader role is also fuzzed. */
   elect(): void {
     const { replica, stranger } = this
     const others = Array.from({ length: stranger.size }, (_, place) => place + 1).filter((id) => id !== SELF)
@@ -104,15 +104,15 @@ class Victim {
       return random.chance(0.8) ? { kind: 'readIndex', token: ++this.#lastToken } : { kind: 'resign' }
     const voter = stranger.voter()
     const message = stranger.message(voter, replica.paxos)
-    // A leader speaks for itself: what others say of its ballot is passed over.
+    // A leader ignores claims by others about its own ballot.
     const isOwners = 'ballot' in message && random.chance(0.7) && message.ballot.broker !== SELF
     const from = brokerId(isOwners ? Math.max(1, message.ballot.broker) : voter)
     return { kind: 'message', from, message }
   }
 }
 
-/** Until it has had enough or stops with reason; returns whether it stopped. */
-function torment(draw: number, steps: number): boolean {
+/** Runs the steps. Returns true if the replica stopped on a permitted invariant. */
+function fuzzReplica(draw: number, steps: number): boolean {
   const random = new Random(draw)
   const victim = new Victim(random)
   if (random.chance(0.5)) victim.elect()
@@ -166,7 +166,7 @@ function drawLinks({ random, size }: Stranger): LinkView {
   return { selfStalled: random.chance(0.02), selfDraining: random.chance(0.05), selfFull: false, peers }
 }
 
-/** Whatever well-formed messages come, from whomever: the rules hold, or the replica stops where going on would be a guess. */
+/** For any well-formed messages, the invariants hold or the replica stops for a permitted reason. */
 export const wildMessageTarget: FuzzTarget = {
   name: 'arbitrary messages for one replica',
   boundedCases: 3_000,
@@ -174,7 +174,7 @@ export const wildMessageTarget: FuzzTarget = {
     let stopCount = 0
     fc.assert(
       fc.property(fc.noBias(fc.nat()), fc.integer({ min: 1, max: 150 }), (draw, steps) => {
-        if (torment(draw, steps)) stopCount++
+        if (fuzzReplica(draw, steps)) stopCount++
       }),
       { numRuns: cases, seed },
     )

@@ -18,7 +18,7 @@ import fc from 'fast-check'
 import * as keys from '../../src/storage/keys.ts'
 import * as rows from '../../src/storage/index/rows.ts'
 
-/** As version 2 wrote them under the numbers 1, 2 and 3: a persist of 'a' and 'b', a part of a checkpoint, a deletion. */
+/** Version 2 records at LSNs 1 to 3: a persist of 'a' and 'b', a checkpoint part, and a deletion. */
 const RECORDS_OF_VERSION_2 = [
   '791a67e9000000c50201000000070000000000000001006b0000000200000000000000010000000100000001000100000000' +
     '000000000000000000000000000000000000000000010000000000000000010000000100112233445566778899aabbccddee' +
@@ -28,7 +28,7 @@ const RECORDS_OF_VERSION_2 = [
   '360683f60000002402020000000700000000000000010000000000000000000000000005',
 ]
 
-/** The same as version 3 wrote them, with all known to be chosen. */
+/** The same records in version 3, with all slots committed. */
 const RECORDS_OF_VERSION_3 = [
   'a608b353000000cd0301000000070000000000000001006b0000000200000000000000010000000000000002000000010000' +
     '0001000100000000000000000000000000000000000000000000000000010000000000000000010000000100112233445566' +
@@ -39,13 +39,13 @@ const RECORDS_OF_VERSION_3 = [
   '5436e51b0000002c030200000007000000000000000100000000000000000000000000050000000000000000',
 ]
 
-/** Records as the program makes them: with the usual prototype. */
+/** Generates objects with the normal prototype. */
 function record<T>(model: { [K in keyof T]: fc.Arbitrary<T[K]> }): fc.Arbitrary<T> {
   return fc.record<T>(model, { noNullPrototype: true })
 }
 
 const u32 = fc.integer({ min: 0, max: 0xffffffff })
-/** Numbers of groups as journal and index know them. */
+/** Incarnation numbers. */
 const u48 = fc.integer({ min: 0, max: 0xffffffffffff })
 const safe = fc.maxSafeNat()
 const bytes = fc.uint8Array({ maxLength: 40 })
@@ -85,7 +85,7 @@ const state: fc.Arbitrary<StateRecord> = record({
   minConfiguration: u32,
   lastSlot: slot,
 }).map((drawn) => {
-  // Configurations of one number are one.
+  // Configurations with the same number must be equal.
   const known = new Map([[drawn.configuration.number, drawn.configuration]])
   const settle = (of: Checkpoint): Checkpoint => ({
     ...of,
@@ -174,7 +174,7 @@ describe('keys', () => {
 })
 
 describe('journal records', () => {
-  test('a persist comes back as it was written', () => {
+  test('a persist round-trips', () => {
     const kind = fc.integer({ min: 1, max: 5 })
     fc.assert(
       fc.property(
@@ -209,7 +209,7 @@ describe('journal records', () => {
     )
   })
 
-  test('a deletion comes back as it was written', () => {
+  test('a deletion round-trips', () => {
     const key = keys.recordKey(3)
     assert.deepEqual(decodeRecord(key, encodeDeletion(key, GROUP, 2, 5)), {
       kind: 'deletion',
@@ -242,7 +242,7 @@ describe('journal records', () => {
     })
   }
 
-  test('a value under another key or with any other bytes is not taken for a record', () => {
+  test('a value under the wrong key or with changed bytes does not decode', () => {
     const key = keys.recordKey(3)
     const value = encodeDeletion(key, GROUP, 2, 0)
     assert.equal(decodeRecord(keys.recordKey(4), value), undefined)
@@ -267,7 +267,7 @@ describe('journal records', () => {
 describe('rows', () => {
   const key = keys.batchKey(1)
 
-  test('a state record comes back as it was written', () => {
+  test('a state record round-trips', () => {
     fc.assert(
       fc.property(state, (written) => {
         const buffer = Buffer.concat([Buffer.alloc(3), encodeState(written)])
@@ -276,7 +276,7 @@ describe('rows', () => {
     )
   })
 
-  test('a head comes back as it was written', () => {
+  test('a head round-trips', () => {
     const numbers = {
       firstLsn: safe,
       lastLsn: safe,
@@ -293,7 +293,7 @@ describe('rows', () => {
     )
   })
 
-  test('applied rows, parts, batches, deletions and floors come back as they were written', () => {
+  test('applied rows, parts, batches, deletions and floors round-trip', () => {
     fc.assert(
       fc.property(safe, safe, safe, safe, (a, b, c, d) => {
         const applied = { number: a, slot: b, nextOffset: c, lastAppendedAtMs: d, logBytes: a }

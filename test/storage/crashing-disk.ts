@@ -57,8 +57,8 @@ export class CrashingKeyValue implements KeyValue {
   async close(): Promise<void> {}
 
   /**
-   * What is left when `isLost` says which of the unsynced batches are gone. A batch that `settleBytes` of later ones have
-   * followed is in a synced table and stays.
+   * The state after a crash that loses the unsynced batches selected by `isLost`. A batch followed by `settleBytes` of
+   * later batches always survives.
    */
   async crash(isLost: (at: number) => boolean, settleBytes: number): Promise<MemoryKeyValue> {
     const written = [...this.written]

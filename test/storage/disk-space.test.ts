@@ -5,7 +5,7 @@ import { tempDir } from '../support/temp-dir.ts'
 
 const GIB = 1024 ** 3
 
-test('a disk is full below a twentieth, but no small disk with half a gibibyte less and no large one with ten', () => {
+test('a disk is full below 5% free space, with a threshold between 512 MiB and 10 GiB', () => {
   const fullBelow = (totalBytes: number, bound: number): readonly boolean[] => [
     isFull(bound - 1, totalBytes, false),
     isFull(bound, totalBytes, false),
@@ -15,7 +15,7 @@ test('a disk is full below a twentieth, but no small disk with half a gibibyte l
   assert.deepEqual(fullBelow(4_000 * GIB, 10 * GIB), [true, false])
 })
 
-test('a full disk has room again only when a fifth more is free than makes it full', () => {
+test('a full disk recovers only at 20% above the threshold', () => {
   assert.equal(isFull(6 * GIB - 1, 100 * GIB, true), true)
   assert.equal(isFull(6 * GIB, 100 * GIB, true), false)
 })

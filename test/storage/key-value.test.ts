@@ -31,7 +31,7 @@ async function pairsOf(found: ReturnType<KeyValue['scan']>): Promise<string[]> {
   )
 }
 
-test('LevelDB and its twin in memory answer alike', async (t) => {
+test('LevelDB and the in-memory database return the same results', async (t) => {
   const level = await LevelKeyValue.open(join(tempDir(t), 'db'), {
     writeBufferBytes: 65_536,
     cacheBytes: 65_536,
@@ -82,7 +82,7 @@ test('pages of any size give the whole range once', async () => {
   }
 })
 
-test('a copy of a database in memory is its own', async () => {
+test('a copy of an in-memory database is independent', async () => {
   const database = new MemoryKeyValue()
   const copy = database.copy()
   await database.batch([{ type: 'put', key: Buffer.from('k'), value: Buffer.from('v') }], { sync: true })

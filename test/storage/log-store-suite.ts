@@ -47,7 +47,7 @@ export function logStoreSuite(name: string, newDisk: (t: TestContext) => OpenSto
       assert.equal(store.durableLsn, 3)
     })
 
-    test('a start becomes durable, and is no progress of the journal however often it happens', async (t) => {
+    test('startup records are durable but never advance the reported LSN', async (t) => {
       const { open, store, log } = await start(t)
       await store.begin()
       assert.deepEqual([store.recoveredLsn, store.durableLsn], [0, 0])
@@ -64,7 +64,7 @@ export function logStoreSuite(name: string, newDisk: (t: TestContext) => OpenSto
       assert.equal(before.durableLsn, 6)
     })
 
-    test('a journal that is shorter than when it was closed in order is known to have forgotten', async (t) => {
+    test('detects lost writes if the journal is shorter than at the last clean shutdown', async (t) => {
       const { open, store, log } = await start(t)
       await persist(store, GROUP, [log.promise(1)])
       const { next: whole } = await restart(t, open, store)
@@ -81,7 +81,7 @@ export function logStoreSuite(name: string, newDisk: (t: TestContext) => OpenSto
       assert.equal(later.hasLostWrites, true, 'The proof is kept.')
     })
 
-    test('a note that cannot be read is no note, and one of another store says nothing', async (t) => {
+    test('ignores a note that is unreadable or belongs to another store', async (t) => {
       const { open, store } = await start(t)
       await store.notes.write('clean', { storeId: 'f'.repeat(32), walSeq: 99 })
       const { next } = await restart(t, open, store)
@@ -242,7 +242,7 @@ export function logStoreSuite(name: string, newDisk: (t: TestContext) => OpenSto
       assert.equal(again.next.durableLsn, 2)
     })
 
-    test('forgets a deleted group for good', async (t) => {
+    test('deletes a group permanently', async (t) => {
       const { host, open, store, log } = await start(t)
       await persist(store, GROUP, [log.promise(1), ...log.write(1, ['a'])])
       await persist(store, OTHER, [new SampleLog().promise(1)])
@@ -262,7 +262,7 @@ export function logStoreSuite(name: string, newDisk: (t: TestContext) => OpenSto
       )
     })
 
-    test('makes a retired replica anew, which knows nothing of the one before but where it may vote', async (t) => {
+    test('a recreated replica inherits only the configuration above which it may vote', async (t) => {
       const { host, open, store, log } = await start(t)
       await persist(store, GROUP, [log.promise(1), ...log.write(1, ['a', 'b'])])
       store.indexApplied(applied(2))
@@ -273,13 +273,13 @@ export function logStoreSuite(name: string, newDisk: (t: TestContext) => OpenSto
       const { groups, next } = await restart(t, open, store)
       assert.deepEqual(groups, [])
       assert.equal(next.retiredAt(GROUP), 4)
-      const anew = new SampleLog()
+      const recreated = new SampleLog()
       assert.throws(
-        () => next.append({ group: GROUP, writes: [anew.promise(1)], onDurable: () => {} }),
+        () => next.append({ group: GROUP, writes: [recreated.promise(1)], onDurable: () => {} }),
         /vote only above/,
       )
-      anew.state = { ...anew.state, minConfiguration: 4 }
-      await persist(next, GROUP, [anew.promise(1), ...anew.write(1, ['c'])])
+      recreated.state = { ...recreated.state, minConfiguration: 4 }
+      await persist(next, GROUP, [recreated.promise(1), ...recreated.write(1, ['c'])])
       next.indexApplied(applied(1))
       host.elapse()
       assert.equal(next.retiredAt(GROUP), 0)
@@ -314,7 +314,7 @@ export function logStoreSuite(name: string, newDisk: (t: TestContext) => OpenSto
       await assert.rejects(open(options), /belongs to broker 1, not to broker 2\.$/)
     })
 
-    test('tells how long the oldest write waits', async (t) => {
+    test('reports how long the oldest write waits', async (t) => {
       const { host, store, log } = await start(t)
       assert.equal(store.usage().oldestPendingMs, 0)
       const durable = persist(store, GROUP, [log.promise(1)])

@@ -1,11 +1,10 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { setImmediate as turn } from 'node:timers/promises'
 import { appliedKey, headKey, INDEX_TAG, markKey, tagRange } from '../../src/storage/keys.ts'
 import { memoryDisk, openMemoryStore, type MemoryDisk } from '../../src/storage/memory-log-store.ts'
 import { DamagedIndexError } from '../../src/storage/storage-errors.ts'
 import { applied, bodiesOf, GROUP, OTHER, persist, SampleLog, TestHost } from './samples.ts'
-
-const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve))
 
 /** Two groups, all of it in the index: one has applied what it holds, the other has only promised. */
 async function writtenDisk(): Promise<MemoryDisk> {
@@ -51,14 +50,14 @@ test('a group whose head is lost is found again with its promise, whether it has
   }
 })
 
-test('rows of a state machine are not kept when what says how far it came is lost', async () => {
+test('state machine rows are discarded when the applied row is lost', async () => {
   const disk = await writtenDisk()
   await lose(disk, appliedKey(GROUP))
   const { appliedSlot, rows } = await recovered(disk)
   assert.deepEqual([appliedSlot, rows], [0, []])
 })
 
-test('an offset whose row is lost is damage, and not a gap that a reader passes over', async () => {
+test('a lost offset row is reported as damage instead of being skipped', async () => {
   for (const offset of [0, 3, 5]) {
     const disk = await writtenDisk()
     await lose(disk, markKey(GROUP, offset))
@@ -68,7 +67,7 @@ test('an offset whose row is lost is damage, and not a gap that a reader passes 
   }
 })
 
-test('a row under a key of no known kind makes the index worthless', async () => {
+test('a key with an unknown tag triggers an index rebuild', async () => {
   for (const tag of [INDEX_TAG.RUN + 1, INDEX_TAG.MARK + 1]) {
     const disk = await writtenDisk()
     const key = Buffer.from([tag, 7])

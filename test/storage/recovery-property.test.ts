@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { setImmediate as turn } from 'node:timers/promises'
 import fc from 'fast-check'
 import { JournaledStore } from '../../src/storage/journaled-store.ts'
 import type { RecoveredGroup } from '../../src/storage/log-store.ts'
@@ -85,8 +86,6 @@ class ModelGroup {
   readonly rowsAt = new Map<number, string>([[0, '']])
   readonly rows = new Map<string, string>()
 }
-
-const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve))
 
 class Run {
   readonly groups = new Map<GroupId, ModelGroup>()

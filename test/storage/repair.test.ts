@@ -1,27 +1,20 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import type { Entry } from '../../src/paxos/state.ts'
 import type { Write } from '../../src/paxos/effects.ts'
-import type { Slot } from '../../src/types/ids.ts'
-import { DamagedStoreError } from '../../src/storage/storage-errors.ts'
+import type { Entry } from '../../src/paxos/state.ts'
 import { INDEX_TAG, recordKey, tagRange } from '../../src/storage/keys.ts'
-import { memoryDisk, openMemoryStore, type MemoryDisk } from '../../src/storage/memory-log-store.ts'
 import { MemoryKeyValue } from '../../src/storage/memory-key-value.ts'
+import { memoryDisk, openMemoryStore, type MemoryDisk } from '../../src/storage/memory-log-store.ts'
 import type { StoreTuning } from '../../src/storage/options.ts'
+import { DamagedStoreError } from '../../src/storage/storage-errors.ts'
+import type { Slot } from '../../src/types/ids.ts'
 import { applied, ballot, bodiesOf, flippedAt, GROUP, persist, SampleLog, TestHost } from './samples.ts'
-
-const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve))
 
 async function startOn(disk: MemoryDisk, tuning: Partial<StoreTuning> = {}) {
   const host = new TestHost()
   const store = await openMemoryStore(disk, host.options(tuning))
   const [group] = await store.recover()
-  const flush = async (times = 1): Promise<void> => {
-    for (let time = 0; time < times; time++) {
-      host.elapse()
-      await turn()
-    }
-  }
+  const { flush } = host
   const damagedSlots = () => host.damage.flatMap(({ entries }) => entries.map(({ slot }) => slot as number))
   return { host, store, group, flush, damagedSlots }
 }
@@ -53,7 +46,7 @@ async function lose(disk: MemoryDisk, lsn: number): Promise<void> {
 
 const repair = (entry: Entry | undefined): Write[] => [{ kind: 'repair', entry: entry as Entry }]
 
-test('a read tells what it finds damaged and ends before it', async () => {
+test('a read reports a damaged entry and stops before it', async () => {
   const disk = memoryDisk()
   const { store, host, entries, damagedSlots } = await fourEntries(disk)
   await flip(disk, 2)
@@ -62,7 +55,7 @@ test('a read tells what it finds damaged and ends before it', async () => {
   const [first, second, third] = entries
   const known = { slot: 3, origin: ballot(1), chain: third?.chain, chainBefore: second?.chain }
   assert.deepEqual(host.damage[0]?.entries, [known])
-  assert.deepEqual(await bodiesOf(store, 4, 4), ['four'], 'What stands above is held against its own chain.')
+  assert.deepEqual(await bodiesOf(store, 4, 4), ['four'], 'Later entries are verified independently.')
   assert.equal(first?.slot, 1)
 })
 
@@ -94,7 +87,7 @@ for (const [what, damage] of [
   })
 }
 
-test('a record that the index has not seen is damage of the whole store when its head is: it may have been a promise', async () => {
+test('a corrupt header that the index has not seen damages the whole store, because it may hide a promise', async () => {
   const disk = memoryDisk()
   await fourEntries(disk)
   await flip(disk, 3, 10)
@@ -154,7 +147,7 @@ test('a cut drops a repair, whose journal key becomes garbage', async () => {
   assert.deepEqual(await bodiesOf(next.store, 1, 9), ['one', 'two', 'other', 'more'])
 })
 
-test('a start without an index tells applied entries that the journal cannot give back', async () => {
+test('recovery without an index reports applied entries that the journal cannot give back', async () => {
   const disk = memoryDisk()
   const { store, flush } = await fourEntries(disk)
   store.indexApplied(applied(4))
@@ -163,7 +156,7 @@ test('a start without an index tells applied entries that the journal cannot giv
   await flip(disk, 2)
   // The applied state is kept when only the journal's rows of the index have to be made again.
   const { group } = await startOn(disk)
-  assert.deepEqual(group?.damaged, [], 'Nobody has read it yet.')
+  assert.deepEqual(group?.damaged, [], 'The entry has not been read yet.')
   const rebuilt = await startOn({ ...disk, index: new MemoryKeyValue() })
   assert.deepEqual(
     rebuilt.group?.damaged.map(({ slot }) => slot),

@@ -1,3 +1,4 @@
+import { setImmediate } from 'node:timers/promises'
 import { crc32 } from 'node:zlib'
 import { chainEntry } from '../../src/paxos/entry.ts'
 import { ENTRY_KIND, initialState, type Entry, type StateRecord } from '../../src/paxos/state.ts'
@@ -16,10 +17,10 @@ export function ballot(round: number): Entry['origin'] {
   return { config: 1, round, broker: BROKER }
 }
 
-/** What a core would write: keeps chains and slots right. */
+/** Generates writes as the core would, with consistent slots and chain values. */
 export class SampleLog {
   state: StateRecord
-  /** Chain values by slot; 0 stands before the first. */
+  /** Chain values by slot. Index 0 precedes the first entry. */
   readonly #chains: number[] = [0]
 
   constructor() {
@@ -69,7 +70,7 @@ export class SampleLog {
   }
 }
 
-/** Options whose time and schedule stand still until a test moves them. */
+/** Store options with a manual clock and scheduler. */
 export class TestHost {
   nowMs = 0
   readonly failures: Error[] = []
@@ -94,6 +95,14 @@ export class TestHost {
 
   get scheduledCount(): number {
     return this.#scheduled.length
+  }
+
+  /** Lets the store flush its index and run a sweeper step, `times` times. */
+  readonly flush = async (times = 1): Promise<void> => {
+    for (let time = 0; time < times; time++) {
+      this.elapse()
+      await setImmediate()
+    }
   }
 
   /** Runs what was scheduled up to now: the lazy writes of the index. */

@@ -17,7 +17,6 @@ import { applied, bodiesOf, BROKER, GROUP, persist, SampleLog, TestHost } from '
 
 const MEBIBYTE = 1024 * 1024
 const TUNING = { indexSettleBytes: 300, sweepCountMin: 1, sweepBytesMin: 1, sweepShareMin: 0 }
-const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve))
 
 /** A log of one record a slot, trimmed as a core would have it. */
 class TrimmedLog extends SampleLog {
@@ -69,16 +68,11 @@ async function open(disk: MemoryDisk) {
   const host = new TestHost()
   const store = await openMemoryStore(disk, host.options(TUNING))
   const groups = await store.recover()
-  const flush = async (times: number): Promise<void> => {
-    for (let time = 0; time < times; time++) {
-      host.elapse()
-      await turn()
-    }
-  }
+  const { flush } = host
   return { host, store, groups, flush }
 }
 
-/** Ten slots, marked at 4 and 8 and begun after 4; all of it applied and swept. The index is written at so many slots each. */
+/** Ten applied and swept slots, with checkpoints at 4 and 8, trimmed through slot 4. */
 async function trimmed(disk: MemoryDisk, slotsPerFlush = 1) {
   const opened = await open(disk)
   const log = new TrimmedLog()
@@ -104,7 +98,7 @@ async function rowCount(disk: MemoryDisk, tag: number): Promise<number> {
 
 const textOf = (value: Uint8Array | undefined): string => Buffer.from(value ?? []).toString()
 
-test('what lies below the start of a log leaves index and journal, and reads of it say so', async () => {
+test('trimmed entries leave the index and the journal, and reading them fails', async () => {
   const disk = memoryDisk()
   const { store, host } = await trimmed(disk)
   assert.deepEqual(await bodiesOf(store, 5, 10), [
@@ -182,7 +176,7 @@ test('a part of a checkpoint that the journal has lost is damage of the store', 
   await assert.rejects(open(withoutIndex(disk)), DamagedStoreError)
 })
 
-test('rows of checkpoints that are not named any more go, also such that a crash left unnamed', async () => {
+test('unreferenced checkpoint parts are freed, including those left by a crash', async () => {
   const disk = memoryDisk()
   const { store, log, flush } = await trimmed(disk)
   assert.equal(await rowCount(disk, INDEX_TAG.CHECKPOINT), 2)
@@ -197,7 +191,7 @@ test('rows of checkpoints that are not named any more go, also such that a crash
   assert.equal(texts.filter((text) => /last(4|8|10)$/.test(text)).length, 2)
 })
 
-test('a log that goes on from a checkpoint beyond its end forgets all it had, rows of its machine too', async () => {
+test('a reset to a checkpoint beyond the log discards all entries and state machine rows', async () => {
   const disk = memoryDisk()
   const { store, flush } = await trimmed(disk)
   const log = new TrimmedLog()
@@ -225,7 +219,7 @@ test('a log that goes on from a checkpoint beyond its end forgets all it had, ro
   }
 })
 
-test('a read that the log was trimmed under says so, and calls nothing damaged', async () => {
+test('a read that races with a trim reports the trim, not damage', async () => {
   const disk = memoryDisk()
   const { store, log, flush, host } = await trimmed(disk)
   const { scan } = disk.index
@@ -251,7 +245,7 @@ test('rows come back from parts, however small these are', () => {
   assert.deepEqual([...encodeRows([])], [])
 })
 
-test('gives the disk of a trimmed log back', { timeout: 60_000 }, async (t) => {
+test('reclaims the disk space of a trimmed log', { timeout: 60_000 }, async (t) => {
   const folder = tempDir(t)
   const failures: Error[] = []
   const store = await openLevelStore(folder, { brokerId: BROKER, onFailure: (error) => failures.push(error) })

@@ -27,14 +27,14 @@ async function handedOut(disk: MemoryDisk, unappliedBytesMax: number) {
   return found.map(({ replayedThrough, tail }) => [replayedThrough, ...tail.map(({ body }) => String(body))])
 }
 
-test('a start leaves on the disk what is chosen and too much to be held, and hands out the rest', async () => {
+test('recovery leaves chosen entries on disk if they exceed the memory budget, and returns the rest', async () => {
   assert.deepEqual(await handedOut(await withoutIndex(4, GROUP), 0), [[4, 'five', 'six']])
   assert.deepEqual(await handedOut(await withoutIndex(0, GROUP), 0), [[0, ...SIX]])
   assert.deepEqual(await handedOut(await withoutIndex(6, GROUP), 0), [[5, 'six']])
   assert.deepEqual(await handedOut(await withoutIndex(4, GROUP), 10_000), [[0, ...SIX]])
 })
 
-test('all groups share what a start may hold', async () => {
+test('all groups share the memory budget', async () => {
   const disk = await withoutIndex(6, GROUP, OTHER)
   assert.deepEqual(await handedOut(disk, 6_000), [
     [0, ...SIX],

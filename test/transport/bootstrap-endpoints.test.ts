@@ -45,7 +45,7 @@ function post(port: number, path: string, headers: Record<string, string>, body 
   })
 }
 
-test('a seed says who it is and takes a formation', async (t) => {
+test('a seed identifies itself and accepts a bootstrap request', async (t) => {
   const one = await startBroker(t, 1, { clusterId: () => '' })
   one.handlers.hello = HELLO
   const address = { host: '127.0.0.1', port: one.transport.port }
@@ -57,7 +57,7 @@ test('a seed says who it is and takes a formation', async (t) => {
   assert.deepEqual(one.handlers.formations, [FORMATION])
 })
 
-test('a refusal of a formation comes back as the error it is', async (t) => {
+test('a rejected bootstrap request returns the original error', async (t) => {
   const one = await startBroker(t, 1)
   one.handlers.hello = { ...HELLO, clusterId: 'c0', empty: false }
   one.handlers.onFormDo = () =>
@@ -68,7 +68,7 @@ test('a refusal of a formation comes back as the error it is', async (t) => {
   })
 })
 
-test('another secret gets no hello, and says so', async (t) => {
+test('a wrong secret is rejected with a clear message', async (t) => {
   const one = await startBroker(t, 1)
   one.handlers.hello = HELLO
   const address = { host: '127.0.0.1', port: one.transport.port }
@@ -88,7 +88,7 @@ test('a seed that is not there is unreachable', async (t) => {
   await assert.rejects(askHello({ host: '127.0.0.1', port }, ASKER), PeerUnreachable)
 })
 
-test('a formation cannot be told a second time with the same proof, nor without a challenge', async (t) => {
+test('a bootstrap request cannot be replayed or sent without a challenge', async (t) => {
   const one = await startBroker(t, 1)
   one.handlers.hello = HELLO
   const { port } = one.transport
@@ -119,7 +119,7 @@ test('a formation cannot be told a second time with the same proof, nor without 
   assert.equal(one.handlers.formations.length, 1)
 })
 
-test('a formation that is none is refused with a sentence', async (t) => {
+test('a malformed bootstrap request is rejected with an explanation', async (t) => {
   const one = await startBroker(t, 1)
   one.handlers.hello = HELLO
   const address = { host: '127.0.0.1', port: one.transport.port }

@@ -3,7 +3,7 @@ import { test } from 'node:test'
 import { Challenges } from '../../src/transport/challenges.ts'
 import { CHALLENGE_TTL_MS, CHALLENGES_MAX } from '../../src/transport/limits.ts'
 
-test('a challenge is good once, and only for its time', () => {
+test('a challenge is valid once, until it expires', () => {
   const challenges = new Challenges()
   const [first, second] = [challenges.issue(0), challenges.issue(0)]
   assert.equal(challenges.redeem(first, 1), true)
@@ -12,7 +12,7 @@ test('a challenge is good once, and only for its time', () => {
   assert.equal(challenges.redeem('never issued', 1), false)
 })
 
-test('at the bound the oldest challenge is void', () => {
+test('the oldest challenge is evicted at the limit', () => {
   const challenges = new Challenges()
   const oldest = challenges.issue(0)
   const next = challenges.issue(0)

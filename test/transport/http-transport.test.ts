@@ -145,7 +145,7 @@ test('a message too large for a frame is counted, not sent', async (t) => {
   assert.match(one.warnings.join(), /too large/)
 })
 
-test('heartbeats pass while 100 MiB wait for a reader that does not read, and the queue keeps its bound', async (t) => {
+test('heartbeats pass while 100 MiB wait for a reader that does not read, and the queue keeps its limit', async (t) => {
   const [one, two] = [await startBroker(t, 1), await startBroker(t, 2)]
   const proxy = await tcpProxy(t, two.transport.port, (chunk, { firstLine, bytesBefore }) =>
     firstLine.includes('lane=data') && bytesBefore > 2_000 ? undefined : chunk,
@@ -168,7 +168,7 @@ test('heartbeats pass while 100 MiB wait for a reader that does not read, and th
   assert.ok(process.memoryUsage().arrayBuffers - before < 110 * 2 ** 20)
 })
 
-test('a broker with another secret is refused, and nothing of it is delivered', async (t) => {
+test('a broker with another secret is rejected, and nothing of it is delivered', async (t) => {
   const one = await startBroker(t, 1)
   const stranger = await startBroker(t, 2, { secret: randomBytes(32) })
   introduce(one, stranger)
@@ -185,7 +185,7 @@ test('a broker with another secret is refused, and nothing of it is delivered', 
   }
 })
 
-test('a broker of another cluster is refused until both are in the same one', async (t) => {
+test('a broker of another cluster is rejected until both are in the same one', async (t) => {
   let clusterId = 'cluster-b'
   const [one, two] = [await startBroker(t, 1), await startBroker(t, 2, { clusterId: () => clusterId })]
   introduce(one, two)
@@ -200,7 +200,7 @@ test('a broker of another cluster is refused until both are in the same one', as
   assert.deepEqual(two.handlers.messages, [])
 })
 
-test('a broker that is part of no cluster yet is waited for, not told as one that does not accept this one', async (t) => {
+test('a broker without a cluster is reported as unreachable, not as rejecting', async (t) => {
   let clusterId = ''
   const [one, two] = [await startBroker(t, 1), await startBroker(t, 2, { clusterId: () => clusterId })]
   introduce(one, two)
@@ -210,13 +210,13 @@ test('a broker that is part of no cluster yet is waited for, not told as one tha
   assert.doesNotMatch(one.warnings.join(), /rejected the connection/)
 })
 
-test('an address where another broker answers is refused', async (t) => {
+test('an address where another broker answers is rejected', async (t) => {
   const [one, two] = [await startBroker(t, 1), await startBroker(t, 2)]
   one.transport.setPeers(peersAt([[3, two.transport.port]]))
   await eventually(() => assert.match(one.warnings.join(), /This is broker 2, not 3/))
 })
 
-test('a second broker of the same id is told so, and the first keeps its lanes', async (t) => {
+test('a second broker with the same id is rejected, and the first keeps its lanes', async (t) => {
   const [one, two, twin] = [await startBroker(t, 1), await startBroker(t, 2), await startBroker(t, 1)]
   introduce(one, two)
   await linked(one, two)
@@ -233,11 +233,11 @@ test('a second broker of the same id is told so, and the first keeps its lanes',
   await linked(twin, two)
 })
 
-test('a peer that is not at its address is reached where it may be otherwise, also when that becomes its address', async (t) => {
+test('a peer is reached at its fallback address, also after that becomes its main address', async (t) => {
   const [one, two] = [await startBroker(t, 1), await startBroker(t, 2)]
-  const nobody = await startBroker(t, 3)
-  const { port: deadPort } = nobody.transport
-  await nobody.transport.stop()
+  const absent = await startBroker(t, 3)
+  const { port: deadPort } = absent.transport
+  await absent.transport.stop()
   const present = { host: '127.0.0.1', port: two.transport.port }
   one.transport.setPeers(new Map([[TWO, { host: '127.0.0.1', port: deadPort, otherwise: present }]]))
   await linked(one, two)
@@ -260,7 +260,7 @@ test('lanes are opened again after the peer restarts on the same port', async (t
   await linked(again, one)
 })
 
-test('a peer that is gone is told refused within 200 ms', async (t) => {
+test('a dead peer is reported within 200 ms', async (t) => {
   const [one, two] = [await startBroker(t, 1), await startBroker(t, 2)]
   introduce(one, two)
   await linked(one, two)
@@ -300,7 +300,7 @@ test('a lane on which a bit was flipped is closed, and nothing of that flush is 
   await linked(one, two)
 })
 
-test('an authenticated peer that sends what is no frame loses its lane, and nobody else is troubled', async (t) => {
+test('a malformed frame closes only the lane of its sender', async (t) => {
   const two = await startBroker(t, 2)
   let count = 0
   await fc.assert(
@@ -341,7 +341,7 @@ test('an authenticated peer that sends what is no frame loses its lane, and nobo
   await linked(one, two)
 })
 
-test('lanes to a peer that fell silent without a word are opened anew', async (t) => {
+test('lanes to a silent peer reconnect', async (t) => {
   const [one, two] = [await startBroker(t, 1), await startBroker(t, 2)]
   let isCut = false
   const proxy = await tcpProxy(t, two.transport.port, (chunk, { isOld }) =>
@@ -363,7 +363,7 @@ test('lanes to a peer that fell silent without a word are opened anew', async (t
   await linked(one, two)
 })
 
-test('a single lane that leads nowhere any more is opened anew, and the others stay', async (t) => {
+test('a single half-open lane reconnects, and the others stay open', async (t) => {
   const [one, two] = [await startBroker(t, 1), await startBroker(t, 2)]
   const proxy = await tcpProxy(t, two.transport.port, (chunk, { firstLine, isOld }) =>
     isOld && firstLine.includes('lane=data') ? undefined : chunk,
@@ -381,7 +381,7 @@ test('a single lane that leads nowhere any more is opened anew, and the others s
   assert.equal(one.transport.counters().lanesLost, 1)
 })
 
-test('an entry whose body lacks its checksum is dropped and counted, and its lane stays', async (t) => {
+test('an entry whose body fails its checksum is dropped and counted, and its lane stays', async (t) => {
   const [one, two] = [await startBroker(t, 1), await startBroker(t, 2)]
   introduce(one, two)
   await linked(one, two)
@@ -409,14 +409,14 @@ test('a removed peer is disconnected and not let in until it is a peer again', a
   await linked(two, one)
 })
 
-test('a broker that is no peer yet may speak if it knows the secret', async (t) => {
+test('an unknown broker may connect if it has the secret', async (t) => {
   const [one, two] = [await startBroker(t, 1), await startBroker(t, 2)]
   two.transport.setPeers(peersAt([[1, one.transport.port]]))
   await linked(two, one)
   assert.ok(one.handlers.heard.includes(TWO))
 })
 
-test('brokers on loopback may go without a secret, others and short secrets are refused at once', async (t) => {
+test('brokers on loopback may go without a secret, others and short secrets are rejected at once', async (t) => {
   const [one, two] = [
     await startBroker(t, 1, { secret: undefined }),
     await startBroker(t, 2, { secret: undefined }),

@@ -77,7 +77,7 @@ test('a deadline beyond what a timer can hold does not end the request at once',
   requests.close()
 })
 
-test('a request id that runs already is refused', () => {
+test('a request id that runs already is rejected', () => {
   const requests = new IncomingRequests({
     from: brokerId(2),
     log: SILENT,
@@ -90,9 +90,9 @@ test('a request id that runs already is refused', () => {
   requests.close()
 })
 
-test('answers that must not be given up fill their queue when a peer does not read, and beyond its bound the lane is closed', async (t) => {
+test('the lane closes when small responses overflow the queue of a peer that does not read', async (t) => {
   const two = await startBroker(t, 2)
-  const refusal = new SynodError('no-leader', 'Nobody leads.', { facts: { why: 'x'.repeat(60_000) } })
+  const refusal = new SynodError('no-leader', 'There is no leader.', { facts: { why: 'x'.repeat(60_000) } })
   const count = QUEUE_BYTES_MAX.fwd / 50_000
   let aborted = 0
   let served = 0

@@ -5,7 +5,7 @@ import { LANES } from '../../src/transport/limits.ts'
 import { eventually } from '../support/eventually.ts'
 import { startBroker } from '../support/http-cluster.ts'
 
-/** Connections on which nothing is said. */
+/** Opens idle connections. */
 function connectMany(t: TestContext, port: number, count: number): Socket[] {
   const sockets = Array.from({ length: count }, () => connect(port, '127.0.0.1'))
   for (const socket of sockets) socket.on('error', () => undefined)
@@ -13,7 +13,7 @@ function connectMany(t: TestContext, port: number, count: number): Socket[] {
   return sockets
 }
 
-/** What comes back for bytes that are no HTTP; nothing when the connection is not taken. */
+/** Sends invalid HTTP and returns the response, which is empty if the connection was dropped. */
 function nonsense(port: number): Promise<string> {
   return new Promise((resolve) => {
     let text = ''
@@ -24,7 +24,7 @@ function nonsense(port: number): Promise<string> {
   })
 }
 
-test('the listener takes no more connections than its bound, and says so once', async (t) => {
+test('the listener takes no more connections than its limit, and says so once', async (t) => {
   const one = await startBroker(t, 1, { connectionsMax: 20 })
   let closed = 0
   for (const socket of connectMany(t, one.transport.port, 25)) socket.on('close', () => closed++)
@@ -39,7 +39,7 @@ test('the lanes of 80 other brokers find room', async (t) => {
   assert.match(await nonsense(one.transport.port), /^HTTP\/1.1 400/)
 })
 
-test('bytes that are no HTTP get a 400 and the connection is closed', async (t) => {
+test('invalid HTTP gets a 400 and the connection is closed', async (t) => {
   const one = await startBroker(t, 1)
   assert.match(await nonsense(one.transport.port), /^HTTP\/1.1 400/)
 })

@@ -7,7 +7,7 @@ function quietLog(): { readonly log: QuietLog; readonly said: string[] } {
   return { said, log: new QuietLog({ info: () => undefined, warn: (message) => said.push(message) }) }
 }
 
-test('the same topic is said once, and again after it ended', () => {
+test('a topic is logged once, and again after it has ended', () => {
   const { log, said } = quietLog()
   log.warnOnce('peer 2', 'away')
   log.warnOnce('peer 2', 'away')
@@ -17,7 +17,7 @@ test('the same topic is said once, and again after it ended', () => {
   assert.deepEqual(said, ['away', 'away again'])
 })
 
-test('at the bound of topics all are forgotten', () => {
+test('at the limit of topics all are forgotten', () => {
   const { log, said } = quietLog()
   for (let topic = 0; topic <= QUIET_TOPICS_MAX; topic++) log.warnOnce(`topic ${topic}`, 'said')
   log.warnOnce('topic 0', 'said again')

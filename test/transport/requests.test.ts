@@ -51,7 +51,7 @@ test('the very first request waits for the lane that is being opened', async (t)
   })
 })
 
-test('many requests at once, large and small, each get their own answer', async (t) => {
+test('many requests at once, large and small, each get their own response', async (t) => {
   const [one, two] = await pair(t)
   await firstAnswer(one)
   two.handlers.onRequestDo = (_from, request) => Promise.resolve(request.body)
@@ -65,7 +65,7 @@ test('many requests at once, large and small, each get their own answer', async 
     assert.ok(Buffer.alloc(size, size).equals(answers[index] ?? Buffer.alloc(1)))
 })
 
-test('large answers that find no room are refused, and the small one of a write still comes', async (t) => {
+test('a full queue rejects large responses but still delivers small ones', async (t) => {
   const [one, two] = await pair(t)
   await firstAnswer(one)
   const page = Buffer.alloc(QUEUE_BYTES_MAX.fwd / 4)
@@ -80,18 +80,18 @@ test('large answers that find no room are refused, and the small one of a write 
   const outcomes = await Promise.allSettled(
     asked.map((kind) => one.transport.request(TWO, { ...ECHO, kind }, { timeoutMs: 30_000 })),
   )
-  const told = outcomes.map((outcome) => {
+  const reported = outcomes.map((outcome) => {
     if (outcome.status === 'fulfilled') return outcome.value.length
     return outcome.reason instanceof SynodError ? outcome.reason.code : String(outcome.reason)
   })
-  assert.deepEqual(told, [page.length, page.length, page.length, 'overloaded', 'overloaded', 'stored'.length])
+  assert.deepEqual(reported, [page.length, page.length, page.length, 'overloaded', 'overloaded', 'stored'.length])
   assert.equal(two.transport.counters().lanesLost, 0)
 })
 
 test('a SynodError crosses whole, any other error as internal', async (t) => {
   const [one, two] = await pair(t)
   await firstAnswer(one)
-  const error = new SynodError('no-leader', 'Nobody leads.', {
+  const error = new SynodError('no-leader', 'There is no leader.', {
     hint: 'Ask 3.',
     facts: { leader: 3 },
     retryAfterMs: 50,
@@ -102,7 +102,7 @@ test('a SynodError crosses whole, any other error as internal', async (t) => {
     const { code, message, hint, facts, retryAfterMs } = got
     assert.deepEqual(
       [code, message, hint, facts, retryAfterMs],
-      ['no-leader', 'Nobody leads.', 'Ask 3.', { leader: 3 }, 50],
+      ['no-leader', 'There is no leader.', 'Ask 3.', { leader: 3 }, 50],
     )
     return true
   })
@@ -117,7 +117,7 @@ test('a SynodError crosses whole, any other error as internal', async (t) => {
   })
 })
 
-test('a request to a broker that is no peer, or that is gone, certainly never left', async (t) => {
+test('a request to an unknown or dead broker fails as not sent', async (t) => {
   const [one, two] = await pair(t)
   await assert.rejects(one.transport.request(brokerId(9), ECHO, { timeoutMs: 1_000 }), PeerUnreachable)
   await firstAnswer(one)
@@ -136,7 +136,7 @@ test('a request to a peer that does not answer the dial waits 100 ms for the lan
   assert.ok(tookMs >= 95 && tookMs < 600, `It took ${tookMs} ms.`)
 })
 
-test('a request whose lane breaks is lost, and the peer is told to stop', async (t) => {
+test('a request whose lane breaks is lost, and is aborted at the peer', async (t) => {
   const [one, two] = await pair(t)
   const proxy = await tcpProxy(t, two.transport.port, (chunk) => chunk)
   one.transport.setPeers(peersAt([[2, proxy.port]]))
@@ -153,7 +153,7 @@ test('a request whose lane breaks is lost, and the peer is told to stop', async 
   await eventually(() => assert.equal(signal?.aborted, true))
 })
 
-test('a request without an answer in time is lost, and its deadline reaches the peer', async (t) => {
+test('a request without a response in time is lost, and its deadline reaches the peer', async (t) => {
   const [one, two] = await pair(t)
   await firstAnswer(one)
   let deadlineMs = 0
@@ -202,7 +202,7 @@ test('stopping rejects what waits', async (t) => {
   await assert.rejects(one.transport.request(TWO, ECHO, { timeoutMs: 1_000 }), PeerUnreachable)
 })
 
-test('at most 10,000 requests to a peer wait for their answer; one more is overloaded', async () => {
+test('at most 10,000 requests to a peer wait for their response; one more is overloaded', async () => {
   const pending = new PendingRequests({
     state: 'open',
     hasRoomFor: () => true,

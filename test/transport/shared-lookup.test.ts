@@ -3,7 +3,7 @@ import type { LookupFunction } from 'node:net'
 import { test } from 'node:test'
 import { sharedLookup } from '../../src/transport/shared-lookup.ts'
 
-test('a host is looked up once at a time, for all who ask meanwhile, and holds up no other host', () => {
+test('concurrent lookups of a host share one query and do not delay other hosts', () => {
   const asked: { readonly host: string; readonly answer: Parameters<LookupFunction>[2] }[] = []
   const lookup = sharedLookup((host, _options, answer) => asked.push({ host, answer }))
   const answers: unknown[] = []

@@ -106,7 +106,7 @@ test('learn and sync take their own messages', async (t) => {
   )
 })
 
-test('what cannot be understood is refused with a sentence that names the field', async (t) => {
+test('an invalid message is rejected with the name of the field', async (t) => {
   const one = await startBroker(t, 1)
   const { port } = one.transport
   const good = { ballot: '1.4.2', accepted: '0', lastSlot: 0, commit: 0 }
@@ -139,7 +139,7 @@ test('without the secret nothing is taken', async (t) => {
   assert.deepEqual(one.handlers.typed, [])
 })
 
-test('other paths, other methods and broken requests get an answer and do no harm', async (t) => {
+test('other paths, other methods and broken requests get a response and do no harm', async (t) => {
   const one = await startBroker(t, 1)
   const base = `http://127.0.0.1:${one.transport.port}`
   assert.equal((await fetch(`${base}/v1/topics`)).status, 404)
@@ -151,7 +151,7 @@ test('other paths, other methods and broken requests get an answer and do no har
   assert.equal(status, 413)
 })
 
-test('a page in a browser is refused, also where brokers go without a secret', async (t) => {
+test('a page in a browser is rejected, also where brokers go without a secret', async (t) => {
   const one = await startBroker(t, 1, { secret: undefined })
   const message = { ballot: '1.4.2', accepted: '0', lastSlot: 0, commit: 0 }
   const body = { group: 3, from: 2, message }

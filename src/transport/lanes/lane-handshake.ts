@@ -77,7 +77,7 @@ export function requireVersion(request: IncomingMessage): void {
   throw new RequestProblem(400, 'Unsupported protocol version', versionMismatch(version))
 }
 
-/** Both brokers may log this sentence, so it does not say "this broker". Before version 4, only lanes sent a version. */
+/** Both brokers may log this message, so it avoids "this broker". Before version 4, only lanes sent a version. */
 export function versionMismatch(other = '3 or older'): string {
   return `Broker protocol version ${PROTOCOL_VERSION} is incompatible with version ${other}: run the same Synod release on all brokers.`
 }

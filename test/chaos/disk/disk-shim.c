@@ -1,12 +1,11 @@
 /*
- * Loaded before a broker (LD_PRELOAD), stands between it and the disk. What the file `mode` in $DISK_SHIM_FOLDER says holds for
- * every sync from then on:
+ * Injects disk faults into a broker (LD_PRELOAD). The file `mode` in $DISK_SHIM_FOLDER controls all later syncs:
  *   error      the disk fails: EIO, nothing is written
  *   delay N    each sync takes N milliseconds longer
- *   hang       no sync ends until the mode is another one
- *   full       the file system says that it has no room left
- * Every sync that the disk did is noted in the file `synced`, a line each: how long the file was when the sync began, and its
- * path. What lies beyond it is lost when the power is cut.
+ *   hang       syncs block until the mode changes
+ *   full       the file system reports no free space
+ * Each completed sync appends a line to the file `synced`, with the file length when the sync began and the path.
+ * A simulated power failure may lose the bytes beyond that length.
  */
 #define _GNU_SOURCE
 #include <dlfcn.h>

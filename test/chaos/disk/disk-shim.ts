@@ -16,9 +16,9 @@ import type { Random } from '../../support/random.ts'
 
 const SOURCE = fileURLToPath(new URL('../../../../test/chaos/disk/disk-shim.c', import.meta.url))
 
-/** Translates the shim into `folder`. Returns the library, or a sentence that says why brokers have to do without it. */
+/** Compiles the shim into `folder`. Returns the library's path, or the reason why it is unavailable. */
 export function buildDiskShim(folder: string): { readonly library: string } | { readonly missing: string } {
-  if (process.platform !== 'linux') return { missing: 'Disks can be spoiled on Linux only.' }
+  if (process.platform !== 'linux') return { missing: 'Disk faults require Linux.' }
   const library = join(folder, 'disk-shim.so')
   try {
     execFileSync('cc', ['-shared', '-fPIC', '-O1', '-o', library, SOURCE, '-ldl'], { stdio: 'pipe' })
@@ -37,13 +37,13 @@ export type DiskMode =
   | { readonly kind: 'sound' | 'error' | 'hang' | 'full' }
   | { readonly kind: 'delay'; readonly delayMs: number }
 
-/** The disk of one broker, as the shim lets it appear. */
+/** One broker's disk, as presented by the shim. */
 export class ShimmedDisk {
   readonly #library: string
   readonly #folder: string
   readonly #dataFolder: string
 
-  /** `folder` holds what is said to the shim and what it notes. */
+  /** `folder` holds the shim's control file and its log of syncs. */
   constructor(library: string, folder: string, dataFolder: string) {
     this.#library = library
     this.#folder = folder
@@ -52,7 +52,7 @@ export class ShimmedDisk {
     this.behave({ kind: 'sound' })
   }
 
-  /** What a process needs in its environment to live on this disk. */
+  /** The environment variables that make a process use this disk. */
   get environment(): Readonly<Record<string, string>> {
     return { LD_PRELOAD: this.#library, DISK_SHIM_FOLDER: this.#folder }
   }
@@ -60,13 +60,13 @@ export class ShimmedDisk {
   behave(mode: DiskMode): void {
     const draft = join(this.#folder, 'mode.new')
     writeFileSync(draft, mode.kind === 'delay' ? `delay ${mode.delayMs}` : mode.kind)
-    // Renamed, so that no sync reads half of it.
+    // Replace the file atomically, so that the shim never reads half of it.
     renameSync(draft, join(this.#folder, 'mode'))
   }
 
   /**
-   * What a power cut leaves: every file of the databases keeps what was synced, and as much of the rest as chance wills. The
-   * broker's process must be gone. Returns how many bytes went.
+   * Simulates a power failure: each database file keeps its synced bytes and a random amount of the rest. The broker's
+   * process must have exited. Returns the number of bytes lost.
    */
   cutPower(random: Random): number {
     const synced = this.#syncedLengths()
@@ -77,7 +77,7 @@ export class ShimmedDisk {
       const length = random.chance(0.5) ? kept : kept + random.integer(size - kept + 1)
       if (length < size) truncateSync(path, length)
       lost += size - length
-      // What stands on the disk now, the next cut leaves too.
+      // The surviving bytes also survive the next power failure.
       synced.set(path, length)
     }
     writeFileSync(this.#notes, [...synced].map(([path, length]) => `${length} ${path}\n`).join(''))

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { setImmediate as turn } from 'node:timers/promises'
 import { INDEX_TAG, tagRange } from '../../../src/storage/keys.ts'
 import { openLevelStore } from '../../../src/storage/leveldb/level-log-store.ts'
 import { memoryDisk, openMemoryStore, type MemoryDisk } from '../../../src/storage/memory-log-store.ts'
@@ -13,7 +14,6 @@ import { CrashingKeyValue } from '../crashing-disk.ts'
 import { bodiesOf, BROKER, GROUP, OTHER, persist, SampleLog, TestHost } from '../samples.ts'
 
 const MEBIBYTE = 1024 * 1024
-const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve))
 
 async function startOn(disk: MemoryDisk, tuning: Partial<StoreTuning>) {
   const host = new TestHost()
@@ -27,12 +27,7 @@ async function startOn(disk: MemoryDisk, tuning: Partial<StoreTuning>) {
   }
   const store = await openMemoryStore({ journal, index, identity: disk.identity }, host.options(tuning))
   await store.recover()
-  const flush = async (times = 1): Promise<void> => {
-    for (let time = 0; time < times; time++) {
-      host.elapse()
-      await turn()
-    }
-  }
+  const { flush } = host
   const keyCount = async (database: KeyValue, first: number, below: number): Promise<number> =>
     (await database.scan({ ...tagRange(first, below), countMax: 10_000 })).length
   return {
@@ -47,7 +42,7 @@ async function startOn(disk: MemoryDisk, tuning: Partial<StoreTuning>) {
   }
 }
 
-/** Two groups whose persists stand side by side, with bodies of 1,000 bytes. */
+/** Two groups with interleaved persists of 1,000 bytes each. */
 async function fill({ store }: Awaited<ReturnType<typeof startOn>>, count: number, otherEach: number) {
   const log = new SampleLog()
   const other = new SampleLog()
@@ -61,7 +56,7 @@ async function fill({ store }: Awaited<ReturnType<typeof startOn>>, count: numbe
   return { log, other }
 }
 
-test('gives the disk of a deleted group back', { timeout: 60_000 }, async (t) => {
+test('reclaims the disk space of a deleted group', { timeout: 60_000 }, async (t) => {
   const folder = tempDir(t)
   const failures: Error[] = []
   const store = await openLevelStore(folder, { brokerId: BROKER, onFailure: (error) => failures.push(error) })
@@ -90,7 +85,7 @@ test('gives the disk of a deleted group back', { timeout: 60_000 }, async (t) =>
   )
 })
 
-test('rewrites nothing of which little is garbage, and frees it once enough is', async () => {
+test('compacts a window only when enough of it is garbage', async () => {
   const run = await startOn(memoryDisk(), { sweepCountMin: 1, sweepShareMin: 0.5, sweepWindowBytes: 100_000 })
   const { other } = await fill(run, 10, 2)
   await run.store.deleteGroup(GROUP)
@@ -158,7 +153,7 @@ test('finds garbage that lies close together, though much more lies thinly among
   assert.ok(left < 300, `${left} keys of garbage`)
 })
 
-test('frees again what a crash left between the deletes and the rows that told of them', async () => {
+test('repeats the work after a crash between deleting records and deleting their garbage rows', async () => {
   const disk = memoryDisk()
   const run = await startOn(disk, { sweepCountMin: 1 })
   await fill(run, 10, 0)
@@ -180,7 +175,7 @@ test('frees again what a crash left between the deletes and the rows that told o
   assert.equal(await again.garbageCount(), 0)
 })
 
-/** A store with garbage, whose disk does not come to the end of a write. */
+/** A store with garbage and a stalled write. */
 async function busyStore() {
   const run = await startOn(memoryDisk(), { sweepCountMin: 1 })
   await fill(run, 10, 0)

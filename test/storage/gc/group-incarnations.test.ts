@@ -10,7 +10,7 @@ import {
 
 const GROUP = groupId(GROUP_ID_MAX)
 
-test('each life of a group has a number of its own, the first one the group id', () => {
+test('each incarnation has its own number, starting with the group id', () => {
   const incarnations = new GroupIncarnations()
   const numbers = new Set([incarnations.begin(GROUP)])
   assert.ok(numbers.has(GROUP))
@@ -30,7 +30,7 @@ test('each life of a group has a number of its own, the first one the group id',
   assert.throws(() => incarnations.begin(GROUP), /maximum number of incarnations\. Found: \d+\.$/)
 })
 
-test('begins no life while one lasts, and none after an end for good', () => {
+test('starts no incarnation while one exists, or after a permanent deletion', () => {
   const incarnations = new GroupIncarnations()
   assert.equal(incarnations.begin(GROUP), incarnations.begin(GROUP))
   incarnations.end(GROUP, PERMANENT)
@@ -38,7 +38,7 @@ test('begins no life while one lasts, and none after an end for good', () => {
   assert.throws(() => incarnations.begin(GROUP), /deleted/)
 })
 
-test('a start that finds several incarnations in any order knows the newest', () => {
+test('recovery that finds several incarnations in any order knows the newest', () => {
   const before = new GroupIncarnations()
   before.end(before.begin(GROUP), 2)
   const second = before.begin(GROUP)

@@ -35,22 +35,22 @@ test('the scrub reads everything and finds nothing wrong with a whole store', as
   assert.deepEqual(host.damage, [])
 })
 
-test('the scrub tells a damaged body, a damaged head and a record that is gone', async () => {
+test('the scrub reports a damaged body, a damaged header and a missing record', async () => {
   const { store, host, change, disk } = await filled()
   await change(4, 5_000)
   await change(20, 12)
   await disk.journal.batch([{ type: 'del', key: recordKey(9) }], { sync: true })
   const { damagedCount } = await store.scrub(Infinity)
   assert.equal(damagedCount, 3)
-  const told = host.damage.flatMap(({ group, entries }) => entries.map(({ slot }) => [group, slot]))
-  assert.deepEqual(told, [
+  const reported = host.damage.flatMap(({ group, entries }) => entries.map(({ slot }) => [group, slot]))
+  assert.deepEqual(reported, [
     [GROUP, 3],
     [GROUP, 8],
     [OTHER, 6],
   ])
 })
 
-test('the scrub tells a state record that the journal has lost', async () => {
+test('the scrub reports a state record that the journal has lost', async () => {
   const { store, host, change } = await filled()
   await change(1, 12)
   assert.equal((await store.scrub(Infinity)).damagedCount, 1)
@@ -72,7 +72,7 @@ test('the scrub rests after each page for as long as its rate demands', async ()
   assert.ok(restCount >= 4, `It rested ${restCount} times for 2.4 MB.`)
 })
 
-test('who asks while a pass is under way hears of that one, and closing ends it', async () => {
+test('concurrent callers share one pass, and closing the store ends it', async () => {
   const { store, host } = await filled()
   const first = store.scrub(1)
   const second = store.scrub(1)
@@ -82,7 +82,7 @@ test('who asks while a pass is under way hears of that one, and closing ends it'
   assert.ok((await first).entryCount < 24)
 })
 
-test('a group that is deleted meanwhile ends there', async () => {
+test('the scrub skips the rest of a group that is deleted during the pass', async () => {
   const { store, host } = await filled()
   const pass = store.scrub(1_000)
   await eventually(() => assert.ok(host.scheduledCount > 0))
@@ -93,7 +93,7 @@ test('a group that is deleted meanwhile ends there', async () => {
   assert.deepEqual(host.damage, [])
 })
 
-test('a group whose deletion is still on its way to the disk is passed over', async () => {
+test('the scrub skips a group whose deletion is not durable yet', async () => {
   const { store, host } = await filled()
   const deleted = store.deleteGroup(GROUP)
   const { entryCount } = await store.scrub(Infinity)
@@ -102,7 +102,7 @@ test('a group whose deletion is still on its way to the disk is passed over', as
   assert.deepEqual(host.damage, [])
 })
 
-test('a replica that is made anew meanwhile is left to the next pass', async () => {
+test('a replica that is recreated during a pass is left to the next one', async () => {
   const { store, host } = await filled()
   const pass = store.scrub(1_000)
   await eventually(() => assert.ok(host.scheduledCount > 0))
@@ -144,12 +144,12 @@ async function filledPausable() {
     1,
     Array.from({ length: 12 }, () => 'x'.repeat(100_000)),
   )
-  /** A new leader's log, shorter by some: what stood above slot 3 was never chosen. */
+  /** A new leader truncates the log. The entries above slot 3 were never chosen. */
   const cut = () => persist(filledStore.store, GROUP, [log.promise(2, 3), ...log.write(4, ['y'], 2)])
   return { ...filledStore, journal, index, cut }
 }
 
-test('entries that a new leader cut off while the index was asked for them are no damage of the index', async () => {
+test('a truncation during an index lookup does not count as index damage', async () => {
   const { store, host, index, cut } = await filledPausable()
   index.pauseReads()
   const pass = store.scrub(Infinity)
@@ -161,13 +161,13 @@ test('entries that a new leader cut off while the index was asked for them are n
   assert.deepEqual(host.warnings, [])
 })
 
-test('an entry that a new leader replaced while it was read, and whose record is gone since, is not told as damaged', async () => {
+test('an entry that is replaced and collected during a read is not reported as damaged', async () => {
   const { store, host, journal, cut } = await filledPausable()
   journal.pauseReads()
   const pass = store.scrub(Infinity)
   await new Promise((resolve) => setImmediate(resolve))
   await cut()
-  // As the sweeper does with a record that nothing needs any more.
+  // Delete the superseded record, as the collector would.
   await journal.batch(
     [5, 6, 7].map((lsn) => ({ type: 'del', key: recordKey(lsn) })),
     { sync: true },

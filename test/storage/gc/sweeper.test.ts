@@ -6,8 +6,6 @@ import { memoryDisk, openMemoryStore } from '../../../src/storage/memory-log-sto
 import { slot, type GroupId } from '../../../src/types/ids.ts'
 import { applied, GROUP, OTHER, persist, SampleLog, TestHost } from '../samples.ts'
 
-const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve))
-
 /** A store with two groups, whose sweeper frees ten rows a step when nothing is written. */
 async function start() {
   const host = new TestHost()
@@ -27,13 +25,8 @@ async function start() {
   }
   const trim = async (group: GroupId, keptCount: number): Promise<void> =>
     await persist(store, group, [startOf(logs.get(group) ?? new SampleLog(), keptCount)])
-  /** Writes the index so many times, with one step of the sweeper after each. */
-  const flush = async (times = 1): Promise<void> => {
-    for (let time = 0; time < times; time++) {
-      host.elapse()
-      await turn()
-    }
-  }
+  /** Flushes the index repeatedly, with one sweeper step after each flush. */
+  const { flush } = host
   const runCount = async (group: GroupId): Promise<number> =>
     (await disk.index.scan({ ...groupRange(INDEX_TAG.RUN, group), countMax: 1_000 })).length
   return { store, write, trim, flush, runCount }
@@ -49,7 +42,7 @@ function startOf(log: SampleLog, keptCount: number): Write {
   return { kind: 'state', state: log.state }
 }
 
-test('frees what retention gives up as fast as new records come, however many between two index batches', async () => {
+test('frees trimmed rows as fast as new records arrive, at any batch size', async () => {
   const { store, write, trim, flush } = await start()
   for (let round = 0; round < 20; round++) {
     await write(GROUP, 60)
@@ -74,7 +67,7 @@ test('frees a trimmed log while a large group that was deleted is being freed', 
   assert.equal(await runCount(GROUP), 0)
 })
 
-test('frees trimmed logs in turn, none of them only after another', async () => {
+test('shares the budget fairly among trimmed logs', async () => {
   const { store, write, trim, flush } = await start()
   for (const group of [GROUP, OTHER]) await write(group, 300)
   await flush(2)

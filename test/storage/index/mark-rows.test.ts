@@ -8,7 +8,7 @@ import { memoryDisk, openMemoryStore } from '../../../src/storage/memory-log-sto
 import { slot } from '../../../src/types/ids.ts'
 import { applied, flippedAt, GROUP, persist, SampleLog, TestHost } from '../samples.ts'
 
-/** Batches of so many records each, from an offset on; slots that hold no records lie between. */
+/** Marks with the given record counts, separated by slots without records. */
 function marksOf(counts: readonly number[], from = 0): readonly OffsetMark[] {
   const marks: OffsetMark[] = []
   let baseOffset = from
@@ -36,13 +36,13 @@ test('marks come back from their rows as they were, few rows for many', () => {
   )
 })
 
-test('a row begins where the one before does not end', () => {
+test('a gap in the offsets starts a new row', () => {
   const marks = [...marksOf([5, 5]), ...marksOf([5], 20)]
   const keys = markPuts(GROUP, marks).map(({ key }) => key)
   assert.deepEqual(keys, [markKey(GROUP, 0), markKey(GROUP, 20)])
 })
 
-test('a row with another bit, under another key or cut short is none', () => {
+test('a corrupt, misplaced or truncated row does not decode', () => {
   const [put] = markPuts(GROUP, marksOf([3, 4]))
   assert.ok(put?.type === 'put')
   const { key, value } = put
@@ -95,7 +95,7 @@ test('every offset and time is found whatever rows its marks lie in, also where 
   )
 })
 
-test('what is applied again after a power cut leaves no older row between the new ones', async () => {
+test('applying entries again after a power failure leaves no old row among the new ones', async () => {
   const disk = memoryDisk()
   const host = new TestHost()
   const store = await openMemoryStore(disk, host.options())
@@ -112,7 +112,7 @@ test('what is applied again after a power cut leaves no older row between the ne
     await new Promise((resolve) => setImmediate(resolve))
   }
   await store.close()
-  // The power cut took the batches that vouch for what is applied, and not the one that says it.
+  // The batch with the applied row survives the power failure, but the earlier batches that make it trusted do not.
   const batches = await disk.index.scan({ ...tagRange(INDEX_TAG.BATCH, INDEX_TAG.BATCH + 1), countMax: 9 })
   await disk.index.batch(
     batches.map(({ key }) => ({ type: 'del', key })),

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { setImmediate as turn } from 'node:timers/promises'
 import { JournalWriter, type JournalItem } from '../../../src/storage/journal/journal-writer.ts'
 import type { Operation } from '../../../src/storage/key-value.ts'
 import { recordKey } from '../../../src/storage/keys.ts'
@@ -8,8 +9,6 @@ import { memoryDisk, openMemoryStore } from '../../../src/storage/memory-log-sto
 import { DEFAULT_STORE_TUNING, type StoreTuning } from '../../../src/storage/options.ts'
 import { crashingFiles } from '../crashing-disk.ts'
 import { applied, GROUP, OTHER, persist, SampleLog, TestHost } from '../samples.ts'
-
-const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve))
 
 async function start(tuning: Partial<StoreTuning> = {}) {
   const files = crashingFiles(memoryDisk())
@@ -21,7 +20,7 @@ async function start(tuning: Partial<StoreTuning> = {}) {
   return { files, host, store, log }
 }
 
-test('latches the first failed write, tells it once and confirms nothing after it', async () => {
+test('latches the first failed write, reports it once and confirms nothing after it', async () => {
   const { files, host, store, log } = await start()
   const error = new Error('EIO')
   files.journal.failWith = error
@@ -61,7 +60,7 @@ test('stops at a failed write of the index too', async () => {
   assert.equal(isConfirmed, false)
 })
 
-test('never splits a persist and keeps a batch within its bound', async () => {
+test('never splits a persist and keeps a batch within its limit', async () => {
   const { files, store, log } = await start({ batchBytesMax: 300 })
   const before = files.journal.written.length
   const writes = Array.from({ length: 6 }, (_, index) =>
@@ -77,7 +76,7 @@ test('never splits a persist and keeps a batch within its bound', async () => {
   assert.ok((sizes.at(-1)?.[0] ?? 0) > 2_000)
 })
 
-test('fails when more waits for the disk than its bound', async () => {
+test('fails when more waits for the disk than its limit', async () => {
   const { files, host, store, log } = await start({ pendingBytesMax: 2_000 })
   files.journal.batch = () => new Promise(() => {})
   store.append({ group: GROUP, writes: log.write(1, ['x'.repeat(1_500)]), onDurable: () => {} })

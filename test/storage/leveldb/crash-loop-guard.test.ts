@@ -31,7 +31,7 @@ async function killedStore(t: TestContext): Promise<string> {
   return join(base, 'killed')
 }
 
-/** What a start that is killed soon leaves behind, without doing anything that could end this process. */
+/** Simulates an early crash, without doing anything that could crash this process. */
 async function noteShortRuns(folder: string, count: number): Promise<void> {
   const store = await openLevelStore(folder, new TestHost().options())
   await store.notes.write('short-runs', { count })
@@ -40,7 +40,7 @@ async function noteShortRuns(folder: string, count: number): Promise<void> {
   await writeFile(join(folder, 'short-runs.json'), note)
 }
 
-test('counts runs until one is closed in good order', async (t) => {
+test('counts startups until a clean shutdown', async (t) => {
   const folder = await killedStore(t)
   assert.ok(existsSync(join(folder, 'short-runs.json')))
   const store = await openLevelStore(folder, new TestHost().options())
@@ -49,7 +49,7 @@ test('counts runs until one is closed in good order', async (t) => {
   assert.equal(existsSync(join(folder, 'short-runs.json')), false)
 })
 
-test('reads a whole journal after two short runs, and goes on with it', async (t) => {
+test('scans an intact journal after two early crashes, and then uses it', async (t) => {
   const folder = await killedStore(t)
   await noteShortRuns(folder, 7)
   const store = await openLevelStore(folder, new TestHost().options())
@@ -59,7 +59,7 @@ test('reads a whole journal after two short runs, and goes on with it', async (t
   await store.close()
 })
 
-test('takes a journal whose keys LevelDB cannot stand for a damaged store, and lives', async (t) => {
+test('reports a damaged store instead of crashing on corrupt journal keys', async (t) => {
   const folder = await killedStore(t)
   await noteShortRuns(folder, 2)
   const journal = join(folder, 'journal')
@@ -84,7 +84,7 @@ test('takes a journal whose keys LevelDB cannot stand for a damaged store, and l
   })
 })
 
-test('takes a journal with a table that ends too soon for a damaged store, at the first start', async (t) => {
+test('reports a damaged store at the first startup if a journal table is truncated', async (t) => {
   const folder = await killedStore(t)
   const journal = join(folder, 'journal')
   const last = (await readdir(journal))
@@ -99,7 +99,7 @@ test('takes a journal with a table that ends too soon for a damaged store, at th
   })
 })
 
-test('a write that fails because of what a table holds has the journal read at the next start', async (t) => {
+test('a write that fails on a corrupt table triggers a scan at the next startup', async (t) => {
   const folder = tempDir(t)
   const notes = new NotesOnDisk(folder)
   const guard = new CrashLoopGuard(join(folder, 'journal'), notes)

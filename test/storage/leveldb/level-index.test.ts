@@ -2,8 +2,7 @@ import assert from 'node:assert/strict'
 import { cp, readdir, readFile, rm, stat, truncate, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { test, type TestContext } from 'node:test'
-import { openLevelStore } from '../../../src/storage/leveldb/level-log-store.ts'
-import type { LevelLogStore } from '../../../src/storage/leveldb/level-log-store.ts'
+import { openLevelStore, type LevelLogStore } from '../../../src/storage/leveldb/level-log-store.ts'
 import { tempDir } from '../../support/temp-dir.ts'
 import { applied, bodiesOf, GROUP, OTHER, persist, SampleLog, TestHost } from '../samples.ts'
 
@@ -20,7 +19,7 @@ async function open(folder: string): Promise<Opened> {
   return { store: await openLevelStore(folder, host.options()), warnings: host.warnings }
 }
 
-/** A store as a power cut leaves it: its index has several tables, and nobody closed it. */
+/** A store after a power failure. Its index has several tables and was not closed. */
 async function crashedStore(t: TestContext): Promise<string> {
   const base = tempDir(t)
   const folder = join(base, 'running')
@@ -42,7 +41,7 @@ async function crashedStore(t: TestContext): Promise<string> {
   return join(base, 'crashed')
 }
 
-/** Opens it and looks at all that was acknowledged. Returns what the operator was told. */
+/** Opens the store, checks all acknowledged data, and returns the warnings. */
 async function serve(folder: string): Promise<readonly string[]> {
   const { store, warnings } = await open(folder)
   try {
@@ -65,7 +64,7 @@ async function serve(folder: string): Promise<readonly string[]> {
   return warnings
 }
 
-/** The spoilt copy comes up with everything and says so; afterwards it is as good as new. */
+/** The damaged copy must recover all data with a warning, and be intact afterwards. */
 async function assertRepaired(
   t: TestContext,
   crashed: string,
@@ -76,7 +75,7 @@ async function assertRepaired(
   await cp(crashed, folder, { recursive: true })
   await spoil(join(folder, 'index'))
   const warnings = await serve(folder)
-  if (!mayGoUnseen) assert.equal(warnings.length, 1, 'told once')
+  if (!mayGoUnseen) assert.equal(warnings.length, 1, 'reported once')
   for (const warning of warnings) assert.match(warning, /^The index .* rebuilt from the journal[.:]/)
   assert.deepEqual(await serve(folder), [])
 }
@@ -132,7 +131,7 @@ test('rebuilds an index with a flipped bit anywhere in its tables', async (t) =>
   }
 })
 
-test('takes a table that a crash left unfinished for no damage', async (t) => {
+test('ignores a table that a crash left unfinished', async (t) => {
   const crashed = await crashedStore(t)
   const unfinished = join(crashed, 'index', '009999.ldb')
   await writeFile(unfinished, 'the beginning of a tab')

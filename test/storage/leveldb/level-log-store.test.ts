@@ -24,7 +24,7 @@ test('says in one sentence that another broker uses the folder', async (t) => {
   })
 })
 
-test('a note that is damaged on disk is no note', async (t) => {
+test('a corrupt note reads as missing', async (t) => {
   const folder = tempDir(t)
   const store = await openLevelStore(folder, new TestHost().options())
   t.after(() => store.close())
@@ -85,7 +85,7 @@ test('rebuilds an index that is lost or cannot be opened', async (t) => {
   }
 })
 
-test('tells the free space of its disk', async (t) => {
+test('reports the free space of its disk', async (t) => {
   const folder = tempDir(t)
   const { brokerId, onFailure } = new TestHost().options()
   const store = await openLevelStore(folder, { brokerId, onFailure })

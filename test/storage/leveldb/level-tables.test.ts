@@ -40,13 +40,13 @@ test('finds every flipped bit of what LevelDB reads of a table', async (t) => {
     const flipped = Buffer.from(table)
     flipped[at] = (flipped[at] as number) ^ (1 << (at % 8))
     if (isIntactTable(flipped)) unseenCount++
-    // Between the two handles and the magic number the footer is filled up with bytes that nobody reads.
+    // The footer has unused padding between the two handles and the magic number.
     if (at < table.length - 48 || at >= table.length - 8) assert.equal(isIntactTable(flipped), false, `${at}`)
   }
   assert.ok(unseenCount < 40, `${unseenCount} of ${table.length}`)
 })
 
-test('finds a table that was cut short, or is none', async (t) => {
+test('detects a truncated or invalid table', async (t) => {
   const { folder, name } = await writeTable(t)
   assert.deepEqual(await findDamagedTables(folder), [])
   const path = join(folder, name)
@@ -62,7 +62,7 @@ test('finds a table that was cut short, or is none', async (t) => {
   assert.deepEqual(await findTruncatedTables(folder, [name]), [name])
 })
 
-test('a table whose end is there, or that is gone, is not called cut; a wrong bit in the index of its blocks is seen', async (t) => {
+test('the footer check accepts intact and deleted tables, and detects a corrupt index block', async (t) => {
   const { folder, name } = await writeTable(t)
   assert.deepEqual(await tablesIn(folder), [name])
   assert.deepEqual(await findTruncatedTables(folder, [name, '999999.ldb']), [])

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { setImmediate as turn } from 'node:timers/promises'
 import type { KeyValue, Operation } from '../../../src/storage/key-value.ts'
 import {
   FLOOR_KEY,
@@ -34,8 +35,6 @@ import {
   TestHost,
 } from '../samples.ts'
 
-const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve))
-
 /** A store whose index batches a test may lose. */
 async function startOn(disk: MemoryDisk, tuning: Partial<StoreTuning> = {}) {
   const host = new TestHost()
@@ -43,10 +42,7 @@ async function startOn(disk: MemoryDisk, tuning: Partial<StoreTuning> = {}) {
   const index = new CrashingKeyValue(disk.index)
   const store = await openMemoryStore({ journal, index, identity: disk.identity }, host.options(tuning))
   const groups = await store.recover()
-  const flush = async (): Promise<void> => {
-    host.elapse()
-    await turn()
-  }
+  const { flush } = host
   /** What a power cut leaves when it takes these batches of the index, counted from 0. */
   const crash = async (...lost: number[]): Promise<MemoryDisk> => ({
     journal: await journal.crash(() => false, 0),
@@ -170,7 +166,7 @@ test('J3: recovers everything from the journal alone after garbage was collected
   )
 })
 
-test('what is known to be chosen survives the loss of the whole index, and of all records but the newest', async () => {
+test('the commit index survives the loss of the index and of all records but the newest', async () => {
   const { store, flush, journal, crash } = await startOn(memoryDisk(), { sweepCountMin: 1 })
   const log = new SampleLog()
   await persist(store, GROUP, [log.promise(1)])
@@ -184,7 +180,7 @@ test('what is known to be chosen survives the loss of the whole index, and of al
   assert.deepEqual([group?.applied.slot, group?.known, group?.tail.length], [0, 3, 4])
 })
 
-test('a record of before does not say that what took the place of its entries is chosen', async () => {
+test('the commit index of an old record does not apply to entries that replaced its own', async () => {
   const { store, crash } = await startOn(memoryDisk())
   const log = new SampleLog()
   await persist(store, GROUP, [log.promise(1), ...log.write(1, ['a', 'b', 'c'])], 3)
@@ -193,7 +189,7 @@ test('a record of before does not say that what took the place of its entries is
   assert.deepEqual([group?.known, group?.tail.length], [1, 3])
 })
 
-test('a part of a checkpoint says nothing of a log that it may be about to replace', async () => {
+test('a checkpoint part does not commit the log that it may replace', async () => {
   const { store, crash } = await startOn(memoryDisk())
   const log = new SampleLog()
   await persist(store, GROUP, [log.promise(1), ...log.write(1, ['a', 'never chosen'])], 1)
@@ -228,7 +224,7 @@ test('J4: reads a missing number as deletion at or below the floor, and as damag
   )
 })
 
-test('J4: misses a whole group that was there when the floor was written', async () => {
+test('J4: detects a missing group that existed when the floor was written', async () => {
   const first = await startOn(memoryDisk())
   const log = new SampleLog()
   await persist(first.store, OTHER, [new SampleLog().promise(1)])
@@ -268,7 +264,7 @@ test('refuses a journal with a hole', async () => {
   )
 })
 
-test('refuses a journal whose newest key rotted in its table and is found from the end alone', async () => {
+test('refuses a journal whose newest key is corrupt and visible only to a reverse scan', async () => {
   const { store, crash } = await startOn(memoryDisk())
   const log = new SampleLog()
   for (let round = 1; round <= 4; round++) await persist(store, GROUP, [log.promise(round)])
@@ -291,7 +287,7 @@ test('refuses a journal whose newest key rotted in its table and is found from t
   )
 })
 
-test('tells a flipped byte in a body as a damaged entry, also without an index', async () => {
+test('reports a flipped byte in a body as a damaged entry, also without an index', async () => {
   const { store, crash } = await startOn(memoryDisk())
   const log = new SampleLog()
   await persist(store, GROUP, [log.promise(1), ...log.write(1, ['first body', 'second body'])])
@@ -313,7 +309,7 @@ test('tells a flipped byte in a body as a damaged entry, also without an index',
   }
 })
 
-test('reports a flipped byte anywhere in the head of a journal value and never serves what it tells of', async () => {
+test('reports a flipped byte anywhere in a record header and never serves its entries', async () => {
   const { store, crash } = await startOn(memoryDisk())
   const log = new SampleLog()
   await persist(store, GROUP, [log.promise(1), ...log.write(1, ['first body', 'second body'])])
@@ -392,7 +388,7 @@ test('rebuilds at the next start an index in which a read met damage, and says b
   assert.equal(third.groups[0]?.applied.slot, 0)
 })
 
-test('J2: takes a damaged index for what it still says of the end of the journal', async () => {
+test('J2: uses the readable part of a damaged index to detect a lost tail', async () => {
   const { store, flush, crash } = await startOn(memoryDisk())
   const log = new SampleLog()
   await persist(store, GROUP, [log.promise(1)])
@@ -475,7 +471,7 @@ test('deletes no journal key because of a damaged garbage row', async () => {
   assert.equal(await second.journal.get(recordKey(1)), undefined)
 })
 
-test('frees nothing more, and goes on, when the rows that say what is garbage cannot be read', async () => {
+test('stops collecting but keeps running when garbage rows are unreadable', async () => {
   const { host, store, index, journal, flush, crash } = await startOn(memoryDisk(), { sweepCountMin: 1 })
   const isGarbage = ({ from }: { readonly from: Uint8Array }): boolean => from[0] === INDEX_TAG.GARBAGE
   const { scan } = index
@@ -491,7 +487,7 @@ test('frees nothing more, and goes on, when the rows that say what is garbage ca
   const [group] = await recover(await crash())
   assert.equal(group?.state.promised.round, 4)
 })
-test('a log that begins anew just behind its end has the chain value of the checkpoint there', async () => {
+test('a log that is reset just after its last slot takes the chain value of the checkpoint', async () => {
   const { store, crash } = await startOn(memoryDisk())
   const log = new SampleLog()
   await persist(store, GROUP, [log.promise(1), ...log.write(1, ['never chosen'])])

@@ -15,7 +15,7 @@ function bytesOf(digest: Digest): Buffer {
   return Buffer.concat(writer.finish())
 }
 
-test('a digest comes back as it was', () => {
+test('a digest round-trips', () => {
   fc.assert(
     fc.property(arbitraryDigest, (digest) => {
       assert.deepEqual(comparable(decodeDigest(new ByteReader(bytesOf(digest)))), comparable(digest))
@@ -32,7 +32,7 @@ test(`more than ${DIGEST_POSITIONS_MAX} positions are neither written nor read`,
   assert.throws(() => decodeDigest(new ByteReader(longer)), MalformedBytesError)
 })
 
-test('bytes that are no digest are refused with a typed error, or decode to something', () => {
+test('bytes that are no digest are rejected with a typed error, or decode to something', () => {
   assert.throws(() => decodeDigest(new ByteReader(Buffer.from([3, 0]))), MalformedBytesError)
   const whole = bytesOf({ kind: 'reply', positions: [PLACE] })
   for (let end = 0; end < whole.length; end++)

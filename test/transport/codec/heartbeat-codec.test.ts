@@ -5,7 +5,7 @@ import { decodeHeartbeat, encodeHeartbeat } from '../../../src/transport/codec/h
 import { arbitraryHeartbeat } from '../../support/arbitrary-messages.ts'
 import fc from 'fast-check'
 
-test('a heartbeat comes back as it was', () => {
+test('a heartbeat round-trips', () => {
   fc.assert(
     fc.property(arbitraryHeartbeat, (heartbeat) => {
       const writer = new ByteWriter()
@@ -15,7 +15,7 @@ test('a heartbeat comes back as it was', () => {
   )
 })
 
-test('random bytes for a heartbeat are refused with a typed error or decode to something', () => {
+test('random bytes for a heartbeat are rejected with a typed error or decode to something', () => {
   fc.assert(
     fc.property(fc.uint8Array({ maxLength: 100 }), (bytes) => {
       try {

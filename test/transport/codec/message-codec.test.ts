@@ -17,7 +17,7 @@ function encode(message: Message): Buffer {
 }
 
 for (const kind of MESSAGE_KINDS) {
-  test(`a message '${kind}' comes back as it was`, () => {
+  test(`a message '${kind}' round-trips`, () => {
     fc.assert(
       fc.property(arbitraryMessage(kind), (message) => {
         const decoded = decodeMessage(kind, new ByteReader(encode(message)))
@@ -26,7 +26,7 @@ for (const kind of MESSAGE_KINDS) {
     )
   })
 
-  test(`random bytes for a message '${kind}' are refused with a typed error or decode to something`, () => {
+  test(`random bytes for a message '${kind}' are rejected with a typed error or decode to something`, () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => {
         try {
@@ -38,7 +38,7 @@ for (const kind of MESSAGE_KINDS) {
     )
   })
 
-  test(`a message '${kind}' that is cut or too long is refused`, () => {
+  test(`a message '${kind}' that is cut or too long is rejected`, () => {
     fc.assert(
       fc.property(arbitraryMessage(kind), fc.double({ min: 0, max: 1, noNaN: true }), (message, where) => {
         const bytes = encode(message)
@@ -52,7 +52,7 @@ for (const kind of MESSAGE_KINDS) {
   })
 }
 
-test('a body that lacks its checksum is called damaged', () => {
+test('a body that fails its checksum is called damaged', () => {
   const bytes = encode(sampleAccept(7, Buffer.from('a record')))
   const at = bytes.indexOf('a record')
   bytes.writeUInt8(bytes.readUInt8(at) ^ 1, at)
@@ -71,7 +71,7 @@ test('large bodies are not copied, neither when they leave nor when they arrive'
   assert.equal(decoded.entries[0]?.body.buffer, bytes.buffer)
 })
 
-test('a count of entries that cannot fit is refused before anything is made for it', () => {
+test('a count of entries that cannot fit is rejected before anything is made for it', () => {
   const bytes = encode({ ...sampleAccept(7, Buffer.alloc(0)), entries: [] })
   bytes.writeUInt32BE(0xffffffff, bytes.length - 12)
   assert.throws(() => decodeMessage('accept', new ByteReader(bytes)), /entries do not fit/)

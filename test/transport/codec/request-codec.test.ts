@@ -22,7 +22,7 @@ function reader(write: (writer: ByteWriter) => void): ByteReader {
 
 const body = fc.uint8Array({ maxLength: 10_000 })
 
-test('a request and its answer come back as they were', () => {
+test('a request and its response round-trip', () => {
   const header = fc.record({
     id: fc.maxSafeNat(),
     deadlineMs: fc.integer({ min: 0, max: 0xffffffff }),
@@ -43,7 +43,7 @@ test('a request and its answer come back as they were', () => {
   )
 })
 
-test('an error crosses with its code, sentence, hint, facts and time to wait', () => {
+test('an error keeps its code, detail, hint, facts and retry delay', () => {
   const errors = fc.record({
     code: fc.constantFrom(...ERROR_CODES),
     detail: fc.string(),
@@ -71,7 +71,7 @@ test('an error crosses with its code, sentence, hint, facts and time to wait', (
   )
 })
 
-test('facts that are too large stay at home, the code and the sentence cross', () => {
+test('an oversized error loses its facts but keeps its code and detail', () => {
   const large = new SynodError('offset-mismatch', 'Too low.', { facts: { text: 'x'.repeat(100_000) } })
   const { error } = decodeError(reader((writer) => encodeError(writer, 1, large)))
   assert.deepEqual([error.code, error.message, error.facts], ['offset-mismatch', 'Too low.', {}])
@@ -87,7 +87,7 @@ test('an error code of a later version reads as internal', () => {
   assert.equal(Object.hasOwn(error.facts, '__proto__'), false)
 })
 
-test('random bytes are refused with a typed error or decode to something', () => {
+test('random bytes are rejected with a typed error or decode to something', () => {
   fc.assert(
     fc.property(fc.uint8Array({ maxLength: 60 }), (bytes) => {
       for (const decode of [decodeRequest, decodeResponse, decodeCancel, decodeError]) {

@@ -46,7 +46,7 @@ test('flushes come out whole and in order, however the stream is cut', () => {
   )
 })
 
-test('a flipped bit anywhere is found, and nothing of its flush is handed on', () => {
+test('a flipped bit anywhere is found, and nothing of its flush is delivered', () => {
   const first = flush(0, Buffer.from('first'))
   const second = flush(1, Buffer.from('second flush'))
   fc.assert(
@@ -72,7 +72,7 @@ test('a flipped bit anywhere is found, and nothing of its flush is handed on', (
   )
 })
 
-test('a flush that is repeated, left out or moved is refused', () => {
+test('a flush that is repeated, left out or moved is rejected', () => {
   const [a, b, c] = [flush(0, Buffer.from('a')), flush(1, Buffer.from('b')), flush(2, Buffer.from('c'))]
   assert.throws(() => readAll([a, a]), ForgedFlushError)
   assert.throws(() => readAll([a, c]), ForgedFlushError)
@@ -80,7 +80,7 @@ test('a flush that is repeated, left out or moved is refused', () => {
   assert.equal(readAll([a, b, c]).length, 3)
 })
 
-test('a length above the bound is refused before the bytes come', () => {
+test('a length above the limit is rejected before the bytes come', () => {
   const header = Buffer.alloc(4)
   header.writeUInt32BE(FLUSH_BYTES_MAX + 1)
   assert.throws(() => readAll([header], FLUSH_BYTES_MAX), MalformedBytesError)
@@ -117,7 +117,7 @@ test('frames come out of a flush as they went in', () => {
   )
 })
 
-test('random bytes for frames are refused with a typed error or read as something', () => {
+test('random bytes for frames are rejected with a typed error or read as something', () => {
   fc.assert(
     fc.property(fc.uint8Array({ maxLength: 60 }), (bytes) => {
       try {

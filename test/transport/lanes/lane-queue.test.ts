@@ -56,21 +56,21 @@ test('a newer heartbeat takes the place of the older, and that counts as no drop
   assert.deepEqual(labels(queue), ['hb 1000'])
 })
 
-test('a single frame above the bound waits alone', () => {
+test('a single frame above the limit waits alone', () => {
   const { queue } = smallQueue()
   queue.offer(frame('small', 'ordinary', 100))
   queue.offer(frame('large', 'accept', 10_000))
   assert.deepEqual(labels(queue), ['large'])
 })
 
-test('each frame is told once that it leaves or that it was dropped', () => {
-  const told: string[] = []
+test('each frame gets exactly one callback, for being sent or dropped', () => {
+  const reported: string[] = []
   const { queue } = smallQueue()
   const place = (label: string): ReturnType<LaneQueue['offer']> =>
     queue.offer(
       frame(label, 'ordinary', 100, {
-        onSend: () => told.push(`${label} leaves`),
-        onDropped: () => told.push(`${label} dropped`),
+        onSend: () => reported.push(`${label} leaves`),
+        onDropped: () => reported.push(`${label} dropped`),
       }),
     )
   const [a, b] = [place('a'), place('b')]
@@ -81,11 +81,11 @@ test('each frame is told once that it leaves or that it was dropped', () => {
   queue.withdraw(b)
   queue.withdraw(b)
   queue.clear()
-  assert.deepEqual(told, ['a dropped', 'b leaves', 'c dropped', 'd dropped'])
+  assert.deepEqual(reported, ['a dropped', 'b leaves', 'c dropped', 'd dropped'])
   assert.ok(queue.isEmpty)
 })
 
-test('the queue never holds more than its bound, keeps order, and loses no frame unseen', () => {
+test('the queue never holds more than its limit, keeps order, and loses no frame unseen', () => {
   const step = fc.oneof(
     fc.record({
       act: fc.constant('offer' as const),
@@ -124,7 +124,7 @@ test('the queue never holds more than its bound, keeps order, and loses no frame
   )
 })
 
-/** In time that grows with the square of the length this would take minutes. */
+/** A quadratic implementation would take minutes. */
 test('frames are dropped from a long queue', () => {
   const queue = new LaneQueue(50_000 * (1 + FRAME_OVERHEAD_BYTES), () => undefined)
   for (let number = 0; number < 300_000; number++)

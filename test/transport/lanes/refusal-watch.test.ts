@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { RefusalWatch } from '../../../src/transport/peer-link.ts'
 
-test('two refusals in a row tell that the process is gone, once', () => {
+test('two consecutive refusals report a dead process once', () => {
   const watch = new RefusalWatch()
   watch.heard(0)
   assert.deepEqual([watch.refused(10), watch.refused(60), watch.refused(160)], [false, true, false])
@@ -15,14 +15,14 @@ test('anything heard since the first refusal voids it', () => {
   assert.deepEqual([watch.refused(60), watch.refused(110)], [false, true])
 })
 
-test('an attempt that ended in another way breaks the row', () => {
+test('any other outcome resets the series', () => {
   const watch = new RefusalWatch()
   watch.refused(10)
   watch.interrupted()
   assert.deepEqual([watch.refused(60), watch.refused(110)], [false, true])
 })
 
-test('a peer that was heard again can be told gone again', () => {
+test('a peer that returns can be reported dead again', () => {
   const watch = new RefusalWatch()
   watch.refused(10)
   assert.equal(watch.refused(60), true)

@@ -3,7 +3,7 @@ import { test } from 'node:test'
 import { SilenceWatch } from '../../../src/transport/lanes/outgoing-lane.ts'
 import { QUIET_MS_MAX, KEEPALIVE_MS, SILENCE_MS_MAX } from '../../../src/transport/limits.ts'
 
-test('a lane that nobody uses is asked for a sign of life now and then, and is lost when none comes', () => {
+test('an idle lane is probed periodically, and is lost without a response', () => {
   const watch = new SilenceWatch()
   assert.equal(watch.check(QUIET_MS_MAX - 1, 0), undefined)
   assert.equal(watch.check(QUIET_MS_MAX, 0), 'probe')
@@ -11,7 +11,7 @@ test('a lane that nobody uses is asked for a sign of life now and then, and is l
   assert.equal(watch.check(QUIET_MS_MAX + SILENCE_MS_MAX, 0), 'lost')
 })
 
-test('a lane on which something was sent and nothing comes back is asked soon, once', () => {
+test('a lane that is silent after sending is probed early, once', () => {
   const watch = new SilenceWatch()
   watch.used()
   assert.equal(watch.check(2 * KEEPALIVE_MS - 1, 0), undefined)
@@ -21,7 +21,7 @@ test('a lane on which something was sent and nothing comes back is asked soon, o
   assert.equal(watch.check(answeredAtMs + QUIET_MS_MAX, answeredAtMs), 'probe')
 })
 
-test('a lane on which something keeps coming back is never asked', () => {
+test('a lane that keeps receiving data is never probed', () => {
   const watch = new SilenceWatch()
   for (let nowMs = 0; nowMs < 60_000; nowMs += KEEPALIVE_MS) {
     watch.used()

@@ -6,7 +6,7 @@ import { withoutUnsetFields } from '../../../../src/gateway/records/unset-fields
 import { BINARY_CODEC } from '../../../../src/gateway/ws/session/session-binary.ts'
 import { BINARY_FRAMES, CLIENT_FRAMES } from '../../../../src/gateway/ws/session/session-frames.ts'
 import { TEXT_CODEC } from '../../../../src/gateway/ws/session/session-json.ts'
-import { spoilJson } from '../../../fuzz/json-source.ts'
+import { mutateJson } from '../../../fuzz/json-source.ts'
 import { Random } from '../../../support/random.ts'
 import { encodeBinary } from '../binary-frames.ts'
 import { producedRecords } from '../produced-records.ts'
@@ -70,7 +70,7 @@ test('rule 8: what the schema of a frame takes is read as it is, in both forms',
 test('rule 8: what no schema takes is refused in both forms', () => {
   fc.assert(
     fc.property(anyFrame, fc.noBias(fc.nat()), (drawn, seed) => {
-      const spoilt = JSON.parse(JSON.stringify(spoilJson(drawn, new Random(seed)) ?? null)) as unknown
+      const spoilt = JSON.parse(JSON.stringify(mutateJson(drawn, new Random(seed)) ?? null)) as unknown
       const isFrame = Object.values(CLIENT_FRAMES).some(
         (schema) => schema.safeParse(withoutUnsetFields(schema, spoilt)).success,
       )
