@@ -7,8 +7,8 @@ import { freePorts } from '../../src/cli/dev/ports.ts'
 import { invariant } from '../../src/types/invariant.ts'
 import { MAIN } from '../support/dev-cluster.ts'
 import { ShimmedDisk } from './disk/disk-shim.ts'
-import type { LinkFault } from './link.ts'
-import { Network } from './network.ts'
+import type { LinkFault } from './network/link.ts'
+import { Network } from './network/network.ts'
 
 interface Broker {
   readonly id: number

@@ -1,10 +1,10 @@
 import type { ChaosCluster } from './chaos-cluster.ts'
-import { damage, type DamageNotes } from './damage.ts'
+import { damage, type DamageNotes } from './disk/damage.ts'
 import { invariant } from '../../src/types/invariant.ts'
 import { Random } from '../support/random.ts'
 import type { DiskMode } from './disk/disk-shim.ts'
 import { call, json } from '../system/api.ts'
-import type { LinkFault } from './link.ts'
+import type { LinkFault } from './network/link.ts'
 import type { Fault } from './schedule.ts'
 
 /** The topic that clients use during the faults. */

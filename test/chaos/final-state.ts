@@ -3,8 +3,8 @@ import { crc32 } from 'node:zlib'
 import type { Operation, SeenRecord } from '../history/operation.ts'
 import { topicOf } from '../system/api.ts'
 import { eventually } from '../support/eventually.ts'
-import { firstOffsets } from './begins.ts'
-import { valueOf } from './sending.ts'
+import { firstOffsets } from './load/first-offsets.ts'
+import { valueOf } from './load/sending.ts'
 
 /**
  * Waits until every broker reports a leader and all replicas in sync for each partition. Returns the high watermarks.

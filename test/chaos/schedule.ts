@@ -1,4 +1,4 @@
-import { FILE_DAMAGES, type FileDamage } from '../flips/kinds.ts'
+import { FILE_DAMAGES, type FileDamage } from '../flips/file-damage.ts'
 import type { Random } from '../support/random.ts'
 
 /** Every kind of fault, and how often it is drawn. */

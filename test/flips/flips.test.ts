@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { tempDir } from '../support/temp-dir.ts'
-import { countOf, formatOutcomes } from './atlas.ts'
-import { KINDS } from './kinds.ts'
+import { countOf, formatOutcomes } from './outcomes.ts'
+import { KINDS } from './file-damage.ts'
 import { runFlips } from './run-flips.ts'
 
 const SEED = 11

@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { countOf, formatOutcomes } from './atlas.ts'
+import { countOf, formatOutcomes } from './outcomes.ts'
 import { runFlips } from './run-flips.ts'
 
 const USAGE = 'npm run flips -- [COUNT] [SEED] [VICTIMS: 1 of three brokers or 2 of five]'

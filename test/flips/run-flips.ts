@@ -7,8 +7,8 @@ import { Random } from '../support/random.ts'
 import { launchBroker, type Ending, type ServedBroker } from '../support/served-broker.ts'
 import { call, json, produce } from '../system/api.ts'
 import { readAll } from '../system/read-all.ts'
-import type { Flip, Outcome } from './atlas.ts'
-import { flipIn, KINDS } from './kinds.ts'
+import type { Flip, Outcome } from './outcomes.ts'
+import { flipIn, KINDS } from './file-damage.ts'
 
 const TOPIC = 'ledger'
 const PARTITIONS = 2

@@ -84,7 +84,14 @@ test('a full queue rejects large responses but still delivers small ones', async
     if (outcome.status === 'fulfilled') return outcome.value.length
     return outcome.reason instanceof SynodError ? outcome.reason.code : String(outcome.reason)
   })
-  assert.deepEqual(reported, [page.length, page.length, page.length, 'overloaded', 'overloaded', 'stored'.length])
+  assert.deepEqual(reported, [
+    page.length,
+    page.length,
+    page.length,
+    'overloaded',
+    'overloaded',
+    'stored'.length,
+  ])
   assert.equal(two.transport.counters().lanesLost, 0)
 })
 

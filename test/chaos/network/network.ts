@@ -1,7 +1,7 @@
 import { Worker } from 'node:worker_threads'
-import { invariant } from '../../src/types/invariant.ts'
+import { invariant } from '../../../src/types/invariant.ts'
 import type { LinkFault } from './link.ts'
-import type { Answer, Gate, NetworkCommand, NumberedCommand } from './network-orders.ts'
+import type { Answer, Gate, NetworkCommand, NumberedCommand } from './commands.ts'
 
 interface OpenOrder {
   resolve(): void

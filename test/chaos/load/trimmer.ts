@@ -1,8 +1,8 @@
-import type { TopicId } from '../../src/types/ids.ts'
-import type { ProduceOperation } from '../history/operation.ts'
-import type { Random } from '../support/random.ts'
-import { TrimOracle } from '../sim-brokers/oracles/trim-oracle.ts'
-import { call, json } from '../system/api.ts'
+import type { TopicId } from '../../../src/types/ids.ts'
+import type { ProduceOperation } from '../../history/operation.ts'
+import type { Random } from '../../support/random.ts'
+import { TrimOracle } from '../../sim-brokers/oracles/trim-oracle.ts'
+import { call, json } from '../../system/api.ts'
 import { isUnexpected } from './sending.ts'
 
 interface TrimmerOptions {

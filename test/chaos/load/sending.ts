@@ -1,5 +1,5 @@
 import { crc32 } from 'node:zlib'
-import type { Random } from '../support/random.ts'
+import type { Random } from '../../support/random.ts'
 
 /** The outcome of one attempt. */
 export type Try =

@@ -2,9 +2,9 @@ import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { connect, createServer, type AddressInfo, type Socket } from 'node:net'
 import { test, type TestContext } from 'node:test'
-import { freePorts } from '../../src/cli/dev/ports.ts'
-import { HEADER } from '../../src/transport/lanes/lane-handshake.ts'
-import { eventually } from '../support/eventually.ts'
+import { freePorts } from '../../../src/cli/dev/ports.ts'
+import { HEADER } from '../../../src/transport/lanes/lane-handshake.ts'
+import { eventually } from '../../support/eventually.ts'
 import { Network } from './network.ts'
 
 interface Wire {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { DamagedDisks } from './damage-atlas.ts'
+import { DamagedDisks } from './damaged-disks.ts'
 
 test('at most one of three replicas, or two of five, are damaged at a time', () => {
   for (const replicas of [3, 5]) {

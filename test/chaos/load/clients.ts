@@ -1,5 +1,5 @@
-import type { Operation } from '../history/operation.ts'
-import type { Random } from '../support/random.ts'
+import type { Operation } from '../../history/operation.ts'
+import type { Random } from '../../support/random.ts'
 import {
   BatchProducer,
   KeyProducer,

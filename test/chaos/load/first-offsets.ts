@@ -1,4 +1,4 @@
-import { call } from '../system/api.ts'
+import { call } from '../../system/api.ts'
 
 const ASK_MS_MAX = 3_000
 /** Limits concurrent requests. Readers of hundreds of partitions would open thousands of connections after a trim. */

@@ -1,8 +1,8 @@
 import { WebSocket } from 'ws'
 import { setTimeout as pause } from 'node:timers/promises'
-import { createSynodClient, SynodProblem, type SynodRecord } from '../../clients/typescript/src/client.ts'
-import type { Operation, SeenRecord } from '../history/operation.ts'
-import { firstOffsets } from './begins.ts'
+import { createSynodClient, SynodProblem, type SynodRecord } from '../../../clients/typescript/src/client.ts'
+import type { Operation, SeenRecord } from '../../history/operation.ts'
+import { firstOffsets } from './first-offsets.ts'
 import { isUnexpected, valueOf } from './sending.ts'
 
 export interface ReaderOptions {

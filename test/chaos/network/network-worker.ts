@@ -1,8 +1,8 @@
 import { parentPort, workerData } from 'node:worker_threads'
-import { invariant } from '../../src/types/invariant.ts'
+import { invariant } from '../../../src/types/invariant.ts'
 import { BrokerProxy } from './broker-proxy.ts'
 import { Link, type LinkFault } from './link.ts'
-import type { Answer, Gate, NetworkCommand, NumberedCommand } from './network-orders.ts'
+import type { Answer, Gate, NetworkCommand, NumberedCommand } from './commands.ts'
 
 /** All links and proxies. They run in a worker thread (see `network.ts`). */
 class Wires {

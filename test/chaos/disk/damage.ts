@@ -1,10 +1,10 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { FILE_DAMAGES, type FileDamage } from '../flips/kinds.ts'
-import { Random } from '../support/random.ts'
-import type { ChaosCluster } from './chaos-cluster.ts'
-import type { DamagedDisks } from './damage-atlas.ts'
-import type { Fault } from './schedule.ts'
+import { FILE_DAMAGES, type FileDamage } from '../../flips/file-damage.ts'
+import { Random } from '../../support/random.ts'
+import type { ChaosCluster } from '../chaos-cluster.ts'
+import type { DamagedDisks } from './damaged-disks.ts'
+import type { Fault } from '../schedule.ts'
 
 export interface DamageNotes {
   readonly damagedDisks: DamagedDisks

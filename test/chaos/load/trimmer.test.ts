@@ -3,8 +3,8 @@ import { once } from 'node:events'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { test, type TestContext } from 'node:test'
-import { Random } from '../support/random.ts'
-import { eventually } from '../support/eventually.ts'
+import { Random } from '../../support/random.ts'
+import { eventually } from '../../support/eventually.ts'
 import { Trimmer } from './trimmer.ts'
 
 const STORED = 5

@@ -1,9 +1,9 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
-import { call } from '../system/api.ts'
-import type { ChaosCluster } from './chaos-cluster.ts'
+import { call } from '../../system/api.ts'
+import type { ChaosCluster } from '../chaos-cluster.ts'
 import { storeIdIn } from './damage.ts'
-import type { DamagedDisks, Incident } from './damage-atlas.ts'
+import type { DamagedDisks, Incident } from './damaged-disks.ts'
 
 interface OperatorOptions {
   readonly cluster: ChaosCluster

@@ -5,9 +5,9 @@ import {
   NoAnswer,
   SynodProblem,
   type SynodClient,
-} from '../../clients/typescript/src/client.ts'
-import type { Outcome, ProducedRecord, ProduceOperation } from '../history/operation.ts'
-import type { Random } from '../support/random.ts'
+} from '../../../clients/typescript/src/client.ts'
+import type { Outcome, ProducedRecord, ProduceOperation } from '../../history/operation.ts'
+import type { Random } from '../../support/random.ts'
 import { isUnexpected, sendRecord, textOf, valueOf } from './sending.ts'
 
 export interface ProducerOptions {

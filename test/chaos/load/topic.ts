@@ -1,5 +1,5 @@
-import { eventually } from '../support/eventually.ts'
-import { call, json } from '../system/api.ts'
+import { eventually } from '../../support/eventually.ts'
+import { call, json } from '../../system/api.ts'
 
 interface TopicSpec {
   readonly partitions: number

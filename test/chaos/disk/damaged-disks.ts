@@ -1,4 +1,4 @@
-import { invariant } from '../../src/types/invariant.ts'
+import { invariant } from '../../../src/types/invariant.ts'
 
 /** A disk that has lost or corrupted data. */
 export interface Incident {

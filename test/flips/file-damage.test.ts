@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { test, type TestContext } from 'node:test'
 import { Random } from '../support/random.ts'
 import { tempDir } from '../support/temp-dir.ts'
-import { flipIn, KINDS, truncateIn } from './kinds.ts'
+import { flipIn, KINDS, truncateIn } from './file-damage.ts'
 
 const JOURNAL_LOG = KINDS.find(({ name }) => name === 'journal/*.log')!
 const BYTES = Buffer.from('what was written')
