@@ -24,7 +24,7 @@ export function addCommand(program: Command, output: Output): void {
         'earliest, latest, -N (the last N), an offset, 0@17,1@12 or time:2026-01-31T12:00:00Z',
       )
       .option('--partition <number>', 'only this partition', wholeNumber)
-      .option('--follow', 'wait for more records (the default)', true)
+      .option('--follow', 'wait for more records', true)
       .option('--no-follow', 'stop at the current end of the topic'),
   ).action(async (topic: string, options: TailOptions) => tail(topic, options, output, undefined))
 }

@@ -65,15 +65,15 @@ export async function placementOf(name: string, options: ImportOptions, output: 
     getTopic(options.url, name),
   )
   const partitioner = config['partitioner'] === 'murmur2' ? 'murmur2' : 'crc32'
-  return { partitionCount: partitions.length, partitioner, isAnew: options.repartition === true }
+  return { partitionCount: partitions.length, partitioner, isRepartitioned: options.repartition === true }
 }
 
 /**
  * The producer id for records whose partition the import chooses. It depends on the placement: with another placement,
  * the same sequence numbers belong to other records, which must not be dropped as duplicates.
  */
-function idOfChosen(id: string, { partitionCount, isAnew }: Placement): string {
-  const hash = createHash('sha256').update(JSON.stringify([id, partitionCount, isAnew]))
+function idOfChosen(id: string, { partitionCount, isRepartitioned }: Placement): string {
+  const hash = createHash('sha256').update(JSON.stringify([id, partitionCount, isRepartitioned]))
   return `import-${hash.digest('hex').slice(0, 48)}`
 }
 

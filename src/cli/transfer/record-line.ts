@@ -3,22 +3,22 @@ import { isFieldGiven } from '../../types/record.ts'
 import { CommandError, EXIT } from '../exit-codes.ts'
 import { memberSources } from '../json-members.ts'
 
-/** A line of an export, as a request of its own kind takes it. */
+/** One line of an export, prepared for sending. */
 export interface ImportedRecord {
   readonly lineNumber: number
   readonly partition: number
-  /** The line does not say the partition, or is not heeded: where it goes depends on the topic and the options of this run. */
+  /** True if the import chose the partition. The choice depends on the topic and on this run's options. */
   readonly isChosen: boolean
   readonly bytes: number
-  /** One record of a batch's JSON, or what has to be a request by itself. */
+  /** The record's JSON for a batch, or a record that needs its own request. */
   readonly body: string | SingleRecord
 }
 
-/** The body of a request is the value of one record. */
+/** A record whose value is sent as the request body. */
 export interface SingleRecord {
   /** The query parameters `key` and `keyBase64`, where the line has them. */
   readonly query: Readonly<Record<string, string>>
-  /** Never a string, whose content type `fetch` would add by itself. */
+  /** Not a string, because `fetch` would then add a content type. */
   readonly value: Uint8Array<ArrayBuffer>
   readonly headers: Readonly<Record<string, string>>
 }
@@ -26,49 +26,39 @@ export interface SingleRecord {
 export interface Placement {
   readonly partitionCount: number
   readonly partitioner: Partitioner
-  /** Whether the partitions that the lines name are left aside. */
-  readonly isAnew: boolean
+  /** Whether to ignore the partitions in the file. */
+  readonly isRepartitioned: boolean
 }
 
-/** What a line may hold. `topic` and `offset` say where the record was, and are given anew. */
-const FIELDS = [
-  'topic',
-  'offset',
-  'partition',
+const BATCH_FIELDS = [
   'key',
   'keyBase64',
   'value',
   'text',
   'base64',
-  'contentType',
   'headers',
   'headersBase64',
   'timestamp',
-]
-/** Well below the server's bound of 4 MiB on a request. Only text gets there, of which JSON escapes make up to the sixfold. */
+] as const
+/** `topic` and `offset` describe the record's origin and are ignored. */
+const FIELDS = ['topic', 'offset', 'partition', 'contentType', ...BATCH_FIELDS] as const
+/**
+ * Stays below the broker's request limit of 4 MiB. Only text can exceed this, because JSON escapes make it up to six
+ * times longer.
+ */
 const BATCHED_BYTES_MAX = 3 * 1024 * 1024
-const BATCH_FIELDS = ['key', 'keyBase64', 'value', 'text', 'base64', 'headers', 'headersBase64', 'timestamp']
 
-interface Line {
-  readonly partition?: unknown
-  readonly key?: unknown
-  readonly keyBase64?: unknown
-  readonly text?: unknown
-  readonly base64?: unknown
-  readonly contentType?: unknown
-  readonly timestamp?: unknown
-  readonly headers?: unknown
-  readonly headersBase64?: unknown
-}
+type Line = Readonly<Partial<Record<(typeof FIELDS)[number], unknown>>>
 
-/** Errors: `refused`, with the number of the line. */
+/** Errors: `refused`, with the line number. */
 export function recordOfLine(line: string, lineNumber: number, placement: Placement): ImportedRecord {
   const parsed = objectOf(line, lineNumber)
   const sources = memberSources(line)
   for (const name of sources.keys())
-    if (!FIELDS.includes(name)) throw refused(lineNumber, `has a field '${name.slice(0, 80)}'`, FIELDS_HINT)
+    if (!FIELDS.some((field) => field === name))
+      throw refused(lineNumber, `has an unknown field '${name.slice(0, 80)}'`, FIELDS_HINT)
   for (const name of sources.keys()) if (!Object.hasOwn(parsed, name)) sources.delete(name)
-  const isChosen = placement.isAnew || parsed.partition === undefined
+  const isChosen = placement.isRepartitioned || parsed.partition === undefined
   const partition = isChosen
     ? chosenPartition(parsed, lineNumber, placement)
     : namedPartition(parsed, lineNumber, placement)
@@ -86,7 +76,7 @@ export function recordOfLine(line: string, lineNumber: number, placement: Placem
   return { ...common, body: `{${[...members, `"partition":${partition}`].join(',')}}` }
 }
 
-const FIELDS_HINT = `A line has some of: ${FIELDS.join(', ')}.`
+const FIELDS_HINT = `Valid fields: ${FIELDS.join(', ')}.`
 
 function objectOf(line: string, lineNumber: number): Line {
   let parsed: unknown
@@ -99,13 +89,9 @@ function objectOf(line: string, lineNumber: number): Line {
     const fields = parsed as Readonly<Record<string, unknown>>
     if (!Object.hasOwn(fields, 'problem'))
       return Object.fromEntries(Object.entries(fields).filter(([name]) => isFieldGiven(fields, name)))
-    throw refused(
-      lineNumber,
-      'is a problem, no record',
-      'What was exported there is not whole: export again.',
-    )
+    throw refused(lineNumber, 'is a problem, not a record', 'The export is incomplete. Export again.')
   }
-  throw refused(lineNumber, 'is no object', 'Each line is one record, as synod topic export writes it.')
+  throw refused(lineNumber, 'is not an object', 'Each line is one record, as synod topic export writes it.')
 }
 
 function namedPartition({ partition }: Line, lineNumber: number, { partitionCount }: Placement): number {
@@ -118,12 +104,12 @@ function namedPartition({ partition }: Line, lineNumber: number, { partitionCoun
     return partition
   throw refused(
     lineNumber,
-    `names the partition ${JSON.stringify(partition)}, and the topic has ${partitionCount}`,
-    'Create a topic with as many partitions, or let --repartition choose them anew: in an empty topic, if some records are stored already.',
+    `has partition ${JSON.stringify(partition)}, but the partition count is ${partitionCount}`,
+    'Create a topic with enough partitions, or use --repartition. If some records were already stored, start with an empty topic.',
   )
 }
 
-/** By its key as the cluster does it, else in turns by its number, so that a repeat agrees. */
+/** Hashes the key like the cluster. Without a key, uses the line number, so that a repeated import agrees. */
 function chosenPartition(
   { key, keyBase64 }: Line,
   lineNumber: number,
@@ -140,7 +126,7 @@ function singleOf(parsed: Line, sources: ReadonlyMap<string, string>, lineNumber
   const source = sources.get('value') ?? text
   const [given, encoding] = source === undefined ? [base64, 'base64' as const] : [source, 'utf8' as const]
   if ((contentType !== undefined && typeof contentType !== 'string') || typeof given !== 'string')
-    throw refused(lineNumber, 'has a contentType, but it or its value is none', FIELDS_HINT)
+    throw refused(lineNumber, 'has a contentType that is invalid or lacks a value', FIELDS_HINT)
   const value = Buffer.from(given, encoding)
   const headers: Record<string, string> = {}
   if (contentType !== undefined) headers['content-type'] = onWire(contentType)
@@ -158,7 +144,7 @@ function entriesOf(object: unknown): [string, string][] {
   return given.map(([name, value]) => [name, String(value)])
 }
 
-/** Headers leave as UTF-8, which `fetch` takes byte by byte. */
+/** `fetch` sends one byte per character, so this makes it send UTF-8. */
 function onWire(text: string): string {
   return Buffer.from(text, 'utf8').toString('latin1')
 }

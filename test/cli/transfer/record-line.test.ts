@@ -3,16 +3,16 @@ import { describe, test } from 'node:test'
 import { CommandError } from '../../../src/cli/exit-codes.ts'
 import { recordOfLine } from '../../../src/cli/transfer/record-line.ts'
 
-const KEPT = { partitioner: 'crc32', partitionCount: 4, isAnew: false } as const
+const KEPT = { partitioner: 'crc32', partitionCount: 4, isRepartitioned: false } as const
 
 describe('recordOfLine', () => {
-  test('takes null for a field that is left out', () => {
+  test('treats null as an absent field', () => {
     const line = '{"partition":null,"key":null,"value":null,"text":"a","contentType":null}'
     assert.equal(recordOfLine(line, 1, KEPT).body, '{"text":"a","partition":0}')
     assert.equal(recordOfLine('{"value":null}', 1, KEPT).body, '{"value":null,"partition":0}')
   })
 
-  test('keeps the source of what a batch takes and leaves out where the record was', () => {
+  test('keeps the source text of batch fields and drops topic and offset', () => {
     const line =
       '{"topic":"t","partition":2,"offset":7,"timestamp":"2026-01-31T12:00:00.000Z","key":"k","value":{"n": 12345678901234567890},"headers":{"a":"b"}}'
     assert.deepEqual(recordOfLine(line, 1, KEPT), {
@@ -24,7 +24,7 @@ describe('recordOfLine', () => {
     })
   })
 
-  test('makes a request by itself of a record with a content type', () => {
+  test('sends a record with a content type in its own request', () => {
     const { body } = recordOfLine(
       '{"partition":0,"key":"k","base64":"AP8=","contentType":"image/ü","headers":{"a":"é"}}',
       1,
@@ -40,31 +40,31 @@ describe('recordOfLine', () => {
     })
   })
 
-  test('makes one without a content type of a text that JSON makes too long for a batch', () => {
+  test('sends text that is too long for a batch in its own request', () => {
     const text = '\0'.repeat(900_000)
     const { body } = recordOfLine(JSON.stringify({ partition: 0, text }), 1, KEPT)
     assert.deepEqual(body, { query: {}, value: Buffer.from(text), headers: {} })
   })
 
-  test('places by key or in turns what names no partition, and everything when asked to', () => {
-    const places = (line: string, isAnew: boolean): number[] =>
-      [1, 2, 3, 4, 5].map((number) => recordOfLine(line, number, { ...KEPT, isAnew }).partition)
+  test('chooses a partition if the line has none, or with --repartition', () => {
+    const places = (line: string, isRepartitioned: boolean): number[] =>
+      [1, 2, 3, 4, 5].map((number) => recordOfLine(line, number, { ...KEPT, isRepartitioned }).partition)
     assert.deepEqual(places('{"text":"a"}', false), [0, 1, 2, 3, 0])
-    const [place = -1, ...others] = places('{"key":"somebody","text":"a","partition":1}', true)
+    const [place = -1, ...others] = places('{"key":"ada","text":"a","partition":1}', true)
     assert.ok(others.every((other) => other === place))
     assert.equal(
-      recordOfLine('{"key":"somebody","partition":77}', 1, { ...KEPT, isAnew: true }).partition,
+      recordOfLine('{"key":"ada","partition":77}', 1, { ...KEPT, isRepartitioned: true }).partition,
       place,
     )
   })
 
-  test('refuses what is no record, with the number of the line', () => {
+  test('rejects an invalid record with its line number', () => {
     for (const [line, why] of [
       ['{"text":', /^Line 3 is not JSON\.$/],
-      ['[1]', /^Line 3 is no object\.$/],
+      ['[1]', /^Line 3 is not an object\.$/],
       ['{"problem":{"status":410}}', /^Line 3 is a problem/],
-      ['{"txt":"a"}', /^Line 3 has a field 'txt'\.$/],
-      ['{"text":"a","partition":4}', /^Line 3 names the partition 4, and the topic has 4\.$/],
+      ['{"txt":"a"}', /^Line 3 has an unknown field 'txt'\.$/],
+      ['{"text":"a","partition":4}', /^Line 3 has partition 4, but the partition count is 4\.$/],
       ['{"contentType":"text/plain"}', /^Line 3 has a contentType/],
     ] as const)
       assert.throws(

@@ -11,7 +11,7 @@ interface Page {
   readonly nextOffset: number
 }
 
-test('What was just written is read on every broker by who asks for it, and a cursor goes on at any of them', async (t) => {
+test('Consistent reads see the latest write on every broker, and cursors work on all of them', async (t) => {
   const cluster = await startDev(t, { brokers: 3 })
   const urls = cluster.brokers().map((broker) => broker.url)
   await eventually(async () =>
