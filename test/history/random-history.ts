@@ -1,7 +1,7 @@
 import { Random } from '../support/random.ts'
 import type { Operation, Outcome, PollOperation, ProduceOperation, SeenRecord } from './operation.ts'
 
-export const READERS = ['r', 's'] as const
+const READERS = ['r', 's'] as const
 const PRODUCERS = ['p', 'q', 'o'] as const
 
 /** A history as a cluster without fault gives it: every reader reads all, in pages of any size. */

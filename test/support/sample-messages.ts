@@ -7,7 +7,7 @@ import { brokerId, slot, storeId } from '../../src/types/ids.ts'
 
 export const SAMPLE_BALLOT: Ballot = { config: 1, round: 4, broker: brokerId(2) }
 
-export function sampleEntry(at: number, body: Uint8Array): Entry {
+function sampleEntry(at: number, body: Uint8Array): Entry {
   return { slot: slot(at), kind: 1, origin: SAMPLE_BALLOT, recordCount: 1, body, crc: crc32(body), chain: at }
 }
 
