@@ -1,9 +1,13 @@
-import type { GroupKind } from '../partition/hosting/group-kind.ts'
+import type { GroupKind, InternalTopic } from '../partition/hosting/group-kind.ts'
 import { recordsKind } from '../partition/log/partition.ts'
 import { ReadAhead } from '../partition/log/read-ahead.ts'
 import { TailCache } from '../partition/log/tail-cache.ts'
-import type { Topic } from '../types/topic.ts'
+import { unknownFeature } from '../types/feature-level.ts'
+import { RESERVED_TOPIC_PREFIX, type Topic } from '../types/topic.ts'
 import type { Engine } from './engine.ts'
+
+/** List each further state machine here (CONTRIBUTING.md#adding-a-state-machine). */
+export const INTERNAL_TOPICS: InternalTopic[] = []
 
 /** Decides which state machine the partitions of a topic run. */
 export function groupKinds({ config: { memory }, clock, time }: Engine): (topic: Topic) => GroupKind {
@@ -12,5 +16,10 @@ export function groupKinds({ config: { memory }, clock, time }: Engine): (topic:
     ahead: new ReadAhead(memory.readAheadBytes, () => clock.nowMs()),
     time,
   })
-  return () => records
+  return ({ name }) => {
+    if (!name.startsWith(RESERVED_TOPIC_PREFIX)) return records
+    const kind = INTERNAL_TOPICS.find((internal) => internal.name === name)
+    if (kind === undefined) throw unknownFeature(`the internal topic ${name}`)
+    return kind
+  }
 }

@@ -1,6 +1,6 @@
 import { unsupportedLevel } from '../types/feature-level.ts'
 import type { BrokerId, TopicId } from '../types/ids.ts'
-import { RESERVED_TOPIC_PREFIX, TOPIC_NAME_HINT, type Topic } from '../types/topic.ts'
+import { TOPIC_NAME_HINT, type Topic } from '../types/topic.ts'
 import type { TopicConfig } from '../types/topic-settings.ts'
 import { DEFAULT_TOPIC_CONFIG } from '../types/topic-settings.ts'
 import { SynodError } from '../errors.ts'
@@ -116,12 +116,6 @@ export class Controller {
   #createTopic(request: Extract<ControllerRequest, { kind: 'createTopic' }>): Command {
     const { group, wallMs } = this.#options
     if (!isTopicName(request.name)) throw invalidName(request.name)
-    if (request.name.startsWith(RESERVED_TOPIC_PREFIX))
-      throw new SynodError(
-        'invalid-parameter',
-        `Topic names that begin with '${RESERVED_TOPIC_PREFIX}' are reserved.`,
-        { hint: 'Choose another name.' },
-      )
     const existing = group.metadata.topic(request.name)
     // An existing topic keeps its placement. Only the requested values are compared.
     const partitions =

@@ -1,7 +1,8 @@
+import type { InternalTopic } from '../partition/hosting/group-kind.ts'
 import type { BrokerId, TopicId } from '../types/ids.ts'
-import type { BrokerInfo, Topic } from '../types/topic.ts'
+import { RESERVED_TOPIC_PREFIX, type BrokerInfo, type Topic } from '../types/topic.ts'
 import type { TopicConfig } from '../types/topic-settings.ts'
-import { SynodError } from '../errors.ts'
+import { requireLevel, SynodError } from '../errors.ts'
 import type { ControllerCalls } from './controller-calls.ts'
 import type { MetadataGroup } from './metadata/metadata-group.ts'
 
@@ -40,6 +41,7 @@ export class TopicDirectory {
     name: string,
     { linearizable }: { readonly linearizable: boolean } = { linearizable: false },
   ): Promise<Topic | undefined> {
+    rejectReserved(name)
     const known = this.#group.metadata.topic(name)
     if (known !== undefined && !linearizable) return known
     await this.#calls.catchUp()
@@ -55,7 +57,8 @@ export class TopicDirectory {
   }
 
   /** Concurrent requests with default settings share one command, since many producers often auto-create one topic. */
-  create(name: string, spec: TopicSpec): Promise<{ readonly topic: Topic; readonly created: boolean }> {
+  async create(name: string, spec: TopicSpec): Promise<{ readonly topic: Topic; readonly created: boolean }> {
+    rejectReserved(name)
     const isPlain =
       spec.partitions === undefined &&
       spec.replicationFactor === undefined &&
@@ -71,11 +74,22 @@ export class TopicDirectory {
     return creating
   }
 
+  /** Returns an internal topic, and creates it on first use. Errors: 'upgrade-unfinished', and those of `create`. */
+  async internal({ name, level, partitions }: InternalTopic): Promise<Topic> {
+    const { metadata } = this.#group
+    const known = metadata.topic(name)
+    if (known !== undefined) return known
+    await this.#calls.catchUp()
+    requireLevel(metadata.level, level, `The internal topic ${name}`)
+    return (await this.#create(name, { partitions, replicationFactor: undefined, config: {} })).topic
+  }
+
   async alter(
     name: string,
     change: { readonly config: Partial<TopicConfig>; readonly partitions: number | undefined },
     ifRevision: number | undefined,
   ): Promise<Topic> {
+    rejectReserved(name)
     const { topicId } = await this.#calls.change({
       kind: 'alterTopic',
       name,
@@ -88,6 +102,7 @@ export class TopicDirectory {
   }
 
   async delete(name: string, ifRevision: number | undefined): Promise<void> {
+    rejectReserved(name)
     await this.#calls.change({ kind: 'deleteTopic', name, ifRevision: ifRevision ?? null })
   }
 
@@ -137,4 +152,15 @@ export class TopicDirectory {
       hint: 'Create it again if it is still needed.',
     })
   }
+}
+
+function rejectReserved(name: string): void {
+  if (!name.startsWith(RESERVED_TOPIC_PREFIX)) return
+  throw new SynodError(
+    'invalid-parameter',
+    `Topic names that begin with '${RESERVED_TOPIC_PREFIX}' are reserved.`,
+    {
+      hint: 'Choose another name.',
+    },
+  )
 }

@@ -5,7 +5,7 @@ import type { TopicConfig } from './topic-settings.ts'
 export const TOPIC_NAME = /^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$/
 export const TOPIC_NAME_HINT =
   'A name has 1 to 249 letters, digits, dots, underscores and dashes, and does not begin with a dot or a dash.'
-/** Clients cannot create topics with this prefix. */
+/** Marks internal topics, which clients can neither see nor change. */
 export const RESERVED_TOPIC_PREFIX = '_synod.'
 
 export interface PartitionPlacement {

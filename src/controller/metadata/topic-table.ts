@@ -1,6 +1,6 @@
 import type { BrokerId, GroupId } from '../../types/ids.ts'
 import { invariant } from '../../types/invariant.ts'
-import type { PartitionPlacement, Topic } from '../../types/topic.ts'
+import { RESERVED_TOPIC_PREFIX, type PartitionPlacement, type Topic } from '../../types/topic.ts'
 import { suggestName } from '../../types/did-you-mean.ts'
 import { assignedBrokers } from '../placement/placement-change.ts'
 
@@ -121,7 +121,7 @@ export class TopicTable {
     for (; found.length < limit && index < this.#names.length; index++) {
       const name = this.#names[index]!
       if (!name.startsWith(prefix)) break
-      found.push(this.#entries.get(name)!.topic)
+      if (isPublic(name)) found.push(this.#entries.get(name)!.topic)
     }
     return found
   }
@@ -129,7 +129,7 @@ export class TopicTable {
   suggest(name: string): string | undefined {
     const place = this.#lowerBound(name)
     const half = Math.ceil(SUGGESTION_LETTERS_MAX / 2 / Math.max(1, name.length))
-    return suggestName(name, this.#names.slice(Math.max(0, place - half), place + half))
+    return suggestName(name, this.#names.slice(Math.max(0, place - half), place + half).filter(isPublic))
   }
 
   /** Index of the first name that is not below `name`. */
@@ -164,4 +164,8 @@ export class TopicTable {
       else this.#loads.set(broker, next)
     }
   }
+}
+
+function isPublic(name: string): boolean {
+  return !name.startsWith(RESERVED_TOPIC_PREFIX)
 }

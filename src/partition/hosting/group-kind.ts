@@ -1,9 +1,10 @@
 import type { SynodError } from '../../errors.ts'
 import type { RecoveredState } from '../../paxos/state.ts'
 import type { RecoveredGroup, Row } from '../../storage/log-store.ts'
+import type { FeatureLevel } from '../../types/feature-level.ts'
 import type { BrokerId, GroupId, Replica as ReplicaId, StoreId } from '../../types/ids.ts'
 import type { TopicConfig } from '../../types/topic-settings.ts'
-import type { Member, PartitionPlacement, Topic } from '../../types/topic.ts'
+import type { Member, PartitionPlacement, RESERVED_TOPIC_PREFIX, Topic } from '../../types/topic.ts'
 import type { ReplicaHost } from '../replica/replica-host.ts'
 import type { Replica } from '../replica/replica.ts'
 import type { StateMachine } from '../replica/state-machine.ts'
@@ -17,6 +18,14 @@ export interface GroupKind<Group extends HostedGroup = HostedGroup> {
    * into memory for the replica to apply. That suits short logs, and machines whose entries have side effects.
    */
   replayMachine?(config: TopicConfig): StateMachine<unknown>
+}
+
+/** A topic whose partitions run another state machine than that of records. */
+export interface InternalTopic extends GroupKind {
+  readonly name: `${typeof RESERVED_TOPIC_PREFIX}${string}`
+  /** The topic is not created below this level, because older brokers could not host it. */
+  readonly level: FeatureLevel
+  readonly partitions: number
 }
 
 /** This broker's replica of a group, together with its state machine. */

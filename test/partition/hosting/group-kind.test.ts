@@ -1,0 +1,77 @@
+import assert from 'node:assert/strict'
+import { test, type TestContext } from 'node:test'
+import { groupKinds, INTERNAL_TOPICS } from '../../../src/broker/group-kinds.ts'
+import { TestCluster, type ClusterOptions } from '../../support/cluster.ts'
+import { PausableKeyValue } from '../../support/pausable-key-value.ts'
+import { COUNTER_TOPIC, CounterGroup, counterService } from './counter.ts'
+
+INTERNAL_TOPICS.push(COUNTER_TOPIC)
+
+async function withCounter(t: TestContext, options?: ClusterOptions) {
+  const cluster = await TestCluster.start(t, options)
+  const services = cluster.brokers.map((broker) => counterService(broker.engine, broker.services.directory))
+  const add = (id: number) => cluster.finish(services[id - 1]!.add(1))
+  const topic = await cluster.finish(cluster.services(1).directory.internal(COUNTER_TOPIC))
+  const { group, replicas } = topic.partitions[0]!
+  const hosted = (id: number) => cluster.broker(id).engine.registry.get(group, CounterGroup)
+  const reaches = (id: number, total: number) =>
+    cluster.until(() => assert.equal(hosted(id)?.machine.total, total))
+  return { cluster, topic, replicas, add, hosted, reaches }
+}
+
+test('another state machine works from any broker, and moves when a broker is drained', async (t) => {
+  const { cluster, replicas, add, hosted, reaches } = await withCounter(t, { size: 4 })
+  for (const id of cluster.ids) assert.equal(await add(id), id)
+  const spare = cluster.ids.find((id) => hosted(id) === undefined)!
+  await cluster.finish(cluster.services(1).operations.drain(replicas[0]!))
+  await cluster.until(() => assert.equal(hosted(replicas[0]!), undefined), { withinMs: 60_000 })
+  assert.equal(await add(replicas[0]!), 5)
+  await reaches(spare, 5)
+})
+
+test('it survives the loss of its leader, which catches up from a checkpoint', async (t) => {
+  const { cluster, add, hosted, reaches } = await withCounter(t)
+  await add(1)
+  const leader = cluster.ids.find((id) => hosted(id)?.replica.isLeader)!
+  const other = cluster.others(leader)[0]!
+  await cluster.kill(leader)
+  await cluster.pass(2_000)
+  for (let total = 2; total <= 30; total++) assert.equal(await add(other), total)
+  assert.ok(hosted(other)!.replica.paxos.logStart.slot > 10)
+  await cluster.open(leader)
+  await reaches(leader, 30)
+})
+
+test('it survives a crash of all brokers, with or without their indexes', async (t) => {
+  const { cluster, add, reaches } = await withCounter(t, { tuning: { unappliedBytesMax: 0 } })
+  for (let count = 0; count < 18; count++) await add(1)
+  await cluster.pass(2_000)
+  for (const id of cluster.ids) await cluster.kill(id)
+  for (const id of [1, 2]) cluster.putBack(id, { ...cluster.disk(id), index: new PausableKeyValue() })
+  for (const id of cluster.ids) await cluster.open(id)
+  for (const id of cluster.ids) await reaches(id, 18)
+})
+
+test('clients can neither see nor change an internal topic', async (t) => {
+  const { cluster, topic } = await withCounter(t)
+  const { topics } = cluster.broker(1).composition.ports
+  assert.deepEqual(topics.list({ prefix: '', after: '', limit: 10 }), [])
+  assert.equal(topics.suggest('synod.counter'), undefined)
+  await cluster.refused(topics.find(topic.name), 'invalid-parameter')
+  await cluster.refused(
+    topics.alter(topic.name, { config: {}, partitions: 2 }, undefined),
+    'invalid-parameter',
+  )
+  await cluster.refused(topics.delete(topic.name, undefined), 'invalid-parameter')
+})
+
+test('an internal topic needs its feature level, and an unknown one is never taken for records', async (t) => {
+  const cluster = await TestCluster.start(t, { config: { overrides: { levels: { min: 1, max: 1 } } } })
+  const error = await cluster.refused(
+    cluster.services(1).directory.internal(COUNTER_TOPIC),
+    'upgrade-unfinished',
+  )
+  assert.match(error.message, /internal topic _synod.counter needs feature level 2/)
+  const unknown = { ...(await cluster.topic()), name: '_synod.newer' }
+  assert.throws(() => groupKinds(cluster.broker(1).engine)(unknown), /_synod.newer.*upgrade this broker/)
+})
