@@ -26,7 +26,7 @@ function open(errorMs: number, others: readonly number[], heard = others.map(() 
   return { scene, time, peers, errorNow }
 }
 
-test('a clock that is about right is taken as it is', () => {
+test('a roughly correct clock is not adjusted', () => {
   const { time, errorNow } = open(700, [0, -200])
   assert.equal(errorNow(), 700)
   assert.equal(time.correctionMs, 0)
@@ -51,14 +51,14 @@ test('a clock that is set while others are away does not move the time', () => {
   assert.equal(errorNow(), 0)
 })
 
-test('a broker that left the cluster is not asked any more', () => {
+test('the clock of a removed broker no longer counts', () => {
   const { time, peers, errorNow } = open(HOUR_MS, [0, 0])
   time.setPeers(peers.slice(0, 1))
   time.heard(peers[1]!, START_MS)
   assert.equal(errorNow(), HOUR_MS)
 })
 
-test('as long as most clocks are right a correction never makes it worse, whoever was heard', () => {
+test('if most clocks are right, a correction never makes the time worse, whichever peers were heard', () => {
   const peers = fc.array(fc.record({ errorMs: fc.integer({ min: -1e9, max: 1e9 }), isHeard: fc.boolean() }), {
     maxLength: 8,
   })

@@ -98,7 +98,7 @@ test('refused connections make a broker dead at once, until anything is heard of
   assert.equal(beating.isAlive(1, 2), true)
 })
 
-test('a link that works one way is no link', () => {
+test('a one-way link does not count', () => {
   const beating = new Beating()
   beating.run(500)
   beating.reach = (from, to) => !(from === 1 && to === 2)
@@ -120,7 +120,7 @@ test('a short pause breaks no link', () => {
   assert.deepEqual(beating.links(1, 2), [2, 3])
 })
 
-test('who sent nothing for a while himself is not missed by those who had acknowledged all', () => {
+test('after a local pause, links to peers that had acknowledged every heartbeat stay up', () => {
   const beating = new Beating()
   beating.run(500)
   const one = beating.at(1)
@@ -135,10 +135,10 @@ test('who sent nothing for a while himself is not missed by those who had acknow
   beating.nowMs += 600
   one.onHeartbeat(TWO, answer(sequence), beating.nowMs)
   one.tick(beating.nowMs)
-  assert.ok(!beating.links(1, 2).includes(1), 'What is sent since does not arrive.')
+  assert.ok(!beating.links(1, 2).includes(1), 'Later heartbeats do not arrive.')
 })
 
-test('who is not heard is still seen through a third broker', () => {
+test('an unreachable broker is still visible through a third broker', () => {
   const beating = new Beating()
   beating.run(500)
   beating.reach = (from, to) => from + to !== 4
@@ -147,7 +147,7 @@ test('who is not heard is still seen through a third broker', () => {
   assert.deepEqual(beating.links(1, 2), [1, 2, 3])
 })
 
-test('another process of a broker shows by its boot id, and its sequence begins anew', () => {
+test('a restarted broker has a new boot id and restarts its sequence', () => {
   const beating = new Beating()
   beating.run(500)
   beating.detectors.set(TWO, newDetector(TWO, 'second'))
@@ -156,7 +156,7 @@ test('another process of a broker shows by its boot id, and its sequence begins 
   assert.deepEqual(beating.links(1, 2), [1, 2, 3])
 })
 
-test('a heartbeat that was overtaken changes nothing but the time of hearing', () => {
+test('a reordered heartbeat counts only as a sign of life', () => {
   const beating = new Beating()
   beating.run(300)
   const old = beating.at(2).heartbeat(ONE, beating.nowMs)
@@ -167,7 +167,7 @@ test('a heartbeat that was overtaken changes nothing but the time of hearing', (
   assert.equal(beating.at(1).view.peers.get(TWO)?.draining, true)
 })
 
-test('a disk that does not finish a write for long is told as stalled, to itself as well', () => {
+test('a stalled disk is reported both to peers and locally', () => {
   const beating = new Beating()
   beating.at(1).setSelf({ oldestPendingMs: 2001, draining: false, full: false })
   beating.run(300)
@@ -175,7 +175,7 @@ test('a disk that does not finish a write for long is told as stalled, to itself
   assert.equal(beating.at(2).view.peers.get(ONE)?.stalled, true)
 })
 
-test('a broker that is not a peer any more leaves the view, and its heartbeats are ignored', () => {
+test('a removed peer leaves the view, and its heartbeats are ignored', () => {
   const beating = new Beating()
   beating.run(300)
   beating.at(1).setPeers([THREE], beating.nowMs)

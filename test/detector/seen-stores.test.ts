@@ -9,7 +9,7 @@ function store(number: number): StoreId {
 
 const [A, B] = [store(1), store(2)]
 
-test('what was seen in a start and a later one did not find is lost, the highest of which is told', () => {
+test('reports the highest sighted LSN that a later start did not recover', () => {
   const seen = new SeenStores()
   const starts = [
     { bootId: 'first', recovered: 10 },
@@ -20,7 +20,7 @@ test('what was seen in a start and a later one did not find is lost, the highest
   seen.note({ storeId: A, bootId: 'third', walSeq: 1_000 })
   seen.note({ storeId: A, bootId: 'first', walSeq: 50 })
   seen.note({ storeId: A, bootId: 'second', walSeq: 80 })
-  assert.equal(seen.lost(A, starts), 0, 'What was seen is there.')
+  assert.equal(seen.lost(A, starts), 0, 'Every sighted LSN was recovered.')
   seen.note({ storeId: A, bootId: 'first', walSeq: 51 })
   assert.equal(seen.lost(A, starts), 51)
   seen.note({ storeId: A, bootId: 'second', walSeq: 90 })
@@ -36,7 +36,7 @@ test('what was seen in a start and a later one did not find is lost, the highest
   )
 })
 
-test('a start that the store does not tell of is held against all that it does', () => {
+test('a sighting from an unlisted start is compared with all listed starts', () => {
   const seen = new SeenStores()
   const starts = [
     { bootId: 'first', recovered: 10 },
@@ -48,7 +48,7 @@ test('a start that the store does not tell of is held against all that it does',
   assert.equal(seen.lost(A, starts), 11)
 })
 
-test(`of one store ${SIGHTINGS_MAX} starts are kept, those that came furthest`, () => {
+test(`keeps the ${SIGHTINGS_MAX} highest sightings of a store`, () => {
   const seen = new SeenStores()
   for (let number = 1; number <= SIGHTINGS_MAX + 1; number++)
     seen.note({ storeId: A, bootId: `${number}`, walSeq: number })
@@ -59,7 +59,7 @@ test(`of one store ${SIGHTINGS_MAX} starts are kept, those that came furthest`, 
   )
 })
 
-test('a store that was found to have forgotten is never trusted again, however far it comes', () => {
+test('a fenced store stays fenced, however far its journal grows', () => {
   const seen = new SeenStores()
   seen.note({ storeId: A, bootId: 'first', walSeq: 5 })
   seen.takeNews()
@@ -70,10 +70,10 @@ test('a store that was found to have forgotten is never trusted again, however f
   assert.equal(seen.lost(A, [{ bootId: 'second', recovered: 1_000 }]), FENCED)
   seen.takeNews()
   seen.fence(A)
-  assert.equal(seen.hasUrgentNews, false, 'That is no news.')
+  assert.equal(seen.hasUrgentNews, false, 'Nothing has changed.')
 })
 
-test('what did not change is not written down again', () => {
+test('unchanged sightings are not saved again', () => {
   const seen = new SeenStores()
   assert.equal(seen.takeNews(), undefined)
   seen.note({ storeId: A, bootId: 'first', walSeq: 5 })
@@ -92,16 +92,16 @@ test(`beyond ${STORES_MAX} stores the one first heard of is forgotten`, () => {
   assert.equal(seen.takeNews()?.length, STORES_MAX)
 })
 
-test('a heartbeat tells a part of what is known, the next ones the rest, and never of the own store', () => {
+test('heartbeats gossip the sightings in rotation, except those of the local store', () => {
   const seen = new SeenStores()
   for (let number = 1; number <= 2 * GOSSIP_MAX + 1; number++)
     seen.note({ storeId: store(number), bootId: 'first', walSeq: number })
-  const told = new Set<StoreId>()
+  const gossiped = new Set<StoreId>()
   for (let turn = 0; turn < 2; turn++) {
     const some = seen.some(A)
     assert.equal(some.length, GOSSIP_MAX)
-    for (const each of some) told.add(each.storeId)
+    for (const each of some) gossiped.add(each.storeId)
   }
-  assert.equal(told.size, 2 * GOSSIP_MAX)
-  assert.ok(!told.has(A))
+  assert.equal(gossiped.size, 2 * GOSSIP_MAX)
+  assert.ok(!gossiped.has(A))
 })

@@ -7,7 +7,7 @@ import { StorageLossDetector } from '../../src/detector/storage-loss-detector.ts
 import { brokerId, storeId, type BrokerId, type StoreId } from '../../src/types/ids.ts'
 import { sampleHeartbeat } from '../support/sample-messages.ts'
 
-/** One process of a broker, as others hear it. */
+/** One run of a broker process. */
 class Process {
   readonly id: BrokerId
   readonly storeId: StoreId
@@ -21,7 +21,7 @@ class Process {
     boot: string,
     options: {
       readonly recovered: number
-      /** The process before it on the same disk; left out: what the disk had noted of it is gone. */
+      /** The previous process on the same disk. If omitted, the saved starts are lost. */
       readonly after?: Process
       readonly remembered?: readonly SeenStore[]
       readonly store?: string
@@ -48,7 +48,7 @@ class Process {
     return to.lossDetector.onHeartbeat(this.id, this.heartbeat(to))
   }
 
-  /** Both hear each other, and each other's answer. */
+  /** Exchanges heartbeats until each has the other's response. */
   meet(other: Process): void {
     this.tell(other)
     other.tell(this)
@@ -64,7 +64,7 @@ class Process {
   }
 }
 
-test('a start is answered by everybody who saw no more than it found', () => {
+test('a peer confirms a start that recovered everything the peer had seen', () => {
   const [one, two] = [new Process(1, 'a', { recovered: 7 }), new Process(2, 'a', { recovered: 3 })]
   one.tell(two)
   assert.deepEqual(one.answers, [])
@@ -73,7 +73,7 @@ test('a start is answered by everybody who saw no more than it found', () => {
   assert.equal(two.tell(one), false, 'Once is enough.')
 })
 
-test('what a start wrote itself speaks for the next one, never against this one', () => {
+test('the writes of a start are checked against later starts, never against itself', () => {
   const [one, two] = [new Process(1, 'a', { recovered: 7 }), new Process(2, 'a', { recovered: 3 })]
   one.durableLsn = 100
   one.meet(two)
@@ -84,7 +84,7 @@ test('what a start wrote itself speaks for the next one, never against this one'
   assert.deepEqual([next.isFenced, next.answers], [false, [two.storeId]])
 })
 
-test('a store that found less than somebody saw is fenced, and everybody who hears so remembers it', () => {
+test('a store that recovers less than a peer saw is fenced, and its peers remember that', () => {
   const [one, two] = [new Process(1, 'a', { recovered: 7 }), new Process(2, 'a', { recovered: 3 })]
   one.durableLsn = 100
   one.meet(two)
@@ -94,13 +94,13 @@ test('a store that found less than somebody saw is fenced, and everybody who hea
   assert.deepEqual([old.isFenced, old.lossDetector.lost, old.answers], [true, 100, []])
   old.tell(two)
   assert.equal(two.lossDetector.peer(old.id)?.isFenced, true)
-  // It has grown beyond what was seen; a witness that was told fences it all the same.
+  // The journal has grown past the sighting, but a peer that knows of the fence still reports a loss.
   const grown = new Process(1, 'c', { recovered: 1_000 })
   grown.meet(two)
   assert.deepEqual([grown.isFenced, grown.lossDetector.lost], [true, FENCED])
 })
 
-test('what a broker saw that is gone now is known to those whom it told', () => {
+test('gossiped sightings outlive the broker that made them', () => {
   const leader = new Process(1, 'a', { recovered: 0 })
   const [two, three] = [new Process(2, 'a', { recovered: 50 }), new Process(3, 'a', { recovered: 0 })]
   two.durableLsn = 60
@@ -111,7 +111,7 @@ test('what a broker saw that is gone now is known to those whom it told', () => 
   assert.equal(old.lossDetector.lost, 60)
 })
 
-test('a witness that comes later objects too', () => {
+test('a peer that connects later still reports the loss', () => {
   const [one, two, three] = [1, 2, 3].map((id) => new Process(id, 'a', { recovered: 0 })) as [
     Process,
     Process,
@@ -126,7 +126,7 @@ test('a witness that comes later objects too', () => {
   assert.equal(old.isFenced, true)
 })
 
-test('a witness that was started again knows what was noted', () => {
+test('a restarted peer uses its saved sightings', () => {
   const [one, two] = [new Process(1, 'a', { recovered: 0 }), new Process(2, 'a', { recovered: 0 })]
   one.durableLsn = 10
   one.meet(two)
@@ -137,7 +137,7 @@ test('a witness that was started again knows what was noted', () => {
   assert.equal(old.lossDetector.lost, 10)
 })
 
-test("a fenced broker's answer does not count, its objection does", () => {
+test('a fenced broker can report a loss but cannot confirm a store', () => {
   const [one, two] = [new Process(1, 'a', { recovered: 20 }), new Process(2, 'a', { recovered: 0 })]
   assert.equal(two.lossDetector.exclude(), true)
   assert.equal(two.lossDetector.exclude(), false)
@@ -148,7 +148,7 @@ test("a fenced broker's answer does not count, its objection does", () => {
   assert.equal(old.isFenced, true)
 })
 
-test('an answer to an earlier start is no answer to this one', () => {
+test('a response to an earlier start is ignored', () => {
   const [one, two] = [new Process(1, 'a', { recovered: 5 }), new Process(2, 'a', { recovered: 0 })]
   one.tell(two)
   const late = two.heartbeat(one)
@@ -157,7 +157,7 @@ test('an answer to an earlier start is no answer to this one', () => {
   assert.deepEqual(next.answers, [])
 })
 
-test('a heartbeat of an earlier start that comes late accuses nobody', () => {
+test('a delayed heartbeat from an earlier start fences no store', () => {
   const [one, two] = [new Process(1, 'a', { recovered: 5 }), new Process(2, 'a', { recovered: 0 })]
   const late = one.heartbeat(two)
   const next = new Process(1, 'b', { recovered: 50 })
@@ -169,18 +169,18 @@ test('a heartbeat of an earlier start that comes late accuses nobody', () => {
   assert.deepEqual([next.isFenced, third.isFenced], [false, false])
 })
 
-test('what was written since a loss does not hide it, however often the store starts before a witness is there', () => {
+test('later writes and restarts do not hide a loss from a peer that was down', () => {
   const [one, two] = [new Process(1, 'a', { recovered: 0 }), new Process(2, 'a', { recovered: 0 })]
   one.durableLsn = 2
   one.meet(two)
-  // The record of number 2 is lost; a start that nobody hears of writes another one in its place, and more.
+  // LSN 2 is lost. A start that no peer hears of reuses that LSN and writes more.
   const second = new Process(1, 'b', { recovered: 1, after: one })
   const third = new Process(1, 'c', { recovered: 9, after: second })
   third.meet(two)
   assert.deepEqual([third.isFenced, third.lossDetector.lost, third.answers], [true, 2, []])
 })
 
-test('a start that was lost as a whole with what it wrote is missed all the same', () => {
+test('detects the loss of a whole start and its writes', () => {
   const first = new Process(1, 'a', { recovered: 0 })
   const lost = new Process(1, 'b', { recovered: 5, after: first })
   const two = new Process(2, 'a', { recovered: 0 })
@@ -192,7 +192,7 @@ test('a start that was lost as a whole with what it wrote is missed all the same
   assert.deepEqual([third.isFenced, third.lossDetector.lost], [true, 8])
 })
 
-test('a start that is older than all that its store tells of accuses nobody', () => {
+test('a sighting older than all listed starts causes no false alarm', () => {
   const two = new Process(2, 'a', { recovered: 0 })
   let last = new Process(1, '0', { recovered: 0 })
   for (let number = 1; number <= 2 * STARTS_MAX; number++) {
@@ -205,7 +205,7 @@ test('a start that is older than all that its store tells of accuses nobody', ()
   assert.deepEqual([last.isFenced, last.answers], [false, [two.storeId]])
 })
 
-test('a store that finds less than an earlier start of it had noted knows by itself that it has forgotten', () => {
+test('a store detects its own loss when it recovers less than an earlier start', () => {
   const first = new Process(1, 'a', { recovered: 5 })
   const second = new Process(1, 'b', { recovered: 5, after: first })
   const third = new Process(1, 'c', { recovered: 4, after: second })
@@ -215,7 +215,7 @@ test('a store that finds less than an earlier start of it had noted knows by its
   )
 })
 
-test('a note of starts that is damaged or of another store is none', () => {
+test('saved starts are ignored if they are malformed or from another store', () => {
   const one = new Process(1, 'a', { recovered: 7 })
   const start = { bootId: '1b', recovered: 9 }
   const alone = { storeId: one.storeId, starts: [start] }
@@ -228,7 +228,7 @@ test('a note of starts that is damaged or of another store is none', () => {
     assert.deepEqual(withStart(noted, one.storeId, start), alone)
 })
 
-test('nothing is told and no answer counts before the store was read', () => {
+test('before recovery, no report is sent and no response counts', () => {
   const unread = new StorageLossDetector({ storeId: storeId('1'.repeat(32)), bootId: 'a' })
   assert.equal(unread.report(brokerId(2), 0), undefined)
   const two = new Process(2, 'a', { recovered: 0 })

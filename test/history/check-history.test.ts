@@ -32,7 +32,7 @@ function batch(outcome: Outcome, ...records: readonly (readonly [string, string 
   })
 }
 
-/** '0@5': told to be there; '0': sent to that partition. */
+/** '0@5': acknowledged at offset 5 of partition 0. '0': sent to partition 0. */
 function placeOf(at: string | undefined): { partition?: number; offset?: number } {
   if (at === undefined) return {}
   const [partition, offset] = at.split('@').map(Number)
@@ -64,7 +64,7 @@ const end = (reader: string, ...partitions: readonly number[]): Operation => ({
   partitions,
 })
 
-/** Checks that exactly these anomalies are found, each as often as said. */
+/** Checks that exactly these anomalies are found, with these counts. */
 function finds(operations: readonly Operation[], expected: Partial<Record<AnomalyName, number>>): void {
   const { anomalies } = checkHistory(operations)
   const counts = Object.fromEntries([...anomalies].map(([name, { count }]) => [name, count]))
@@ -140,11 +140,11 @@ describe('a planted anomaly is found:', () => {
     finds([a, polled('r', '0@0', 'a', 'x')], { 'never-written': 1 })
   })
 
-  test('lost-write, when a reader is past its place', () => {
+  test('lost-write, when a reader is past its offset', () => {
     finds([a, b, c, polled('r', '0@0', 'a'), polled('s', '0@2', 'c')], { 'lost-write': 1, 'offset-gap': 1 })
   })
 
-  test('lost-write, when another record has its place', () => {
+  test('lost-write, when another record has its offset', () => {
     const other = produced('x', undefined)
     finds([a, b, other, polled('r', '0@0', 'a', 'x')], { 'lost-write': 1, 'ack-offset-mismatch': 1 })
   })
@@ -153,7 +153,7 @@ describe('a planted anomaly is found:', () => {
     finds([a, b, seek('r'), polled('r', '0@0', 'a'), end('r', 0)], { 'lost-write': 1, unseen: 1 })
   })
 
-  test('lost-write, when the place of the acknowledged record is not known', () => {
+  test('lost-write, when the offset of the acknowledged record is unknown', () => {
     const forgotten = produced('x', undefined, { outcome: 'ok' })
     finds([a, forgotten, seek('r'), polled('r', '0@0', 'a'), end('r', 0)], { 'lost-write': 1 })
   })
@@ -182,7 +182,7 @@ describe('a planted anomaly is found:', () => {
     })
   })
 
-  test('unseen, by anybody yet', () => {
+  test('unseen, by any reader so far', () => {
     finds([a, b, polled('r', '0@0', 'a')], { unseen: 1 })
   })
 
@@ -242,11 +242,11 @@ test('keeps only the first examples of an anomaly, and counts all', () => {
   assert.equal(finding?.examples.length, 10)
 })
 
-test('refuses a history that two producers wrote one value into', () => {
+test('rejects a history in which two producers sent the same value', () => {
   assert.throws(() => checkHistory([produced('a', '0@0'), produced('a', '0@1')]), /in the history .* twice/)
 })
 
-test('nobody has to have seen what was trimmed, and everybody what is above it', () => {
+test('readers may miss trimmed records, but must see all later ones', () => {
   const [first, second] = [produced('a', '0@0'), produced('b', '0@1')]
   const seen = [{ type: 'seek', reader: 'r', next: { 0: 1 } } as const, polled('r', '0@1', 'b')]
   const found = (below: number) => [

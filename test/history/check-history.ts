@@ -13,13 +13,13 @@ import { ReaderOrder } from './reader-order.ts'
 import { checkRealTime, type TimedRecord } from './real-time.ts'
 
 export interface Verdict {
-  /** Empty: the history keeps every promise. */
+  /** Empty if the history violates no guarantee. */
   readonly anomalies: ReadonlyMap<AnomalyName, Finding>
-  /** Records by what their producers were told. */
+  /** Record counts by outcome. */
   readonly produced: Readonly<Record<Outcome, number>>
   /** Records of unknown outcome that turned out to be stored. */
   readonly unknownStored: number
-  /** Records that readers were given, all readers together. */
+  /** Records delivered, summed over all readers. */
   readonly seen: number
 }
 
@@ -31,8 +31,8 @@ export function checkHistory(operations: Iterable<Operation>): Verdict {
 }
 
 /**
- * Takes a history operation by operation and says at the end what in it cannot be. Offsets give the order of a partition,
- * so nothing has to be searched: time and memory are linear in the records (but for one sort by time).
+ * Consumes a history one operation at a time, and reports its anomalies at the end. Offsets give the order, so no
+ * search is needed: time and memory are linear in the records, except for one sort.
  */
 export class HistoryChecker {
   readonly #findings = new Findings()
@@ -40,7 +40,7 @@ export class HistoryChecker {
   readonly #readers = new ReaderOrder(this.#findings)
   readonly #produces: ProduceOperation[] = []
   readonly #sent = new Set<string>()
-  /** Where each partition begins that was trimmed. */
+  /** The log start of each trimmed partition. */
   readonly #begins = new Map<number, number>()
   #seen = 0
 
@@ -72,7 +72,7 @@ export class HistoryChecker {
         unknownStored += operation.records.filter(({ value }) => this.#log.placeOf(value)).length
     }
     for (const value of this.#log.values())
-      if (!this.#sent.has(value)) this.#findings.add('never-written', `${value} was sent by nobody.`)
+      if (!this.#sent.has(value)) this.#findings.add('never-written', `${value} was never sent.`)
     this.#log.checkDense((partition) => this.#beginOf(partition))
     this.#checkAcknowledgedOffsets()
     this.#checkEnds()
@@ -110,32 +110,32 @@ export class HistoryChecker {
     if (outcome === 'failed' && seen !== undefined)
       this.#findings.add('G1a', `${value} of ${producer} was refused and is at ${showPlace(seen)}.`)
     if (outcome !== 'ok') return
-    const told = placeTold(record)
+    const receipt = placeTold(record)
     if (seen !== undefined) {
-      if (told === undefined || this.#log.valueAt(told) === value) return
+      if (receipt === undefined || this.#log.valueAt(receipt) === value) return
       this.#findings.add(
         'ack-offset-mismatch',
-        `${value} is at ${showPlace(seen)}; ${producer} was told ${showPlace(told)}.`,
+        `${value} is at ${showPlace(seen)}; ${producer} was receipt ${showPlace(receipt)}.`,
       )
       return
     }
-    const where = told === undefined ? 'somewhere' : `at ${showPlace(told)}`
-    const instead = told === undefined ? undefined : this.#log.valueAt(told)
+    const where = receipt === undefined ? 'somewhere' : `at ${showPlace(receipt)}`
+    const instead = receipt === undefined ? undefined : this.#log.valueAt(receipt)
     if (instead !== undefined)
       this.#findings.add(
         'ack-offset-mismatch',
-        `${producer} was told that ${value} is ${where}, where ${instead} is.`,
+        `${value} of ${producer} was acknowledged ${where}, where ${instead} is.`,
       )
-    // Of a duplicate whose place is forgotten nobody can say that it is still held.
-    const isTrimmed = (told?.offset ?? 0) < this.#beginOf(record.partition ?? 0)
+    // A duplicate with an unknown offset may have been trimmed.
+    const isTrimmed = (receipt?.offset ?? 0) < this.#beginOf(record.partition ?? 0)
     if (isTrimmed && instead === undefined) return
-    const isPassed = told !== undefined && this.#log.endOf(told.partition) > told.offset
+    const isPassed = receipt !== undefined && this.#log.endOf(receipt.partition) > receipt.offset
     if (isPassed || this.#readers.ended.size > 0)
       this.#findings.add('lost-write', `${value} of ${producer}, acknowledged ${where}, is nowhere.`)
-    else this.#findings.add('unseen', `${value} of ${producer}, acknowledged ${where}, was seen by nobody.`)
+    else this.#findings.add('unseen', `${value} of ${producer}, acknowledged ${where}, was never read.`)
   }
 
-  /** Records of one batch for one partition are one entry of its log: there together and side by side, or not at all. */
+  /** The records of one batch for one partition must be stored contiguously or not at all. */
   #checkBatch({ producer, records }: ProduceOperation): void {
     const last = new Map<number, number>()
     const stored = new Map<number, { readonly there: string[]; readonly missing: string[] }>()
@@ -166,15 +166,15 @@ export class HistoryChecker {
         )
   }
 
-  /** Two receipts never name one place, whether anybody saw it or not. */
+  /** Two receipts never name the same offset, even if no reader saw it. */
   #checkAcknowledgedOffsets(): void {
     const acknowledged = new Map<string, string>()
     for (const operation of this.#produces) {
       if (operation.outcome !== 'ok') continue
       for (const record of operation.records) {
-        const told = placeTold(record)
-        if (told === undefined) continue
-        const key = showPlace(told)
+        const receipt = placeTold(record)
+        if (receipt === undefined) continue
+        const key = showPlace(receipt)
         const other = acknowledged.get(key)
         if (other === undefined) acknowledged.set(key, record.value)
         else
@@ -186,7 +186,7 @@ export class HistoryChecker {
     }
   }
 
-  /** After healing every reader gets to the end of what is acknowledged. */
+  /** Once the faults end, every reader reaches the last acknowledged record. */
   #checkEnds(): void {
     const ends = new Map<number, number>()
     for (const operation of this.#produces) {
@@ -209,8 +209,8 @@ export class HistoryChecker {
   }
 
   /**
-   * A producer that sends one record after the other finds them in this order. A record of unknown outcome without a
-   * sequence number may still be under way when the next one is sent, and come later.
+   * The records of a sequential producer are stored in order. The exception is a record with an unknown outcome and no
+   * sequence number, which may still be in flight when the next one is sent.
    */
   #checkProducerOrder(): void {
     const last = new Map<string, { readonly offset: number; readonly value: string }>()

@@ -1,19 +1,19 @@
-/** Every way in which a history can contradict what is promised, named as Jepsen's workloads name them where they do. */
+/** The ways in which a history can violate the guarantees, with Jepsen's names where those exist. */
 export const ANOMALIES = {
   'inconsistent-offsets': 'two values were seen, or acknowledged, at one offset',
-  G1a: 'a record was seen whose producer was told that it is not stored',
-  'never-written': 'a value was seen that nobody sent',
-  'lost-write': 'an acknowledged record is nowhere, and a reader is past its place',
-  duplicate: 'a value is at two places',
+  G1a: 'a record was read although it was reported as not stored',
+  'never-written': 'a value was read that was never sent',
+  'lost-write': 'an acknowledged record is missing, and a reader is past its offset',
+  duplicate: 'a value is stored twice',
   'ack-offset-mismatch': 'an acknowledged record is not at the offset of its receipt',
-  'offset-gap': 'an offset below others was seen by nobody',
-  unseen: 'an acknowledged record was not seen by a reader that read all there was, or by nobody yet',
-  'poll-skip': 'a reader was given a record beyond the one that was due, with a new frame or page',
-  'nonmonotonic-poll': 'a reader was given a record before the one that was due, with a new frame or page',
-  'int-poll-skip': 'a frame or page leaves out a record inside',
-  'int-nonmonotonic-poll': 'a frame or page goes backwards inside',
-  'int-send-skip': 'records of one batch are not next to each other in their partition, in their order',
-  'torn-batch': 'of a batch some records of a partition are stored and some are not',
+  'offset-gap': 'an offset was never read although higher ones were',
+  unseen: 'an acknowledged record was missed by a reader that reached the end, or was not read at all yet',
+  'poll-skip': 'a frame or page starts after the expected offset',
+  'nonmonotonic-poll': 'a frame or page starts before the expected offset',
+  'int-poll-skip': 'a record is skipped within a frame or page',
+  'int-nonmonotonic-poll': 'offsets go backwards within a frame or page',
+  'int-send-skip': 'the records of a batch are not contiguous and in order in their partition',
+  'torn-batch': 'only some records of a batch for one partition are stored',
   'order-inversion': 'a later record of a producer is before an earlier one of the same partition',
   'real-time-inversion':
     'a record is before another one of its partition that was acknowledged before it was sent',
@@ -40,7 +40,7 @@ export class Findings {
     if (finding.examples.length < EXAMPLES_MAX) finding.examples.push(example)
   }
 
-  /** Empty for a history that keeps all promises. */
+  /** Empty if the history violates no guarantee. */
   get byName(): ReadonlyMap<AnomalyName, Finding> {
     return this.#found
   }

@@ -8,7 +8,7 @@ import { MUTATIONS } from './mutations.ts'
 import { randomHistory } from './random-history.ts'
 import { Random } from '../support/random.ts'
 
-test('says of a history in a file what it says of the same one in memory', async (t) => {
+test('gives the same verdict for a history in a file and in memory', async (t) => {
   const history = MUTATIONS['lost-write']?.(randomHistory(1), new Random(1)) ?? []
   const file = new HistoryFile(join(tempDir(t), 'history.jsonl'))
   for (const operation of history) file.add(operation)
@@ -18,7 +18,7 @@ test('says of a history in a file what it says of the same one in memory', async
   assert.deepEqual(verdict, checkHistory(history))
 })
 
-/** In time that grows with the square of the length this would take minutes. */
+/** A quadratic algorithm would take minutes. */
 test('checks 200,000 records that were stored and read', () => {
   const values = Array.from({ length: 200_000 }, (_, index) => `v${index}`)
   const { anomalies } = checkHistory([

@@ -4,7 +4,7 @@ import { createInterface } from 'node:readline'
 import { HistoryChecker, type Verdict } from './check-history.ts'
 import type { Operation } from './operation.ts'
 
-/** A history on disk, one operation a line, so that a long run costs no memory and a failed one can be looked at. */
+/** A history on disk, one operation per line. A long run needs no memory for it, and a failed run can be inspected. */
 export class HistoryFile {
   readonly path: string
   readonly #stream: WriteStream

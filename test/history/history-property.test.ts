@@ -24,7 +24,7 @@ test('has a mutation for every anomaly', () => {
 })
 
 for (const [name, mutate] of Object.entries(MUTATIONS)) {
-  test(`finds ${name} in random histories that were spoiled in that one way`, () => {
+  test(`finds ${name} in random histories with that mutation`, () => {
     let spoiledCount = 0
     fc.assert(
       fc.property(fc.integer(), (seed) => {
@@ -36,6 +36,6 @@ for (const [name, mutate] of Object.entries(MUTATIONS)) {
       }),
       { numRuns: RUNS },
     )
-    assert.ok(spoiledCount > RUNS / 2, `Only ${spoiledCount} histories could be spoiled.`)
+    assert.ok(spoiledCount > RUNS / 2, `Only ${spoiledCount} histories could be mutated.`)
   })
 }

@@ -2,10 +2,10 @@ import type { Random } from '../support/random.ts'
 import type { AnomalyName } from './findings.ts'
 import type { Operation, PollOperation, ProduceOperation, ProducedRecord, SeenRecord } from './operation.ts'
 
-/** A history that is wrong in one way; undefined when this one has nothing to be spoiled in that way. */
+/** Plants one anomaly. Returns undefined if the history offers no opportunity for it. */
 export type Mutation = (history: readonly Operation[], random: Random) => readonly Operation[] | undefined
 
-/** One for each anomaly that can be planted alone: the checker must find at least the one that names it. */
+/** One mutation per anomaly that can be planted alone. The checker must find at least that anomaly. */
 export const MUTATIONS: Partial<Record<AnomalyName, Mutation>> = {
   'inconsistent-offsets': (history, random) =>
     changePoll(history, random, isAny, (records, at) =>
@@ -147,7 +147,7 @@ function withoutValue(history: readonly Operation[], value: string, reader?: str
   )
 }
 
-/** Changes one frame of one reader at one record for which `fits` says that it can be. */
+/** Changes one frame of one reader, at a record that satisfies `fits`. */
 function changePoll(
   history: readonly Operation[],
   random: Random,

@@ -15,7 +15,7 @@ interface ObservedPartition {
   end: number
 }
 
-/** The log of each partition, put together of everything that anybody saw of it. */
+/** The log of each partition, reconstructed from all reads. */
 export class ObservedLog {
   readonly #findings: Findings
   readonly #partitions = new Map<number, ObservedPartition>()
@@ -61,7 +61,7 @@ export class ObservedLog {
     return this.#places.keys()
   }
 
-  /** Offsets begin at 0, or where the partition begins, and leave none out. */
+  /** Offsets have no gaps from the start of the log. */
   checkDense(beginOf: (partition: number) => number): void {
     for (const [partition, { values, end }] of this.#partitions) {
       if (values.size === end) continue

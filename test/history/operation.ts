@@ -1,33 +1,33 @@
 /**
- * What was done to a topic and what was seen of it, one operation each. A history is a list of them in the order in which
- * they ended; the order of one producer's operations, and that of one reader's, is what the checker relies on.
+ * One client operation on a topic. A history lists them in order of completion. The checker relies on the order within
+ * each producer and each reader.
  */
 export type Operation = ProduceOperation | SeekOperation | PollOperation | EndOperation | TrimOperation
 
-/** What the one who called may believe: stored; stored once or never, nobody knows; not stored. */
+/** What the client may assume: stored; stored once or not at all; not stored. */
 export type Outcome = 'ok' | 'unknown' | 'failed'
 
 export interface ProducedRecord {
-  /** Unique in the history: by it a record is known wherever it is seen. */
+  /** Unique in the history, so it identifies the record. */
   readonly value: string
-  /** Where it was told to be stored, or was sent to. Undefined while nobody knows. */
+  /** From the receipt, or else from the request. Undefined if neither names it. */
   readonly partition?: number | undefined
-  /** As the receipt says; undefined for an outcome that is not 'ok', and for a duplicate whose place is forgotten. */
+  /** From the receipt. Undefined unless the outcome is 'ok', and for a duplicate with an unknown offset. */
   readonly offset?: number | undefined
 }
 
-/** One request as its caller sees it, with all tries in it. */
+/** One request as its caller sees it, including all retries. */
 export interface ProduceOperation {
   readonly type: 'produce'
   /** Sends one operation after the other, unless it numbers them. */
   readonly producer: string
-  /** How a record is recognised when it is sent again: by a key of its own, by the producer's numbers, or not at all. */
+  /** How a retry is recognised: by idempotency key, by sequence number, or not at all. */
   readonly identity: 'key' | 'sequence' | 'none'
-  /** On one clock for the whole history, ms: before the first try, after the last. */
+  /** Before the first attempt and after the last, on one clock for the whole history. */
   readonly startMs: number
   readonly endMs: number
   readonly outcome: Outcome
-  /** One for most; several are a batch, stored together within each partition. */
+  /** Several records form a batch, which is atomic within each partition. */
   readonly records: readonly ProducedRecord[]
 }
 
@@ -47,14 +47,14 @@ export interface PollOperation {
   readonly records: readonly SeenRecord[]
 }
 
-/** A reader has read all that there was of these partitions, after everything had healed. */
+/** A reader has reached the end of these partitions after all faults ended. */
 export interface EndOperation {
   readonly type: 'end'
   readonly reader: string
   readonly partitions: readonly number[]
 }
 
-/** Records of the partition below this offset may be gone, as it should be: nobody has to have seen them. */
+/** Records below this offset were legitimately trimmed, so readers need not have seen them. */
 export interface TrimOperation {
   readonly type: 'trim'
   readonly partition: number

@@ -4,7 +4,7 @@ import type { Operation, Outcome, PollOperation, ProduceOperation, SeenRecord } 
 const READERS = ['r', 's'] as const
 const PRODUCERS = ['p', 'q', 'o'] as const
 
-/** A history as a cluster without fault gives it: every reader reads all, in pages of any size. */
+/** The history of a correct cluster. Every reader reads everything, in pages of random size. */
 export function randomHistory(seed: number): Operation[] {
   const random = new Random(seed)
   const logs: string[][] = Array.from({ length: 1 + random.integer(3) }, () => [])

@@ -3,13 +3,13 @@ import { showPlace } from './observed-log.ts'
 import type { EndOperation, PollOperation, SeekOperation } from './operation.ts'
 
 interface ReaderState {
-  /** The offset that is due, by partition. */
+  /** The next expected offset, by partition. */
   readonly due: Map<number, number>
-  /** What is due in partitions that are not in `due`: 0 after a seek, anything for a reader that never told its start. */
+  /** The expected offset in other partitions: 0 after a seek, unknown before the first seek. */
   restDue: 0 | undefined
 }
 
-/** Follows each reader: what it is given must be exactly what is due, record by record. */
+/** Checks that each reader receives exactly the next expected record. */
 export class ReaderOrder {
   readonly #findings: Findings
   readonly #readers = new Map<string, ReaderState>()
@@ -49,7 +49,7 @@ export class ReaderOrder {
     this.#ended.set(reader, new Map(partitions.map((partition) => [partition, due.get(partition) ?? 0])))
   }
 
-  /** By reader that read all there was: where it ended in each partition. */
+  /** The final positions of the readers that reached the end. */
   get ended(): ReadonlyMap<string, ReadonlyMap<number, number>> {
     return this.#ended
   }

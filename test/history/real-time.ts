@@ -1,7 +1,7 @@
 import type { Findings } from './findings.ts'
 import { showPlace, type Place } from './observed-log.ts'
 
-/** A record that is stored, and between which two moments that happened; `endMs` is undefined if nobody was told. */
+/** A stored record and the interval of its request. `endMs` is undefined if it was never acknowledged. */
 export interface TimedRecord {
   readonly value: string
   readonly place: Place
@@ -9,10 +9,7 @@ export interface TimedRecord {
   readonly endMs: number | undefined
 }
 
-/**
- * What was acknowledged before another record was even sent is before it in their partition, whoever sent them.
- * Sorted by time, so this one check costs n log n.
- */
+/** A record that was acknowledged before another was sent must precede it in their partition. Costs n log n. */
 export function checkRealTime(records: readonly TimedRecord[], findings: Findings): void {
   const byStart = records.toSorted((a, b) => a.startMs - b.startMs)
   const byEnd = records

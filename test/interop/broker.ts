@@ -32,7 +32,7 @@ class Reply {
     return JSON.parse(this.text) as Record<string, unknown>
   }
 
-  /** Waits until the body matches, then leaves. */
+  /** Waits until the body matches, then disconnects. */
   async until(pattern: RegExp): Promise<string> {
     try {
       await eventually(() => assert.match(this.text, pattern))
@@ -54,7 +54,7 @@ export function useBroker(...args: string[]) {
     rmSync(cluster.folder, { recursive: true, force: true })
   })
   const url = (path: string) => new URL(path, `${cluster.broker('1').url}/v1/topics/`)
-  /** Resolves with the head of the response. */
+  /** Resolves when the response headers arrive. */
   const open = async (method: string, path: string, body?: string | Buffer, headers: Headers = {}) => {
     const sent = request(url(path), { method, headers }).end(body)
     const [response] = (await once(sent, 'response')) as [IncomingMessage]

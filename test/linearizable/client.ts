@@ -1,18 +1,18 @@
-import type { Told } from './history.ts'
+import type { Observation } from './history.ts'
 
 /** Longer than any broker lets a request wait. */
-const PATIENCE_MS = 12_000
+const TIMEOUT_MS = 12_000
 const REST_MS = 50
 
-/** Numbers for the clients of all histories: whoever does not know what became of an operation goes on under a new one. */
+/** A client's id in the history. After an unknown outcome, the client continues under a new id. */
 export class Client {
   static #last = 0
   #number = ++Client.#last
 
-  /** The number under which an operation with this outcome is written down. */
-  next(told: Told): number {
+  /** The id under which to record an operation with this outcome. */
+  next(observation: Observation): number {
     const number = this.#number
-    if (told.outcome === 'unknown') this.#number = ++Client.#last
+    if (observation.outcome === 'unknown') this.#number = ++Client.#last
     return number
   }
 
@@ -29,12 +29,12 @@ export interface Answered {
 /** 'unknown' when no answer came. */
 export async function ask(url: string, init: RequestInit): Promise<Answered | 'unknown'> {
   try {
-    const response = await fetch(url, { ...init, signal: AbortSignal.timeout(PATIENCE_MS) })
+    const response = await fetch(url, { ...init, signal: AbortSignal.timeout(TIMEOUT_MS) })
     const text = await response.text()
     return { status: response.status, body: text === '' ? {} : (JSON.parse(text) as Record<string, unknown>) }
   } catch (error) {
     const { cause } = error as { cause?: { code?: string } }
-    // Nobody was there to take it.
+    // The connection was refused, so the request had no effect.
     if (cause?.code === 'ECONNREFUSED') return { status: 0, body: { sideEffects: 'none' } }
     return 'unknown'
   }

@@ -19,7 +19,7 @@ export interface EndOptions {
   readonly appendsMax: number
 }
 
-/** Append single records to partitions, and ask where the partitions end, linearizably. */
+/** Clients that append single records and read the ends of partitions linearizably. */
 export class EndClients {
   readonly #history: History
   readonly #options: EndOptions
@@ -54,8 +54,12 @@ export class EndClients {
         const number = client.next({ action: 'append', outcome: 'unknown' })
         this.#unknown.push({ partition, value, client: number, callNs })
       } else if (answer.status === 201) {
-        const told = { action: 'append', outcome: 'done', offset: Number(answer.body['offset']) } as const
-        this.#history.add(objectOf(partition), client.next(told), callNs, told)
+        const observation = {
+          action: 'append',
+          outcome: 'done',
+          offset: Number(answer.body['offset']),
+        } as const
+        this.#history.add(objectOf(partition), client.next(observation), callNs, observation)
       }
       await client.rest()
     }
@@ -69,14 +73,18 @@ export class EndClients {
       const path = `/v1/topics/${topic}/partitions/${partition}/offsets?linearizable=true`
       const answer = await ask(random.pick(urls) + path, {})
       if (answer !== 'unknown' && answer.status === 200) {
-        const told = { action: 'end', outcome: 'found', offset: Number(answer.body['latest']) } as const
-        this.#history.add(objectOf(partition), client.next(told), callNs, told)
+        const observation = {
+          action: 'end',
+          outcome: 'found',
+          offset: Number(answer.body['latest']),
+        } as const
+        this.#history.add(objectOf(partition), client.next(observation), callNs, observation)
       }
       await client.rest()
     }
   }
 
-  /** Appends that nobody was told of: the log says which are there, and at which offset. Called when all is healed. */
+  /** Resolves appends with unknown outcomes by reading the log. Call after all faults have ended. */
   async resolveUnknown(): Promise<{ readonly stored: number; readonly absent: number }> {
     const { urls, topic, partitions } = this.#options
     const records = await readAll(urls[0]!, topic, partitions)
@@ -86,9 +94,9 @@ export class EndClients {
       const offset = places.get(`${partition} ${value}`)
       if (offset === undefined) continue
       stored++
-      const told = { action: 'append', outcome: 'done', offset } as const
-      // It took effect at some time until now.
-      this.#history.add(objectOf(partition), client, callNs, told)
+      const observation = { action: 'append', outcome: 'done', offset } as const
+      // It took effect at some point before now.
+      this.#history.add(objectOf(partition), client, callNs, observation)
     }
     return { stored, absent: this.#unknown.length - stored }
   }

@@ -1,16 +1,16 @@
 import { createWriteStream, type WriteStream } from 'node:fs'
 import { once } from 'node:events'
 
-/** What a client asked and was told, as the checker reads it (checker/models.go). */
-export interface Told {
+/** A request and its result, in the format of checker/models.go. */
+export interface Observation {
   readonly action: 'create' | 'delete' | 'get' | 'append' | 'end'
-  /** What came of it; 'unknown': it may take effect, perhaps later. */
+  /** With 'unknown', it may have taken effect, or may still do so. */
   readonly outcome: 'created' | 'existed' | 'done' | 'found' | 'absent' | 'unknown'
   readonly id?: string
   readonly offset?: number
 }
 
-/** After everything else: when an operation ends of which nobody knows whether it took effect. */
+/** The return time of an operation with an unknown outcome. */
 const FOREVER_NS = 2 ** 52
 
 /** One file of operations, times in nanoseconds since the history began. */
@@ -33,14 +33,20 @@ export class History {
     return Number(process.hrtime.bigint() - this.#startNs)
   }
 
-  add(object: string, client: number, callNs: number, told: Told, returnNs = this.nowNs()): void {
+  add(
+    object: string,
+    client: number,
+    callNs: number,
+    observation: Observation,
+    returnNs = this.nowNs(),
+  ): void {
     this.#count++
     const line = {
       object,
       client,
-      ...told,
+      ...observation,
       callNs,
-      returnNs: told.outcome === 'unknown' ? FOREVER_NS : returnNs,
+      returnNs: observation.outcome === 'unknown' ? FOREVER_NS : returnNs,
     }
     this.#file.write(`${JSON.stringify(line)}\n`)
   }

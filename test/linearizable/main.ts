@@ -16,9 +16,10 @@ import { EndClients } from './end-clients.ts'
 import { History } from './history.ts'
 import { TopicClients } from './topic-clients.ts'
 
-/*
- * Are topics, and the ends of partitions that are asked for linearizably, linearizable while brokers die, pause and lose each
- * other? Porcupine (Go) judges the histories. `npm run linearizable -- --minutes 2 [--brokers 3] [--seed S] [--keep]`.
+/**
+ * Checks with Porcupine (Go) that topic operations and linearizable reads of partition ends are linearizable under
+ * kills, pauses and network partitions.
+ * Usage: `npm run linearizable -- --minutes 2 [--brokers 3] [--seed S] [--keep]`.
  */
 const CHECKER = fileURLToPath(new URL('../../../test/linearizable/checker', import.meta.url))
 const TOPIC = 'ends'
@@ -41,10 +42,10 @@ async function main(): Promise<number> {
     },
   })
   if (spawnSync('go', ['version']).status !== 0) {
-    console.error('The checker is written in Go, which is not there (Debian: apt-get install golang-go).')
+    console.error('The checker needs Go, which is not installed (Debian: apt-get install golang-go).')
     return 2
   }
-  // The checker proves that it finds each anomaly before it is believed.
+  // First verify that the checker finds each planted anomaly.
   if (
     spawnSync('go', ['test', './...'], { cwd: CHECKER, stdio: ['ignore', 'inherit', 'inherit'] }).status !== 0
   )
@@ -85,7 +86,8 @@ async function load(
           `/v1/topics/${TOPIC}`,
           json('PUT', { partitions: PARTITIONS }),
         )
-        if (status !== 200 && status !== 201) throw new Error(`The topic was answered with ${status}.`)
+        if (status !== 200 && status !== 201)
+          throw new Error(`Creating the topic failed with status ${status}.`)
       },
       { timeoutMs: 30_000 },
     )

@@ -1,8 +1,8 @@
 import type { Random } from '../support/random.ts'
 import { ask, type Client } from './client.ts'
-import type { History, Told } from './history.ts'
+import type { History, Observation } from './history.ts'
 
-/** Topics of one name for so many operations; then the next name, so that no history becomes too long to check. */
+/** A name is replaced after this many operations, so that no history becomes too long to check. */
 const OPERATIONS_PER_NAME = 150
 
 /** Creates, deletes and looks up topics that others create, delete and look up at the same time. */
@@ -26,17 +26,17 @@ export class TopicClients {
     this.#isOver = true
   }
 
-  /** One client after another operation, until all are told to stop. */
+  /** Runs one operation after another until stopped. */
   async run(client: Client): Promise<void> {
     const { random } = this.#options
     while (!this.#isOver) {
       const name = this.#nameFor(random.integer(this.#used.length))
       const url = random.pick(this.#options.urls)
       const callNs = this.#history.nowNs()
-      const told = await operate(random.pick(['create', 'delete', 'get', 'get'] as const), url, name)
-      // An outcome that nobody knows stays with its client for ever, and a client does one thing at a time.
-      if (told !== undefined) this.#history.add(name, client.next(told), callNs, told)
-      if (told === undefined || told.outcome === 'unknown') await client.rest()
+      const observation = await operate(random.pick(['create', 'delete', 'get', 'get'] as const), url, name)
+      // An operation with an unknown outcome never ends, and a client runs only one operation at a time.
+      if (observation !== undefined) this.#history.add(name, client.next(observation), callNs, observation)
+      if (observation === undefined || observation.outcome === 'unknown') await client.rest()
     }
   }
 
@@ -47,12 +47,12 @@ export class TopicClients {
   }
 }
 
-/** Undefined: nothing happened, for certain. */
+/** Undefined if the operation definitely had no effect. */
 async function operate(
   action: 'create' | 'delete' | 'get',
   url: string,
   name: string,
-): Promise<Told | undefined> {
+): Promise<Observation | undefined> {
   const path = `${url}/v1/topics/${name}`
   const answer =
     action === 'create'

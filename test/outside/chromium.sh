@@ -1,5 +1,5 @@
 #!/bin/sh
-# Prints where Chromium is, installing Debian's if it may. Ends with 69 and one sentence if there is none.
+# Prints the path of Chromium, installing Debian's package if permitted. Exits with 69 if it is unavailable.
 set -eu
 find_it() { command -v chromium || command -v chromium-browser || command -v google-chrome; }
 if ! find_it >/dev/null && [ "$(id -u)" = 0 ] && command -v apt-get >/dev/null; then

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { ChaosCluster } from '../chaos/chaos-cluster.ts'
 
-/** Three brokers that pages of this machine may call. The logs are kept, and named, when `use` fails. */
+/** Three brokers that accept requests from local pages. If `use` fails, the logs are kept and their path is printed. */
 export async function withCluster<T>(use: (cluster: ChaosCluster) => Promise<T>): Promise<T> {
   const folder = mkdtempSync(join(tmpdir(), 'synod-outside-'))
   const cluster = await ChaosCluster.start({ folder, brokers: 3, flags: PAGES_MAY_CALL })

@@ -5,25 +5,25 @@ import { call, json } from '../system/api.ts'
 
 const TOPIC = 'events'
 const RECORDS = 200
-/** The broker that serves the events is killed when so many were seen, and started again when so many are stored. */
+/** The serving broker is killed after this many records were read, and restarted after the next count is stored. */
 const KILL_AFTER = 50
 const START_AFTER = 120
 const WAIT_MS = 60_000
 
-/** An EventSource, wherever it lives. */
+/** An EventSource in Node or in a browser. */
 export interface EventReader {
   /** The data of each event up to now. */
   seen(): Promise<readonly string[]>
   /** How often the connection was opened. */
   openedCount(): Promise<number>
-  /** That of the EventSource: 0 connecting, 1 open, 2 closed for good. */
+  /** 0: connecting; 1: open; 2: permanently closed. */
   readyState(): Promise<number>
   close(): Promise<void>
 }
 
 /**
- * Somebody reads a topic by EventSource from one broker, which is killed in the middle and comes back; records are written
- * through another one all the time. Each is seen once and in order. A mistake in the URL ends an EventSource for good.
+ * An EventSource reads from a broker that is killed and restarted, while records are written through another broker.
+ * Each record must arrive once and in order. An invalid URL must close an EventSource permanently.
  */
 export async function readEventsOverAKill(
   cluster: ChaosCluster,
@@ -59,14 +59,14 @@ export async function readEventsOverAKill(
   return `${RECORDS} records over a killed broker, each once and in order`
 }
 
-/** By turns JSON, a text of two lines, which would end an event early, and bytes that are no UTF-8; each with its index in it. */
+/** Alternates JSON, two-line text (which could end an event early) and invalid UTF-8. Each value contains its index. */
 function valueAt(index: number): object {
   const text = `line one\nline ${index}`
   const bytes = Buffer.from([0xff, 0x00, 0x0a, index])
   return [{ value: { index } }, { text }, { base64: bytes.toString('base64') }][index % 3]!
 }
 
-/** Sent until it is stored. */
+/** Retries until the record is stored. */
 async function store(url: string, index: number): Promise<void> {
   await eventually(
     async () => {
@@ -81,7 +81,7 @@ async function store(url: string, index: number): Promise<void> {
   )
 }
 
-/** What is said of the value, in the form in which it was given. */
+/** The value of an event, in the form in which it was produced. */
 function valueOf(data: string): object {
   const { value, text, base64 } = JSON.parse(data) as { value?: unknown; text?: string; base64?: string }
   if (value !== undefined) return { value }

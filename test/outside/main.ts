@@ -51,6 +51,6 @@ async function outcomeOf(name: string): Promise<CheckOutcome> {
   }
 }
 
-// Brokers and programs would outlive a process that is stopped by a signal; at an orderly exit none is left.
+// Exit normally on a signal, so that the exit handlers stop all child processes.
 for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => process.exit(130))
 process.exitCode = await main()

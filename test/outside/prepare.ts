@@ -4,10 +4,10 @@ import { createRequire } from 'node:module'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 
-/** What a script ends with when a tool that it cannot install is not on this machine. */
+/** A script exits with this code if a tool is missing and cannot be installed. */
 const TOOL_MISSING_EXIT_CODE = 69
 
-/** The sources, not what is compiled: configurations and scripts lie there. */
+/** The source folder, which holds the configurations and scripts. */
 export const OUTSIDE = fileURLToPath(new URL('../../../test/outside', import.meta.url))
 const CACHE = join(OUTSIDE, '.cache')
 
@@ -20,31 +20,31 @@ export interface CheckOutcome {
 /** Ends a check that cannot be run here, with what to install. */
 export class ToolMissing extends Error {}
 
-/** The folder of programs of a Python environment with the packages of `requirements`, which is installed if need be. */
+/** Returns the bin folder of a Python environment with these requirements, creating it if needed. */
 export function pythonEnvironment(name: string, requirements: string): string {
   const folder = join(CACHE, name)
   runScript('python.sh', requirements, folder)
   return join(folder, 'bin')
 }
 
-/** What `require` gives of an npm package, after all that are in `packages` were installed if need be. */
+/** Loads an npm package, after installing those in `packages` if needed. */
 export function nodePackage(name: string): unknown {
   const folder = join(CACHE, 'packages')
   runScript('packages.sh', join(OUTSIDE, 'packages'), folder)
   return createRequire(join(folder, 'package.json'))(name)
 }
 
-/** The program of Chromium. */
+/** The path of Chromium. */
 export function chromiumProgram(): string {
   return runScript('chromium.sh')
 }
 
-/** The program of nginx, haproxy, caddy or traefik. */
+/** The path of nginx, haproxy, caddy or traefik. */
 export function proxyProgram(name: string): string {
   return runScript('proxy.sh', name, join(CACHE, name))
 }
 
-/** What the script wrote. */
+/** Returns the script's output. */
 function runScript(name: string, ...args: readonly string[]): string {
   const { status, stdout } = spawnSync('sh', [join(OUTSIDE, name), ...args], {
     encoding: 'utf8',
@@ -55,7 +55,7 @@ function runScript(name: string, ...args: readonly string[]): string {
   return stdout.trim()
 }
 
-/** Runs a program to its end, each line of its output given on; never left running after this one. */
+/** Runs a program and forwards its output line by line. It never outlives this process. */
 export async function run(
   program: string,
   args: readonly string[],

@@ -1,5 +1,5 @@
 #!/bin/sh
-# proxy.sh NAME FOLDER: prints where the proxy is, installing it if it may. Ends with 69 and one sentence if there is none.
+# proxy.sh NAME FOLDER: prints the path of the proxy, installing it if permitted. Exits with 69 if it is unavailable.
 set -eu
 name=$1 folder=$2
 PATH=$folder/bin:$PATH:/usr/sbin

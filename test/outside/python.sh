@@ -1,6 +1,6 @@
 #!/bin/sh
-# Makes a Python environment with the packages of a requirements file, all versions pinned, and checks that they are there:
-# python.sh REQUIREMENTS FOLDER. Ends with 69 and one sentence if this machine has no Python for it.
+# python.sh REQUIREMENTS FOLDER: creates a Python environment with the pinned packages and verifies their versions.
+# Exits with 69 if there is no suitable Python.
 set -eu
 requirements=$1
 folder=$2

@@ -40,7 +40,7 @@ test('a later configuration wins over any round, a later round over any broker',
   )
 })
 
-test('no ballot is lower than every ballot, and is shown as 0', () => {
+test('NO_BALLOT is lower than every ballot, and is shown as 0', () => {
   fc.assert(fc.property(ballots, (ballot) => assert.ok(compareBallots(NO_BALLOT, ballot) < 0)))
   assert.equal(formatBallot(NO_BALLOT), '0')
   assert.equal(formatBallot({ config: 1, round: 2, broker: brokerId(3) }), '1.2.3')

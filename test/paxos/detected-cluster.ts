@@ -7,7 +7,7 @@ export type Reach = (from: number, to: number) => boolean
 
 const STEP_MS = 10
 
-/** A virtual cluster whose replicas learn of each other by their own detectors, over the same broken wire as messages. */
+/** A virtual cluster with real failure detectors. Heartbeats use the same faulty network as messages. */
 export class DetectedCluster {
   /** All groups share the detectors, as on real brokers. `cluster` is the first group. */
   readonly groups: readonly VirtualCluster[]

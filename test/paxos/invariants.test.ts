@@ -47,7 +47,7 @@ test('I5: a replica that would forget what it accepted above a chunk stops', () 
   assert.throws(() => broken.receive(3, chunkOf(LOG.slice(0, 1))), /I5: entries above learned/)
 })
 
-test('I5: what stood on an entry that another one was chosen over is dropped without a complaint', () => {
+test('I5: dropping the entries above a contradicted entry is allowed', () => {
   const other = logOf(['x', B])
   const replica = new LoneReplica({ state: { promised: B, acceptedBallot: A }, log: LOG })
   replica.receive(3, chunkOf(other))
@@ -69,7 +69,7 @@ test('I5: a replica whose accepted ballot changes while it learns stops', () => 
   assert.throws(() => learnChunk(core, chunkOf(LOG.slice(0, 2))), /I5: learning does not change/)
 })
 
-test('I6: commit does not move by the word of a ballot whose log is not held', () => {
+test('I6: the commit index of another ballot is not applied to the local log', () => {
   const core = coreOf()
   assert.throws(() => learnChosen(core, 2, B), /I6/)
   assert.equal(core.log.commit, 0)

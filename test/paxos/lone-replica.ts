@@ -40,7 +40,7 @@ export function logOf(...values: readonly (readonly [text: string, origin: Ballo
   return entries
 }
 
-/** What is known of the entry at this slot when its stored copy is damaged. */
+/** Describes the entry at this slot as damaged. */
 export function damagedIn(log: readonly Entry[], place: number): DamagedEntry {
   const entry = log[place - 1]
   if (entry === undefined) throw new Error(`The log has no slot ${place}.`)
@@ -48,7 +48,7 @@ export function damagedIn(log: readonly Entry[], place: number): DamagedEntry {
   return { slot: slot(place), origin, chain, chainBefore: log[place - 2]?.chain ?? FIRST_CHAIN }
 }
 
-/** One replica alone, its peers played by the test: for rules of one message. */
+/** A single replica whose peers are played by the test. */
 export class LoneReplica {
   readonly paxos: Paxos
   nowMs = 1000
@@ -60,12 +60,12 @@ export class LoneReplica {
     readonly state?: Partial<StateRecord>
     readonly log?: readonly Entry[]
     readonly commit?: number
-    /** Up to where a start finds it recorded that the log is chosen. */
+    /** The recovered `known` slot. */
     readonly known?: number
-    /** Slots of the log that a start finds damaged. */
+    /** The slots that recovery finds damaged. */
     readonly damaged?: readonly number[]
     readonly tuning?: Partial<PaxosTuning>
-    /** Other rules than the real ones, to show that what is asserted would notice. */
+    /** Wrong rules, to show that an assertion detects them. */
     readonly rules?: Rules
   }) {
     const { self = 2, size = 3, log = [], commit = 0, known = commit } = options
@@ -113,7 +113,7 @@ export class LoneReplica {
     )
   }
 
-  /** Everything that the last event wrote, and the id of the last persist of it. */
+  /** The writes of the last event. */
   get written(): readonly Write[] {
     return this.effects.flatMap((effect) => (effect.kind === 'persist' ? effect.writes : []))
   }
@@ -122,7 +122,7 @@ export class LoneReplica {
     return Math.max(0, ...this.effects.map((effect) => (effect.kind === 'persist' ? effect.id : 0)))
   }
 
-  /** What the first message of the last event waits for. */
+  /** The persist that the first message of the last event waits for. */
   get gate(): number | undefined {
     return this.effects.find((effect) => effect.kind === 'send')?.after
   }

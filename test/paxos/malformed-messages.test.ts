@@ -11,7 +11,7 @@ const B = ballot(2, 3)
 const TORN: readonly (readonly [what: string, entries: readonly Entry[]])[] = [
   ['a chain that breaks', [logOf(['a', A])[0]!, logOf(['x', A], ['b', A])[1]!]],
   ['a slot that is left out', [logOf(['a', A])[0]!, logOf(['a', A], ['b', A], ['c', A])[2]!]],
-  ['an origin that falls', logOf(['a', B], ['b', A])],
+  ['a decreasing origin', logOf(['a', B], ['b', A])],
 ]
 
 for (const [what, entries] of TORN) {

@@ -15,7 +15,7 @@ for (let voters = 1; voters <= 7; voters++) {
   })
 }
 
-test('half of an even number of voters is no quorum', () => {
+test('half of an even number of voters is not a quorum', () => {
   assert.deepEqual([1, 2, 3, 4, 5, 6, 7].map(majority), [1, 2, 2, 3, 3, 4, 4])
 })
 

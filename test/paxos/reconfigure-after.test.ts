@@ -3,23 +3,17 @@ import { test } from 'node:test'
 import type { Effect, Moment, PaxosEvent } from '../../src/paxos/effects.ts'
 import { Paxos } from '../../src/paxos/paxos.ts'
 import type { Replica } from '../../src/types/ids.ts'
-import { replicaOf, VirtualCluster, type VirtualClusterOptions } from './virtual-cluster.ts'
-
-/** Three replicas of which 1 leads, with a value chosen. */
-function ledCluster(options: Partial<VirtualClusterOptions> = {}): VirtualCluster {
-  const cluster = new VirtualCluster({ size: 3, ...options })
-  cluster.link()
-  cluster.run(100)
-  cluster.propose(1, 'a')
-  cluster.run(100)
-  assert.equal(cluster.leader?.id, 1)
-  return cluster
-}
+import { clusterWithValue } from './fixtures.ts'
+import { replicaOf, type VirtualCluster } from './virtual-cluster.ts'
 
 const voters = (...ids: number[]): readonly Replica[] => ids.map(replicaOf)
 
-/** What came of an order to the leader: the number that it was told, or the reason. */
-function order(cluster: VirtualCluster, ids: readonly number[], after?: number): number | string | undefined {
+/** Sends the leader a request. Returns the new configuration number, or the reason for the rejection. */
+function request(
+  cluster: VirtualCluster,
+  ids: readonly number[],
+  after?: number,
+): number | string | undefined {
   const answers: Effect[] = []
   const before = cluster.onEffect
   cluster.onEffect = (replica, effect) => {
@@ -38,44 +32,44 @@ function order(cluster: VirtualCluster, ids: readonly number[], after?: number):
 
 const numbers = (cluster: VirtualCluster) => [1, 2, 3].map((id) => cluster.paxos(id).configuration.number)
 
-/** An order that comes late ends whatever configuration it finds. */
-class ForgetsWhatWasMeant extends Paxos {
+/** A mutant that ignores `after`, so a late request ends whichever configuration is current. */
+class IgnoresAfter extends Paxos {
   override step(event: PaxosEvent, moment: Moment): readonly Effect[] {
     return super.step(event.kind === 'reconfigure' ? { ...event, after: undefined } : event, moment)
   }
 }
 
-function lateOrder(cluster: VirtualCluster): number | string | undefined {
-  assert.equal(order(cluster, [1, 2], 1), 2)
-  return order(cluster, [1], 1)
+function lateRequest(cluster: VirtualCluster): number | string | undefined {
+  assert.equal(request(cluster, [1, 2], 1), 2)
+  return request(cluster, [1], 1)
 }
 
-test('reconfigure: an order ends the configuration that it names and no other', () => {
-  const cluster = ledCluster()
-  assert.equal(lateOrder(cluster), 'outdated')
-  assert.equal(order(cluster, [1], 3), 'outdated')
+test('reconfigure: a request ends only the configuration that it names', () => {
+  const cluster = clusterWithValue()
+  assert.equal(lateRequest(cluster), 'outdated')
+  assert.equal(request(cluster, [1], 3), 'outdated')
   assert.deepEqual(numbers(cluster), [2, 2, 2])
   assert.deepEqual(cluster.paxos(1).configuration.voters, voters(1, 2))
 })
 
-test('reconfigure: a core that forgets which one was meant carries out what is late', () => {
-  const cluster = ledCluster({ paxos: (...parts) => new ForgetsWhatWasMeant(...parts) })
-  assert.equal(lateOrder(cluster), 3)
+test('reconfigure: a mutant that ignores `after` executes a late request', () => {
+  const cluster = clusterWithValue({ paxos: (...parts) => new IgnoresAfter(...parts) })
+  assert.equal(lateRequest(cluster), 3)
 })
 
-test('reconfigure: asked for again, what is in force already is confirmed', () => {
-  const cluster = ledCluster()
-  assert.equal(order(cluster, [2, 1], 1), 2)
-  assert.equal(order(cluster, [1, 2], 1), 2)
-  assert.equal(order(cluster, [1, 2]), 2)
+test('reconfigure: repeating a completed request succeeds', () => {
+  const cluster = clusterWithValue()
+  assert.equal(request(cluster, [2, 1], 1), 2)
+  assert.equal(request(cluster, [1, 2], 1), 2)
+  assert.equal(request(cluster, [1, 2]), 2)
   assert.deepEqual(numbers(cluster), [2, 2, 2])
 })
 
-test('reconfigure: the end of the present configuration begins another one, even with the same voters', () => {
-  const cluster = ledCluster()
-  assert.equal(order(cluster, [1, 2, 3], 1), 2)
+test('reconfigure: naming the current configuration creates a new one, even with the same voters', () => {
+  const cluster = clusterWithValue()
+  assert.equal(request(cluster, [1, 2, 3], 1), 2)
   assert.deepEqual(numbers(cluster), [2, 2, 2])
-  assert.equal(order(cluster, [1, 2], 1), 'outdated')
+  assert.equal(request(cluster, [1, 2], 1), 'outdated')
   cluster.propose(cluster.leader!.id, 'b')
   cluster.run(100)
   for (const id of [1, 2, 3]) assert.ok(cluster.replica(id).applied.includes('b'))

@@ -10,20 +10,15 @@ import { Rules } from '../../src/paxos/rules.ts'
 import { ENTRY_KIND, type Entry, type RecoveredState } from '../../src/paxos/state.ts'
 import { encodeStopSign } from '../../src/paxos/membership/stop-sign.ts'
 import { brokerId, slot, type Slot } from '../../src/types/ids.ts'
+import { clusterWithValue, viewOf } from './fixtures.ts'
 import { ballot, LoneReplica, logOf } from './lone-replica.ts'
 import { configurationOf, replicaOf, VirtualCluster, type VirtualClusterOptions } from './virtual-cluster.ts'
 
 const A = ballot(1, 1)
 
-/** 1, 2 and 3 vote, 1 leads, all hold one value; 4 and 5 learn it when they are told. */
+/** Brokers 1, 2 and 3 vote and hold one value, and 1 leads. Brokers 4 and 5 can become learners. */
 function ledCluster(options: Partial<VirtualClusterOptions> = {}): VirtualCluster {
-  const cluster = new VirtualCluster({ size: 3, spares: 2, ...options })
-  cluster.link()
-  cluster.run(100)
-  cluster.propose(1, 'a')
-  cluster.run(100)
-  assert.equal(cluster.leader?.id, 1)
-  return cluster
+  return clusterWithValue({ spares: 2, ...options })
 }
 
 function withRules(rules: new () => Rules): NonNullable<VirtualClusterOptions['paxos']> {
@@ -47,7 +42,7 @@ function numbers(cluster: VirtualCluster, ...ids: readonly number[]): readonly n
   return ids.map((id) => cluster.paxos(id).configuration.number)
 }
 
-/** Chosen in configuration 1, told to nobody but the leader. */
+/** Gets a stop-sign chosen in configuration 1 so that only the leader knows it. */
 function changeUnheard(cluster: VirtualCluster, ...voters: readonly number[]): void {
   assert.equal(answerOf(cluster.reconfigure(1, ...voters)), 'nothing')
   for (const id of [1, 2]) cluster.makeDurable(id)
@@ -57,7 +52,7 @@ function changeUnheard(cluster: VirtualCluster, ...voters: readonly number[]): v
   assert.deepEqual(numbers(cluster, 1, 2, 3), [2, 1, 1])
 }
 
-test('1.12: voters are added, and the old leader leads the new configuration without a pre-vote', () => {
+test('voters are added, and the old leader leads the new configuration without a pre-vote', () => {
   const cluster = ledCluster()
   cluster.learn(4, 5)
   cluster.run(50)
@@ -73,7 +68,7 @@ test('1.12: voters are added, and the old leader leads the new configuration wit
   assert.deepEqual(numbers(cluster, 1, 2, 3, 4, 5), [2, 2, 2, 2, 2])
 })
 
-test('1.12: a leader that votes no more leaves the lead to the first of the voters that stay', () => {
+test('a removed leader is succeeded by the first remaining voter', () => {
   const cluster = ledCluster()
   cluster.learn(4)
   cluster.run(50)
@@ -86,7 +81,7 @@ test('1.12: a leader that votes no more leaves the lead to the first of the vote
   assert.deepEqual(cluster.replica(4).applied, ['a', 'stop-sign(2: 4 3 2)', 'b'])
 })
 
-test('1.12: all voters are replaced at once, and nothing is lost', () => {
+test('all voters are replaced at once, and nothing is lost', () => {
   const cluster = ledCluster()
   cluster.learn(4, 5)
   cluster.run(50)
@@ -104,7 +99,7 @@ test('1.12: all voters are replaced at once, and nothing is lost', () => {
   )
 })
 
-test('1.12: an order that cannot be carried out is refused with the reason, and nothing is appended', () => {
+test('an infeasible request is rejected with the reason, and nothing is appended', () => {
   const cluster = ledCluster()
   const order = (...voters: readonly number[]): string => answerOf(cluster.reconfigure(1, ...voters))
   assert.equal(answerOf(cluster.reconfigure(2, 1, 2)), 'not-leader')
@@ -126,7 +121,7 @@ test('1.12: an order that cannot be carried out is refused with the reason, and 
   assert.equal(cluster.paxos(1).lastSlot, 1)
 })
 
-test('1.12: a learner that stays behind does not become a voter', () => {
+test('a learner that stays behind does not become a voter', () => {
   const cluster = ledCluster({ tuning: { maxLagSlots: 4 } })
   cluster.learn(4)
   cluster.run(50)
@@ -143,7 +138,7 @@ test('1.12: a learner that stays behind does not become a voter', () => {
   assert.equal(answerOf(cluster.reconfigure(1, 1, 2, 4)), 'nothing')
 })
 
-test('1.12: nothing is proposed behind a stop-sign, also not by the next leader', () => {
+test('nothing is proposed after a stop-sign, not even by the next leader', () => {
   const cluster = ledCluster()
   cluster.reconfigure(1, 1, 2)
   const refused = (id: number) =>
@@ -153,7 +148,7 @@ test('1.12: nothing is proposed behind a stop-sign, also not by the next leader'
   assert.equal(answerOf(cluster.reconfigure(1, 1)), 'under-way')
   const transfer = cluster.step(1, { kind: 'transfer', token: 1, to: brokerId(2) })
   assert.deepEqual(transfer, [{ kind: 'transferRefused', token: 1, reason: 'under-way' }])
-  // Both others have the stop-sign, and do not know it chosen, when the leader dies.
+  // When the leader dies, both followers hold the stop-sign but do not know that it is chosen.
   cluster.makeDurable(1)
   for (const letter of cluster.wire.slice()) cluster.deliver(letter)
   for (const id of [2, 3]) cluster.makeDurable(id)
@@ -172,7 +167,7 @@ test('1.12: nothing is proposed behind a stop-sign, also not by the next leader'
   assert.deepEqual(numbers(cluster, 2, 3), [2, 2])
 })
 
-test('1.12: the record of the new configuration is written before the stop-sign is applied', () => {
+test('the record of the new configuration is written before the stop-sign is applied', () => {
   const cluster = ledCluster()
   const order: string[] = []
   cluster.onEffect = ({ id }, effect) => {
@@ -194,7 +189,7 @@ class ForgetsStopSign extends Rules {
   }
 }
 
-/** All are cut short after they have taken up configuration 2, and the store has applied nothing yet. */
+/** Crashes all replicas after they activate configuration 2, before their stores have applied anything. */
 function restartAll(options: Partial<VirtualClusterOptions> = {}): VirtualCluster {
   const cluster = ledCluster(options)
   cluster.reconfigure(1, 1, 2)
@@ -206,14 +201,14 @@ function restartAll(options: Partial<VirtualClusterOptions> = {}): VirtualCluste
   return cluster
 }
 
-test('R2: who is in a configuration knows its stop-sign to be chosen, also after a start', () => {
+test('a restarted replica knows that the stop-sign of its configuration is chosen (mutant R2)', () => {
   const cluster = restartAll()
   assert.deepEqual(cluster.replica(1).applied, ['a', 'stop-sign(2: 1 2)'])
   assert.ok([1, 2].includes(cluster.leader?.id ?? 0))
-  assert.equal(restartAll({ paxos: withRules(ForgetsStopSign) }).leader, undefined, 'nobody may campaign')
+  assert.equal(restartAll({ paxos: withRules(ForgetsStopSign) }).leader, undefined, 'no replica may campaign')
 })
 
-test('1.12: a quorum is one of the configuration that governs the slot', () => {
+test('each slot uses the quorum of its own configuration', () => {
   const cluster = new VirtualCluster({ size: 1, spares: 2 })
   cluster.link()
   cluster.run(100)
@@ -221,7 +216,7 @@ test('1.12: a quorum is one of the configuration that governs the slot', () => {
   cluster.run(50)
   cluster.reconfigure(1, 1, 2, 3)
   cluster.makeDurable(1)
-  // Alone it has chosen the stop-sign; of the new configuration it is one of three.
+  // The leader chose the stop-sign alone. In the new configuration it is one of three.
   assert.equal(cluster.paxos(1).configuration.number, 2)
   cluster.wire = []
   for (let round = 0; round < 5; round++) cluster.makeDurable(1)
@@ -233,7 +228,7 @@ test('1.12: a quorum is one of the configuration that governs the slot', () => {
 
 const PREPARE = { kind: 'prepare', accepted: A, lastSlot: slot(1), commit: slot(1) } as const
 
-test('config gate: a newer configuration is asked for, an older one told that it has ended', () => {
+test('config gate: a newer configuration triggers a pull, and an older one gets the stop-sign', () => {
   const log = logOf(['a', A])
   const behind = new LoneReplica({ log, commit: 1 })
   const newer = { ...ballot(1, 3), config: 2 }
@@ -251,7 +246,7 @@ test('config gate: a newer configuration is asked for, an older one told that it
   )
 })
 
-test('config gate: who does not vote in a configuration answers nothing of it, and no stranger is answered', () => {
+test('config gate: non-voters neither respond nor get responses', () => {
   const configuration = { ...configurationOf(3), voters: [1, 3, 4].map(replicaOf) }
   const outside = new LoneReplica({ self: 2, state: { configuration } })
   assert.deepEqual(outside.receive(3, { ...PREPARE, ballot: ballot(1, 3), commit: slot(0) }), [])
@@ -266,12 +261,12 @@ test('config gate: who does not vote in a configuration answers nothing of it, a
   assert.deepEqual(replaced.receive(1, { ...PREPARE, ballot: A, commit: slot(0) }), [])
 })
 
-test('1.12: a leader that votes no more tells the new voters until a majority of them knows', () => {
+test('a removed leader offers the stop-sign until a majority of the new voters has it', () => {
   const cluster = ledCluster()
   cluster.learn(4, 5)
   cluster.run(50)
   changeUnheard(cluster, 4, 5)
-  // Whatever it said at once is lost.
+  // Its first messages are lost.
   cluster.wire = []
   assert.equal(cluster.paxos(1).role, 'retired')
   cluster.run(3_000)
@@ -280,7 +275,7 @@ test('1.12: a leader that votes no more tells the new voters until a majority of
   assert.equal(cluster.paxos(1).deadlineMs, undefined, 'its work is done')
 })
 
-test('1.12: who is told of a stop-sign chunk by chunk, and votes and learns no more, asks for the rest', () => {
+test('a retired replica that receives the first chunk before a stop-sign requests the rest', () => {
   const entries = logOf(['a', A], ['b', A], ['c', A])
   const chunk = (at: number) =>
     ({ kind: 'syncChunk', fromSlot: slot(at), entries: entries.slice(at - 1, at), commit: slot(3) }) as const
@@ -294,7 +289,7 @@ test('1.12: who is told of a stop-sign chunk by chunk, and votes and learns no m
   assert.equal(replica.paxos.commit, 3)
 })
 
-test('an order is fulfilled by whoever brings these voters about, and void when others come', () => {
+test('a request succeeds if any leader installs its voters, and fails if other voters are installed', () => {
   for (const [other, answer] of [
     [[1, 2], 'configuration 2'],
     [[2, 3], 'under-way'],
@@ -304,7 +299,7 @@ test('an order is fulfilled by whoever brings these voters about, and void when 
     cluster.onEffect = ({ id }, effect) => {
       if (id === 1 && effect.kind.startsWith('reconfigure')) answers.push(answerOf([effect]))
     }
-    // Its stop-sign reaches nobody, and another leads meanwhile.
+    // Its stop-sign is lost, and another replica becomes leader.
     cluster.reconfigure(1, 1, 2)
     cluster.wire = []
     runAmong(cluster, [2, 3], 4_000)
@@ -324,7 +319,7 @@ class VotesAtOnce extends Rules {
   }
 }
 
-/** Time passes for these alone; what they send to others, or hear from them, is lost. */
+/** Runs only these replicas. Messages to and from the others are lost. */
 function runAmong(cluster: VirtualCluster, ids: readonly number[], ms: number): void {
   cluster.link((a, b) => ids.includes(a) && ids.includes(b))
   for (let passed = 0; passed < ms; passed += 5) {
@@ -340,8 +335,8 @@ function runAmong(cluster: VirtualCluster, ids: readonly number[], ms: number): 
 }
 
 /**
- * 2 takes part in choosing configuration 3, of which 3 hears nothing, leaves by it, is deleted, and returns. On its way up it
- * passes configuration 2, in which it voted and 3 believes still; and it has forgotten what it promised and accepted there.
+ * Replica 2 helps to choose configuration 3, which removes it. Replica 3 misses this. Replica 2 is deleted and
+ * recreated. While catching up it passes configuration 2, which 3 still uses, and has forgotten its votes there.
  */
 function returnToTheOld(options: Partial<VirtualClusterOptions> = {}): VirtualCluster {
   const cluster = ledCluster(options)
@@ -362,10 +357,10 @@ function returnToTheOld(options: Partial<VirtualClusterOptions> = {}): VirtualCl
   return cluster
 }
 
-test('R3: a replica that was deleted and returns votes only above the configuration that it retired with', () => {
+test('a deleted and recreated replica votes only above minConfiguration', () => {
   const cluster = returnToTheOld()
   assert.notEqual(cluster.paxos(3).role, 'leader')
-  assert.equal(cluster.paxos(2).promised.round, 0, 'it has promised nothing anew')
+  assert.equal(cluster.paxos(2).promised.round, 0, 'it has made no new promise')
   const mutant = returnToTheOld({ paxos: withRules(VotesAtOnce) })
   assert.equal(mutant.paxos(3).role, 'leader')
   mutant.propose(3, 'other')
@@ -389,7 +384,7 @@ test('a returned replica votes again in a configuration above the one that it re
   assert.equal(cluster.replica(2).applied.at(-1), 'b')
 })
 
-test('1.12: who is told to learn while it still votes, in an earlier configuration, learns once it is dropped', () => {
+test('a voter that is named as learner of a later configuration learns once it is removed', () => {
   for (const since of [1, 2]) {
     const cluster = ledCluster()
     changeUnheard(cluster, 1)
@@ -398,12 +393,12 @@ test('1.12: who is told to learn while it still votes, in an earlier configurati
     assert.notEqual(cluster.paxos(3).role, 'retired')
     cluster.run(3_000)
     assert.deepEqual(numbers(cluster, 1, 3), [2, 2])
-    // What was said beside the configuration that it voted in says nothing of the one after that.
+    // A learner list for the configuration in which it votes does not carry over to the next one.
     assert.equal(cluster.paxos(3).role, since === 2 ? 'follower' : 'retired')
   }
 })
 
-test('1.12: a learner goes on learning though it was told so before its configuration ended', () => {
+test('a learner stays a learner when the configuration changes', () => {
   const cluster = ledCluster()
   changeUnheard(cluster, 1)
   for (const { id } of cluster.replicas)
@@ -416,31 +411,21 @@ test('1.12: a learner goes on learning though it was told so before its configur
   }
 })
 
-test('1.12: a store that came in the place of a voter learns and takes over its vote', () => {
+test('a replacement store learns, then takes over the vote', () => {
   const cluster = ledCluster()
   cluster.crash(2)
   cluster.link()
-  const anew = { ...replicaOf(2), store: replicaOf(9).store }
-  const peers = new Map(
-    [2, 3].map((id) => {
-      const links = new Set([1, 2, 3].map(brokerId))
-      const store = { storeId: id === 2 ? anew.store : replicaOf(3).store, isFenced: false }
-      return [
-        brokerId(id),
-        { alive: true, bootId: `${id}#1`, stalled: false, draining: false, full: false, links, store },
-      ]
-    }),
-  )
-  cluster.step(1, {
-    kind: 'links',
-    links: { selfStalled: false, selfDraining: false, selfFull: false, peers },
-  })
-  cluster.step(1, { kind: 'learners', replicas: [anew] })
+  const replacement = { ...replicaOf(2), store: replicaOf(9).store }
+  const links = viewOf([2, 3], [1, 2, 3], (id) => ({
+    store: { storeId: id === 2 ? replacement.store : replicaOf(3).store, isFenced: false },
+  }))
+  cluster.step(1, { kind: 'links', links })
+  cluster.step(1, { kind: 'learners', replicas: [replacement] })
   assert.deepEqual(
     cluster.wire.filter((letter) => letter.to === 2).map((letter) => letter.message.kind),
     ['learn'],
   )
-  const voters = [replicaOf(1), anew, replicaOf(3)]
+  const voters = [replicaOf(1), replacement, replicaOf(3)]
   const order = (): string => answerOf(cluster.step(1, { kind: 'reconfigure', token: 1, voters }))
   cluster.step(1, {
     kind: 'message',
@@ -462,7 +447,7 @@ test('1.12: a store that came in the place of a voter learns and takes over its 
   assert.deepEqual(cluster.paxos(1).configuration.voters, voters)
 })
 
-test('a stop-sign that no leader wrote is no message of a replica', () => {
+test('a message with a malformed stop-sign is ignored', () => {
   const body = encodeStopSign({ number: 2, voters: [replicaOf(1)] })
   for (const wrong of [body.slice(0, 3), body.slice(0, -1), new Uint8Array(30)]) {
     const facts = { slot: slot(1), origin: A, kind: ENTRY_KIND.STOPSIGN, recordCount: 0, crc: crc32(wrong) }

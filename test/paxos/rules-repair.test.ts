@@ -7,6 +7,7 @@ import type { Effect } from '../../src/paxos/effects.ts'
 import type { Message } from '../../src/paxos/messages.ts'
 import type { DamagedEntry, Entry } from '../../src/paxos/state.ts'
 import { brokerId, slot } from '../../src/types/ids.ts'
+import { acceptAfter, kinds, only, viewOf } from './fixtures.ts'
 import { ballot, damagedIn, LoneReplica, logOf } from './lone-replica.ts'
 import { configurationOf } from './virtual-cluster.ts'
 
@@ -16,36 +17,11 @@ const LOG = logOf(['a', A], ['b', A], ['c', A], ['d', A])
 const AT_A = { promised: A, acceptedBallot: A }
 const RETRANSMIT_MS = 500
 
-function kinds(messages: readonly Message[]): readonly string[] {
-  return messages.map((message) => message.kind)
-}
-
-function only<Kind extends Message['kind']>(
-  messages: readonly Message[],
-  kind: Kind,
-): Extract<Message, { kind: Kind }> {
-  assert.deepEqual(kinds(messages), [kind])
-  return messages[0] as Extract<Message, { kind: Kind }>
-}
-
-/** All brokers of the group live, but for those named. */
+/** Reports all brokers as alive, except those in `dead`. */
 function seeAll(replica: LoneReplica, size = 3, dead: readonly number[] = []): void {
   const ids = Array.from({ length: size }, (_, place) => brokerId(place + 1))
-  const links = new Set(ids.filter((id) => !dead.includes(id)))
-  const peers = new Map(
-    ids.map((id) => {
-      const view = {
-        alive: links.has(id),
-        bootId: `${id}`,
-        stalled: false,
-        draining: false,
-        full: false,
-        links,
-      }
-      return [id, view] as const
-    }),
-  )
-  replica.step({ kind: 'links', links: { selfStalled: false, selfDraining: false, selfFull: false, peers } })
+  const live = ids.filter((id) => !dead.includes(id))
+  replica.step({ kind: 'links', links: viewOf(ids, live, (id) => ({ alive: !dead.includes(id) })) })
 }
 
 function tick(replica: LoneReplica, afterMs = 0): readonly Effect[] {
@@ -65,17 +41,17 @@ const prepare: Message = {
   commit: slot(0),
 }
 
-/** Who holds these four slots, two of them chosen, and cannot read the third. */
+/** A replica with four slots. Two are chosen, and the third is damaged. */
 function abstainer(): LoneReplica {
   return new LoneReplica({ state: AT_A, log: LOG, commit: 1, damaged: [3] })
 }
 
-/** Who holds four chosen slots, none of them in memory. */
+/** A replica with four chosen slots, none of them in memory. */
 function repairer(size = 3, self = 2): LoneReplica {
   return new LoneReplica({ self, size, state: AT_A, log: LOG, commit: 4 })
 }
 
-test('A1: who cannot read a slot above commit promises, for good, but not so that it counts', () => {
+test('a replica with a damaged uncommitted slot promises durably, but as non-voting (mutant A1)', () => {
   const replica = abstainer()
   assert.equal(replica.paxos.status, 'abstaining')
   const promise = only(replica.receive(3, prepare), 'promise')
@@ -86,7 +62,7 @@ test('A1: who cannot read a slot above commit promises, for good, but not so tha
   assert.equal(replica.gate, replica.persistId)
 })
 
-test('once mended a repeated Prepare is answered with a promise that counts, with the whole suffix', () => {
+test('after the repair, a repeated Prepare gets a voting promise with the whole suffix', () => {
   const replica = abstainer()
   replica.receive(3, prepare)
   replica.receive(1, { kind: 'repairResponse', entry: LOG[2] as Entry })
@@ -95,18 +71,18 @@ test('once mended a repeated Prepare is answered with a promise that counts, wit
   const promise = only(replica.receive(3, { ...prepare, commit: slot(1) }), 'promise')
   assert.ok(!promise.nonVoting)
   assert.deepEqual(promise.suffix, LOG.slice(1))
-  assert.equal(replica.gate, repairId, 'What it tells of is on the disk again.')
+  assert.equal(replica.gate, repairId, 'The promise waits until the repair is durable.')
 })
 
-test('a damaged slot above commit is acknowledged at no ballot: the leader is asked to begin at commit', () => {
+test('a damaged uncommitted slot is never acknowledged: the leader is asked to resend from the commit index', () => {
   const replica = abstainer()
-  const accept: Message = { kind: 'accept', ballot: A, previous: slot(4), entries: [], commit: slot(1) }
+  const accept: Message = acceptAfter(4, A, [], 1)
   const promise = only(replica.receive(1, accept), 'promise')
   assert.ok(promise.nonVoting)
   assert.equal(promise.commit, 1)
 })
 
-test('AcceptSync of the accepted ballot mends what it covers, and is acknowledged behind the repair', () => {
+test('an AcceptSync of the accepted ballot repairs the entries it covers, and Accepted waits for the repair', () => {
   const replica = abstainer()
   const chainAtBase = LOG[0]?.chain ?? 0
   const message: Message = {
@@ -160,7 +136,7 @@ test('AcceptSync of a higher ballot that begins above the damage is adopted and 
   assert.equal(replica.paxos.damagedCount, 1)
 })
 
-test('commit stops below a damaged slot and goes on when that is mended', () => {
+test('the commit index stops below a damaged slot and continues after the repair', () => {
   const replica = abstainer()
   replica.receive(1, { kind: 'learn', ballot: A, commit: slot(4) })
   assert.deepEqual(
@@ -175,7 +151,7 @@ test('commit stops below a damaged slot and goes on when that is mended', () => 
   )
 })
 
-test('a chunk of chosen entries mends what it covers, without any entry being written that was whole', () => {
+test('a chunk repairs the entries it covers without rewriting intact ones', () => {
   const replica = abstainer()
   replica.receive(3, { kind: 'syncChunk', fromSlot: slot(2), entries: LOG.slice(1, 3), commit: slot(4) })
   assert.deepEqual(replica.written, [{ kind: 'repair', entry: LOG[2] }])
@@ -194,10 +170,10 @@ test('a chunk that differs from what is damaged replaces it', () => {
   )
 })
 
-test('what is damaged is asked of live voters in turn, again and again', () => {
+test('damaged entries are requested from the live voters in turn, repeatedly', () => {
   const replica = abstainer()
   tick(replica)
-  assert.deepEqual(replica.sentTo(1), [], 'Nobody is known to live.')
+  assert.deepEqual(replica.sentTo(1), [], 'No peer is known to be alive.')
   seeAll(replica)
   tick(replica, RETRANSMIT_MS)
   const request: Message = { kind: 'repairRequest', slot: slot(3), origin: A, chain: LOG[2]?.chain ?? 0 }
@@ -223,7 +199,7 @@ test('after each round of live voters one broker is asked that does not vote, de
   assert.equal(replica.paxos.damagedCount, 0)
 })
 
-test('only a copy of what was damaged mends it', () => {
+test('only an exact copy repairs an entry', () => {
   const entry = LOG[2] as Entry
   const body = new TextEncoder().encode('other')
   const wrong: readonly Entry[] = [
@@ -242,19 +218,19 @@ test('only a copy of what was damaged mends it', () => {
   assert.equal(replica.paxos.damagedCount, 1)
 })
 
-test('a copy is given to whoever asks, chosen or not, from memory or from the store', () => {
+test('a requested copy is served from memory or from the store, chosen or not', () => {
   const replica = new LoneReplica({ state: AT_A, log: LOG, commit: 2 })
   const ask = (place: number, chain = LOG[place - 1]?.chain ?? 0): readonly Message[] =>
     replica.receive(3, { kind: 'repairRequest', slot: slot(place), origin: A, chain })
   assert.deepEqual(ask(4), [{ kind: 'repairResponse', entry: LOG[3] }])
-  assert.deepEqual(ask(4, 1), [], 'Another value stands here.')
+  assert.deepEqual(ask(4, 1), [], 'This slot holds a different value.')
   assert.deepEqual(ask(5), [])
   assert.deepEqual(ask(1), [])
   const { origin, chain } = LOG[0] as Entry
   assert.deepEqual(replica.effects, [{ kind: 'serveRepair', to: 3, slot: 1, origin, chain }])
 })
 
-test('who is damaged there itself has nothing to give', () => {
+test('a replica does not serve its own damaged copy', () => {
   const replica = abstainer()
   const { slot: place, origin, chain } = damagedIn(LOG, 3)
   assert.deepEqual(replica.receive(3, { kind: 'repairRequest', slot: place, origin, chain }), [])
@@ -297,7 +273,7 @@ test('a damaged entry that is in memory is written again from there', () => {
   assert.deepEqual(replica.written, [{ kind: 'repair', entry: LOG[3] }])
   assert.equal(replica.paxos.damagedCount, 0)
   damaged(replica, { ...damagedIn(LOG, 3), chain: 1 })
-  assert.deepEqual(replica.written, [], 'What the store met was replaced meanwhile.')
+  assert.deepEqual(replica.written, [], 'The damaged entry has been replaced meanwhile.')
 })
 
 test('a state record that the journal has lost is written again', () => {
@@ -308,14 +284,14 @@ test('a state record that the journal has lost is written again', () => {
   assert.deepEqual(write.state.promised, A)
 })
 
-test('nothing is served from a damaged slot on: who pulls turns to another', () => {
+test('a pull that starts at a damaged slot gets no response', () => {
   const replica = repairer()
   damaged(replica, damagedIn(LOG, 2))
   replica.receive(3, { kind: 'syncRequest', fromSlot: slot(2), resetSlot: slot(0), part: 0 })
   assert.deepEqual(replica.effects, [])
 })
 
-/** Leads the group of three with four chosen slots, which are not in memory any more. */
+/** The leader of three voters, with four chosen slots that are no longer in memory. */
 function leader(): LoneReplica {
   const replica = repairer(3, 1)
   seeAll(replica)
@@ -338,7 +314,7 @@ function leader(): LoneReplica {
   return replica
 }
 
-test('a leader that meets damage steps down when the first it asks does not mend it, and lets others lead', () => {
+test('a damaged leader steps down when its first repair request times out, and does not campaign', () => {
   const replica = leader()
   damaged(replica, damagedIn(LOG, 2))
   assert.equal(replica.paxos.role, 'leader')
@@ -352,7 +328,7 @@ test('a leader that meets damage steps down when the first it asks does not mend
   assert.ok(kinds(replica.sentTo(2)).includes('preVote'))
 })
 
-test('a leader that is mended at once leads on', () => {
+test('a leader that is repaired promptly keeps leading', () => {
   const replica = leader()
   damaged(replica, damagedIn(LOG, 2))
   replica.receive(2, { kind: 'repairResponse', entry: LOG[1] as Entry })
@@ -360,7 +336,7 @@ test('a leader that is mended at once leads on', () => {
   assert.equal(replica.paxos.role, 'leader')
 })
 
-test('a lone voter leads on with a damaged entry that is chosen, and not with one that is not', () => {
+test('a sole voter leads with a damaged chosen entry, but not with a damaged uncommitted one', () => {
   const chosen = new LoneReplica({ self: 1, size: 1, state: AT_A, log: LOG, commit: 4, damaged: [2] })
   seeAll(chosen, 1)
   tick(chosen, 5_000)
@@ -371,7 +347,7 @@ test('a lone voter leads on with a damaged entry that is chosen, and not with on
   assert.equal(open.paxos.role, 'follower')
 })
 
-test('a candidate asks a promiser that did not count again', () => {
+test('a candidate repeats its Prepare after a non-voting promise', () => {
   const replica = repairer(3, 1)
   seeAll(replica)
   tick(replica, 2_000)
@@ -391,20 +367,20 @@ test('a candidate asks a promiser that did not count again', () => {
   assert.ok(kinds(replica.sentTo(2)).includes('prepare'))
 })
 
-test(`no more than ${DAMAGED_CHOSEN_MAX} damaged entries below commit are kept in mind`, () => {
+test(`at most ${DAMAGED_CHOSEN_MAX} damaged committed entries are tracked`, () => {
   const values = Array.from({ length: DAMAGED_CHOSEN_MAX + 1 }, (_, place) => [`${place}`, A] as const)
   const log = logOf(...values)
   const replica = new LoneReplica({ state: AT_A, log, commit: log.length })
   seeAll(replica)
   damaged(replica, ...log.map((entry) => damagedIn(log, entry.slot)))
   assert.equal(replica.paxos.damagedCount, DAMAGED_CHOSEN_MAX)
-  assert.equal(replica.sentTo(1).length, 16, 'Asked for are a few at once.')
+  assert.equal(replica.sentTo(1).length, 16, 'Only a few are requested at a time.')
   for (let place = 0; place < DAMAGED_CHOSEN_MAX; place++)
     replica.receive(1, { kind: 'repairResponse', entry: log[place] as Entry })
   assert.equal(replica.paxos.damagedCount, 0)
 })
 
-/** A checkpoint behind this slot of the log, sent whole. */
+/** A complete checkpoint that covers the log up to `last`. */
 function resetAfter(log: readonly Entry[], last: number): Message {
   const configuration = configurationOf(3)
   const facts = { offset: 0, lastAppendedAtMs: 0, logBytes: 0, partCount: 0 }
@@ -412,7 +388,7 @@ function resetAfter(log: readonly Entry[], last: number): Message {
   return { kind: 'syncReset', checkpoint, part: 0, rows: new Uint8Array(0), crc: crc32('') }
 }
 
-test('a log that begins anew above a damaged slot is whole, and commit goes on to what was known', () => {
+test('a checkpoint above a damaged slot clears the damage, and the commit index catches up', () => {
   const replica = abstainer()
   replica.receive(1, { kind: 'learn', ballot: A, commit: slot(4) })
   assert.equal(replica.paxos.commit, 2)
@@ -435,7 +411,7 @@ test('a tail that stays above a checkpoint keeps its damaged slot, which is not 
   assert.equal(replica.paxos.status, 'ok')
 })
 
-test('what the store met where an entry is being written over is no damage; met again when that is durable it is', () => {
+test('damage at a slot with a pending write is ignored until that write is durable', () => {
   const old = logOf(['a', A], ['old', A])
   const chosen = logOf(['a', A], ['chosen', ballot(2, 3)])
   const state = { promised: A, acceptedBallot: A }

@@ -7,21 +7,11 @@ import { Paxos } from '../../src/paxos/paxos.ts'
 import { Rules } from '../../src/paxos/rules.ts'
 import { ENTRY_KIND } from '../../src/paxos/state.ts'
 import { brokerId, slot } from '../../src/types/ids.ts'
+import { acceptAfter, clusterWithValue, viewOf } from './fixtures.ts'
 import { ballot, LoneReplica, logOf } from './lone-replica.ts'
-import { VirtualCluster, type VirtualClusterOptions } from './virtual-cluster.ts'
+import type { VirtualCluster } from './virtual-cluster.ts'
 
 const A = ballot(1, 1)
-
-/** Three replicas, 1 leads, all hold the same one value. */
-function ledCluster(options: Partial<VirtualClusterOptions> = {}): VirtualCluster {
-  const cluster = new VirtualCluster({ size: 3, ...options })
-  cluster.link()
-  cluster.run(100)
-  cluster.propose(1, 'a')
-  cluster.run(100)
-  assert.equal(cluster.leader?.id, 1)
-  return cluster
-}
 
 function transfer(cluster: VirtualCluster, to: number, at = 1): readonly Effect[] {
   return cluster.step(at, { kind: 'transfer', token: 7, to: brokerId(to) })
@@ -49,7 +39,7 @@ function refusal(effects: readonly Effect[]): string | undefined {
 }
 
 test('transfer: the target leads after one round, without a pre-vote', () => {
-  const cluster = ledCluster()
+  const cluster = clusterWithValue()
   assert.deepEqual(kinds(transfer(cluster, 3)), ['transferStarted', 'transferNow'])
   let preVoteCount = 0
   cluster.onEffect = (_replica, effect) => {
@@ -66,14 +56,14 @@ test('transfer: the target leads after one round, without a pre-vote', () => {
 })
 
 test('transfer: only a leader hands over, and only to one voter at a time', () => {
-  const cluster = ledCluster()
+  const cluster = clusterWithValue()
   assert.equal(refusal(transfer(cluster, 3, 2)), 'not-leader')
   transfer(cluster, 3)
   assert.equal(refusal(transfer(cluster, 2)), 'under-way')
 })
 
-test('transfer: a target that is not in sync, not heard, draining, stalled or short of room is refused', () => {
-  const cluster = ledCluster()
+test('transfer: a target that is unknown, unreachable, draining, stalled or nearly full is rejected', () => {
+  const cluster = clusterWithValue()
   assert.equal(refusal(transfer(cluster, 9)), 'target-not-ready')
   for (const wrong of [{ alive: false }, { draining: true }, { stalled: true }, { full: true }]) {
     cluster.step(1, { kind: 'links', links: linksOf(1, 3, wrong) })
@@ -81,8 +71,8 @@ test('transfer: a target that is not in sync, not heard, draining, stalled or sh
   }
 })
 
-test('transfer: a target beyond MaxLag is refused until it has caught up', () => {
-  const cluster = ledCluster({ tuning: { maxLagSlots: 2 } })
+test('transfer: a target beyond MaxLag is rejected until it has caught up', () => {
+  const cluster = clusterWithValue({ tuning: { maxLagSlots: 2 } })
   for (const text of ['b', 'c', 'd', 'e']) {
     cluster.propose(1, text)
     for (let round = 0; round < 3; round++) {
@@ -95,8 +85,8 @@ test('transfer: a target beyond MaxLag is refused until it has caught up', () =>
   assert.equal(refusal(transfer(cluster, 3)), undefined)
 })
 
-test('transfer: nothing is admitted from its beginning on', () => {
-  const cluster = ledCluster()
+test('transfer: proposals are rejected from its start', () => {
+  const cluster = clusterWithValue()
   transfer(cluster, 3)
   assert.equal(cluster.paxos(1).transferTarget, 3)
   const effects = cluster.propose(1, 'b')
@@ -105,7 +95,7 @@ test('transfer: nothing is admitted from its beginning on', () => {
 })
 
 test('transfer: TransferNow leaves only when the target has everything on disk', () => {
-  const cluster = ledCluster()
+  const cluster = clusterWithValue()
   cluster.propose(1, 'b')
   cluster.makeDurable(1)
   assert.deepEqual(kinds(transfer(cluster, 3)), ['transferStarted'])
@@ -120,7 +110,7 @@ test('transfer: TransferNow leaves only when the target has everything on disk',
 })
 
 test('transfer: the other replicas in sync are waited for as well, but not for long', () => {
-  const cluster = ledCluster()
+  const cluster = clusterWithValue()
   cluster.propose(1, 'b')
   cluster.makeDurable(1)
   transfer(cluster, 3)
@@ -132,8 +122,8 @@ test('transfer: the other replicas in sync are waited for as well, but not for l
   assert.equal(onTheWire(cluster, 'transferNow').length, 1)
 })
 
-test('transfer: after a second the leader leads on, and a TransferNow that comes late matches nothing', () => {
-  const cluster = ledCluster()
+test('transfer: the leader resumes after a second, and a late TransferNow is ignored', () => {
+  const cluster = clusterWithValue()
   transfer(cluster, 3)
   const late = catchTransferNow(cluster)
   cluster.run(1_100)
@@ -149,7 +139,7 @@ test('transfer: after a second the leader leads on, and a TransferNow that comes
 })
 
 test('transfer: a leader that resumes before it sent TransferNow leaves its log as it is', () => {
-  const cluster = ledCluster()
+  const cluster = clusterWithValue()
   cluster.propose(1, 'b')
   transfer(cluster, 3)
   cluster.wire = cluster.wire.filter((letter) => letter.to !== 3)
@@ -162,7 +152,7 @@ test('transfer: a leader that resumes before it sent TransferNow leaves its log 
 
 test('transfer: a target that begins to drain, runs out of room, or is lost, ends it at once', () => {
   for (const wrong of [{ draining: true }, { full: true }, { alive: false }]) {
-    const cluster = ledCluster()
+    const cluster = clusterWithValue()
     transfer(cluster, 3)
     cluster.step(1, { kind: 'links', links: linksOf(1, 3, wrong) })
     assert.equal(cluster.paxos(1).transferTarget, undefined)
@@ -171,7 +161,7 @@ test('transfer: a target that begins to drain, runs out of room, or is lost, end
 })
 
 test('transfer: what the leader had appended before is chosen under the new one', () => {
-  const cluster = ledCluster()
+  const cluster = clusterWithValue()
   cluster.propose(1, 'b')
   transfer(cluster, 3)
   cluster.run(50)
@@ -180,7 +170,7 @@ test('transfer: what the leader had appended before is chosen under the new one'
 })
 
 test('transfer: linearizable reads go on until another leads', () => {
-  const cluster = ledCluster()
+  const cluster = clusterWithValue()
   transfer(cluster, 3)
   catchTransferNow(cluster)
   assert.deepEqual(kinds(cluster.step(1, { kind: 'readIndex', token: 1 })), ['readProbe', 'readProbe'])
@@ -203,7 +193,7 @@ function now(changes: Partial<TransferNow> = {}): TransferNow {
   return { kind: 'transferNow', ballot: A, lastSlot: slot(1), transferId: 1, ...changes }
 }
 
-test('transfer: a follower with the very log of the leader campaigns', () => {
+test('transfer: a follower with exactly the log of the leader campaigns', () => {
   const replica = target()
   replica.receive(1, now())
   assert.equal(replica.paxos.role, 'candidate')
@@ -222,7 +212,7 @@ test('transfer: TransferNow of another ballot, of another sender or for another 
   }
 })
 
-test('transfer: who has promised another ballot since, or holds another log, does not campaign', () => {
+test('transfer: a target with a newer promise or a different log does not campaign', () => {
   for (const state of [
     { promised: ballot(2, 3), acceptedBallot: A },
     { promised: A, acceptedBallot: ballot(0, 1) },
@@ -233,7 +223,7 @@ test('transfer: who has promised another ballot since, or holds another log, doe
   }
 })
 
-test('transfer: who drains, is short of room, or has no links to a majority, does not campaign', () => {
+test('transfer: a target that is draining, nearly full or not quorum-connected does not campaign', () => {
   const draining = target()
   draining.step({ kind: 'links', links: { ...linksOf(2, 3, {}), selfDraining: true } })
   const full = target()
@@ -249,11 +239,11 @@ test('transfer: who drains, is short of room, or has no links to a majority, doe
   }
 })
 
-test('transfer: a log that is not all on disk does not do', () => {
+test('transfer: a target with pending writes does not campaign', () => {
   const replica = target()
   const [, entry] = logOf(['a', A], ['b', A])
   assert.ok(entry !== undefined)
-  replica.receive(1, { kind: 'accept', ballot: A, previous: slot(1), entries: [entry], commit: slot(1) })
+  replica.receive(1, acceptAfter(1, A, [entry], 1))
   const { persistId } = replica
   replica.receive(1, now({ lastSlot: slot(2) }))
   assert.equal(replica.paxos.role, 'follower')
@@ -262,7 +252,7 @@ test('transfer: a log that is not all on disk does not do', () => {
   assert.equal(replica.paxos.role, 'candidate')
 })
 
-// The guards against a late TransferNow, each taken away: the leader that leads on is deposed.
+// Without either guard, a late TransferNow deposes the leader that has resumed.
 
 class AnySlot extends Rules {
   override matchesTransfer(): boolean {
@@ -277,8 +267,8 @@ class SilentResume extends Rules {
 }
 
 for (const [name, MutantRules] of [
-  ['T-a: TransferNow is accepted without a look at its slot', AnySlot],
-  ['T-b: a leader resumes without a new entry', SilentResume],
+  ['that ignores the slot of a TransferNow', AnySlot],
+  ['that resumes without a new entry', SilentResume],
 ] as const) {
   test(`transfer: the schedule of a late TransferNow catches the mutant ${name}`, () => {
     class MutantPaxos extends Paxos {
@@ -286,7 +276,7 @@ for (const [name, MutantRules] of [
         return new MutantRules()
       }
     }
-    const cluster = ledCluster({ paxos: (options, recovered) => new MutantPaxos(options, recovered) })
+    const cluster = clusterWithValue({ paxos: (options, recovered) => new MutantPaxos(options, recovered) })
     transfer(cluster, 3)
     const late = catchTransferNow(cluster)
     cluster.run(1_100)
@@ -297,23 +287,8 @@ for (const [name, MutantRules] of [
   })
 }
 
-/** All three hear each other, but for what `wrong` says of one peer. */
+/** A fully connected view, with the overrides in `wrong` for one peer. */
 function linksOf(self: number, peer: number, wrong: Partial<PeerView>): LinkView {
-  const all = new Set([1, 2, 3].map(brokerId))
-  const peers = new Map(
-    [1, 2, 3]
-      .filter((id) => id !== self)
-      .map((id) => {
-        const view = {
-          alive: true,
-          bootId: `${id}#1`,
-          stalled: false,
-          draining: false,
-          full: false,
-          links: all,
-        }
-        return [brokerId(id), id === peer ? { ...view, ...wrong } : view]
-      }),
-  )
-  return { selfStalled: false, selfDraining: false, selfFull: false, peers }
+  const peers = [1, 2, 3].filter((id) => id !== self)
+  return viewOf(peers, [1, 2, 3], (id) => (id === peer ? wrong : {}))
 }

@@ -3,6 +3,7 @@ import { test } from 'node:test'
 import { NO_BALLOT } from '../../src/paxos/ballot.ts'
 import type { Message } from '../../src/paxos/messages.ts'
 import { slot } from '../../src/types/ids.ts'
+import { acceptAfter, only, viewOf } from './fixtures.ts'
 import { ballot, LoneReplica, logOf } from './lone-replica.ts'
 
 const A = ballot(1, 1)
@@ -12,17 +13,6 @@ const C = ballot(3, 1)
 function prepare(at = B, log: { accepted?: typeof A; lastSlot?: number; commit?: number } = {}): Message {
   const { accepted = NO_BALLOT, lastSlot = 0, commit = 0 } = log
   return { kind: 'prepare', ballot: at, accepted, lastSlot: slot(lastSlot), commit: slot(commit) }
-}
-
-function only<Kind extends Message['kind']>(
-  messages: readonly Message[],
-  kind: Kind,
-): Extract<Message, { kind: Kind }> {
-  assert.deepEqual(
-    messages.map((message) => message.kind),
-    [kind],
-  )
-  return messages[0] as Extract<Message, { kind: Kind }>
 }
 
 // Promise phase (Paxos Made Simple, phase 1; docs/protocol.md#prepare).
@@ -36,13 +26,13 @@ test('promise: a higher ballot is promised, and the promise leaves only when it 
   assert.ok(replica.persistId > 0)
 })
 
-test('promise: a lower ballot than the promised one is refused with the promise', () => {
+test('promise: a lower ballot than the promised one is rejected with the promise', () => {
   const replica = new LoneReplica({ state: { promised: B } })
   assert.deepEqual(only(replica.receive(1, prepare(A)), 'nack').promised, B)
   assert.deepEqual(replica.written, [])
 })
 
-test('promise: the same ballot again is answered again without a write, behind the first write', () => {
+test('promise: a repeated Prepare causes no write, and its response waits for the first write', () => {
   const replica = new LoneReplica({})
   replica.receive(3, prepare(B))
   const first = replica.persistId
@@ -51,14 +41,14 @@ test('promise: the same ballot again is answered again without a write, behind t
   assert.equal(replica.gate, first)
 })
 
-test('promise: the owner of the ballot promised before is told that it leads no more', () => {
+test('promise: the owner of the previously promised ballot gets a Nack', () => {
   const replica = new LoneReplica({ state: { promised: A, acceptedBallot: A } })
   replica.receive(3, prepare(B))
   assert.deepEqual(only(replica.sentTo(1), 'nack').promised, B)
   assert.equal(replica.gate, replica.persistId)
 })
 
-test('promise: a ballot that is not of the sender is ignored', () => {
+test('promise: a ballot that the sender does not own is ignored', () => {
   assert.deepEqual(new LoneReplica({}).receive(1, prepare(B)), [])
 })
 
@@ -120,7 +110,7 @@ test('P2c: the log of the highest accepted ballot is adopted, not the longest', 
   replica.receive(3, promise)
   assert.equal(replica.paxos.role, 'leader')
   assert.equal(replica.paxos.lastSlot, 2)
-  // D2: the accepted ballot and the whole adopted log become durable as one.
+  // The accepted ballot and the whole adopted log become durable together.
   const [state, entry, ...rest] = replica.written
   assert.ok(state?.kind === 'state' && state.state.lastSlot === 1)
   assert.deepEqual(state.state.acceptedBallot, replica.paxos.ballot)
@@ -172,24 +162,9 @@ test('promise: a candidate that is too far behind pulls when the others have not
   assert.equal(only(replica.sentTo(3), 'syncRequest').fromSlot, 1)
 })
 
-/** Links to everybody, a pre-vote and one granted pre-vote. */
+/** Makes the replica a candidate by granting its pre-vote. */
 function campaignByPreVote(replica: LoneReplica): void {
-  const peers = new Map(
-    [1, 2, 3]
-      .filter((id) => id !== 1)
-      .map((id) => [
-        ballot(1, id).broker,
-        {
-          alive: true,
-          bootId: 'x',
-          stalled: false,
-          draining: false,
-          full: false,
-          links: new Set([1, 2, 3].map((other) => ballot(1, other).broker)),
-        },
-      ]),
-  )
-  replica.step({ kind: 'links', links: { selfStalled: false, selfDraining: false, selfFull: false, peers } })
+  replica.step({ kind: 'links', links: viewOf([2, 3], [1, 2, 3]) })
   replica.nowMs = replica.paxos.deadlineMs ?? Infinity
   replica.step({ kind: 'tick' })
   replica.receive(3, { kind: 'preVoteGranted', configNumber: 1, attempt: 1, commit: slot(0) })
@@ -199,17 +174,11 @@ function campaignByPreVote(replica: LoneReplica): void {
 
 // Accept phase (phase 2; docs/protocol.md#accept).
 
-test('P1a: an Accept below the promise is refused', () => {
+test('P1a: an Accept below the promise is rejected', () => {
   const replica = new LoneReplica({ state: { promised: B, acceptedBallot: A } })
   const [first] = logOf(['a', A])
   assert.ok(first)
-  const answers = replica.receive(1, {
-    kind: 'accept',
-    ballot: A,
-    previous: slot(0),
-    entries: [first],
-    commit: slot(0),
-  })
+  const answers = replica.receive(1, acceptAfter(0, A, [first]))
   assert.deepEqual(only(answers, 'nack').promised, B)
   assert.equal(replica.paxos.lastSlot, 0)
 })
@@ -217,13 +186,7 @@ test('P1a: an Accept below the promise is refused', () => {
 test('accept: entries are stored, and Accepted waits for them', () => {
   const replica = new LoneReplica({ state: { promised: A, acceptedBallot: A } })
   const entries = logOf(['a', A], ['b', A])
-  const answers = replica.receive(1, {
-    kind: 'accept',
-    ballot: A,
-    previous: slot(0),
-    entries,
-    commit: slot(0),
-  })
+  const answers = replica.receive(1, acceptAfter(0, A, entries))
   assert.equal(only(answers, 'accepted').lastSlot, 2)
   assert.equal(replica.gate, replica.persistId)
   assert.deepEqual(
@@ -232,16 +195,10 @@ test('accept: entries are stored, and Accepted waits for them', () => {
   )
 })
 
-test('accept: a gap is answered with the end of the own log', () => {
+test('accept: a gap is answered with the end of the local log', () => {
   const replica = new LoneReplica({ state: { promised: A, acceptedBallot: A }, log: logOf(['a', A]) })
   const entries = logOf(['a', A], ['b', A], ['c', A]).slice(2)
-  const answers = replica.receive(1, {
-    kind: 'accept',
-    ballot: A,
-    previous: slot(2),
-    entries,
-    commit: slot(0),
-  })
+  const answers = replica.receive(1, acceptAfter(2, A, entries))
   assert.equal(only(answers, 'accepted').lastSlot, 1)
   assert.deepEqual(replica.written, [])
 })
@@ -249,25 +206,13 @@ test('accept: a gap is answered with the end of the own log', () => {
 test('accept: Accepted never goes beyond the end of the message that it answers', () => {
   const log = logOf(['a', A], ['b', A], ['c', A])
   const replica = new LoneReplica({ state: { promised: A, acceptedBallot: A }, log })
-  const answers = replica.receive(1, {
-    kind: 'accept',
-    ballot: A,
-    previous: slot(0),
-    entries: log.slice(0, 1),
-    commit: slot(0),
-  })
+  const answers = replica.receive(1, acceptAfter(0, A, log.slice(0, 1)))
   assert.equal(only(answers, 'accepted').lastSlot, 1)
 })
 
 test('accept: a ballot that is promised but not adopted asks for a Prepare', () => {
   const replica = new LoneReplica({ state: { promised: B, acceptedBallot: A }, log: logOf(['a', A]) })
-  const answers = replica.receive(3, {
-    kind: 'accept',
-    ballot: B,
-    previous: slot(1),
-    entries: [],
-    commit: slot(1),
-  })
+  const answers = replica.receive(3, acceptAfter(1, B, [], 1))
   only(answers, 'prepareRequest')
   assert.equal(replica.paxos.commit, 0, 'I6: commit is not taken from a ballot that is not adopted.')
 })
@@ -281,18 +226,12 @@ test('accept: an entry that does not link to what was learned is dropped', () =>
   const learned = logOf(['a', A], ['w', B])
   const stale = logOf(['a', A], ['v', A], ['u', A])
   const replica = new LoneReplica({ state: { promised: A, acceptedBallot: A }, log: learned, commit: 2 })
-  const answers = replica.receive(1, {
-    kind: 'accept',
-    ballot: A,
-    previous: slot(2),
-    entries: stale.slice(2),
-    commit: slot(0),
-  })
+  const answers = replica.receive(1, acceptAfter(2, A, stale.slice(2)))
   assert.deepEqual(answers, [])
   assert.equal(replica.paxos.lastSlot, 2)
 })
 
-// Synchronize phase (docs/protocol.md#accept and 1.10).
+// Synchronize phase (docs/protocol.md#synchronize).
 
 test('synchronize: an AcceptSync replaces what is not chosen, as one write with its ballot', () => {
   const replica = new LoneReplica({
@@ -395,7 +334,7 @@ test('I5: a chunk keeps the tail above it while the chains agree', () => {
   assert.deepEqual(replica.written, [])
 })
 
-test('I5c: a chunk that differs drops the tail above it', () => {
+test('I5: a chunk that differs drops the tail above it', () => {
   const log = logOf(['a', A], ['b', A], ['c', A])
   const replica = new LoneReplica({ state: { promised: B, acceptedBallot: A }, log })
   const entries = logOf(['a', A], ['z', B])
@@ -411,7 +350,7 @@ test('synchronize: a chunk that leaves a gap is asked for again', () => {
   assert.equal(only(answers, 'syncRequest').fromSlot, 1)
 })
 
-test('synchronize: only what is chosen here is served, and an empty chunk tells commit', () => {
+test('synchronize: only chosen entries are served, and an empty chunk reports the commit index', () => {
   const log = logOf(['a', A], ['b', A])
   const replica = new LoneReplica({ state: { promised: A, acceptedBallot: A }, log, commit: 1 })
   replica.receive(3, { kind: 'syncRequest', fromSlot: slot(1), resetSlot: slot(0), part: 0 })
@@ -423,7 +362,7 @@ test('synchronize: only what is chosen here is served, and an empty chunk tells 
   assert.deepEqual([chunk.entries, chunk.commit], [[], 1])
 })
 
-test('MaxLag: a follower that is told to synchronize pulls, and asks for a Prepare when it has all of it', () => {
+test('MaxLag: after SyncRequired a follower pulls, and requests a Prepare when it has caught up', () => {
   const replica = new LoneReplica({ state: { promised: A, acceptedBallot: A }, tuning: { maxLagSlots: 2 } })
   const request = only(
     replica.receive(1, { kind: 'syncRequired', ballot: A, commit: slot(3) }),
@@ -441,7 +380,7 @@ test('MaxLag: a follower that is told to synchronize pulls, and asks for a Prepa
   assert.equal(replica.paxos.status, 'ok')
 })
 
-test('learn: commit is taken at the accepted ballot, and who lacks part of it says where it stands', () => {
+test('learn: the commit index advances at the accepted ballot, and a follower that lacks entries reports its last slot', () => {
   const log = logOf(['a', A])
   const replica = new LoneReplica({ state: { promised: A, acceptedBallot: A }, log })
   const answers = replica.receive(1, { kind: 'learn', ballot: A, commit: slot(2) })

@@ -7,19 +7,19 @@ import { seeded } from '../support/random.ts'
 import { VirtualCluster } from './virtual-cluster.ts'
 
 const IDS = [1, 2, 3, 4, 5]
-/** Between two turns of a broker that shares its processor with too many. */
+/** The time between two event loop turns on an overloaded CPU. */
 const TURN_MS = { least: 500, most: 1_500 }
 
 interface StarvedBroker {
   readonly id: number
   readonly detector: Detector
-  /** That have come and are not read yet. */
+  /** Received but not read yet. */
   readonly heartbeats: { readonly from: number; readonly pulse: Pulse }[]
   nextTurnMs: number
   isSilent: boolean
 }
 
-/** Brokers that come to their turn seldom, each at its own time, and do then all that has gathered. */
+/** Brokers that are scheduled rarely and independently, and then process their whole backlog. */
 class StarvedCluster {
   readonly cluster: VirtualCluster
   readonly #random: () => number
@@ -49,7 +49,7 @@ class StarvedCluster {
     for (const broker of this.#brokers) if (broker.id === id) broker.isSilent = true
   }
 
-  /** Virtual milliseconds until somebody leads. */
+  /** Returns the virtual milliseconds until there is a leader. */
   untilLed(withinMs: number): number {
     const startMs = this.cluster.nowMs
     while (this.leader === undefined) {
@@ -58,7 +58,7 @@ class StarvedCluster {
         .toSorted((a, b) => a.nextTurnMs - b.nextTurnMs)
       this.cluster.nowMs = Math.max(this.cluster.nowMs, next!.nextTurnMs)
       const passedMs = this.cluster.nowMs - startMs
-      assert.ok(passedMs <= withinMs, `Nobody leads after ${Math.round(passedMs)} ms.`)
+      assert.ok(passedMs <= withinMs, `No leader after ${Math.round(passedMs)} ms.`)
       this.#turn(next!)
     }
     return this.cluster.nowMs - startMs
@@ -81,7 +81,7 @@ class StarvedCluster {
   }
 }
 
-test('brokers that hardly get a processor choose a leader all the same, and another one when it falls silent', () => {
+test('brokers that are starved of CPU still elect a leader, and another one when it goes silent', () => {
   for (let seed = 1; seed <= 10; seed++) {
     const starved = new StarvedCluster(seed)
     starved.untilLed(20_000)

@@ -13,24 +13,24 @@ function listOf(name: string, word = ''): readonly number[] {
 const MAX_LAG_SLOTS = 4
 
 /**
- * Runs the commands of a trace file and writes beneath each what came of it. Time passes only by `tick` and `wake`, a disk
+ * Runs the commands of a trace file and returns the output of each. Time passes only by `tick` and `wake`, a disk
  * syncs only by `sync` and `stabilize`, a message arrives only by `deliver` and `stabilize`.
  *
  *   cluster 3               three voters, all disks empty
- *   cluster 3 2             two replicas more, made to learn
- *   learn 4 5               everybody is told that these learn; learn alone: nobody
- *   reconfigure 1 1 2 4     replica 1 is to bring about a configuration of 1, 2 and 4
- *   links all | 1-2 2-3     who hears whom, as the detectors say; what is not linked does not arrive
+ *   cluster 3 2             and two more replicas that can become learners
+ *   learn 4 5               names the learners; without arguments, there are none
+ *   reconfigure 1 1 2 4     asks replica 1 to change the voters to 1, 2 and 4
+ *   links all | 1-2 2-3     sets the working links; messages on other links are lost
  *   links 2-3 unaware=(1)   the detector of 1 has not noticed yet
  *   wake 1                  replica 1 gets the tick it waits for
  *   tick 600                600 ms pass, each replica gets its ticks
  *   propose 1 a b           two values in one event
- *   sync 1                  what 1 wrote becomes durable
+ *   sync 1                  the writes of 1 become durable
  *   deliver 2 drop=(3)      all messages for 2 arrive, those of 3 are lost
- *   transfer 1 3            replica 1 is to hand its leadership to 3
- *   delay 3                 what is on its way to 3 is held back until `arrive`
+ *   transfer 1 3            asks replica 1 to hand its leadership to 3
+ *   delay 3                 messages in flight to 3 are held back until `arrive`
  *   stabilize               syncs and deliveries until nothing moves
- *   crash 3, start 3        what was not durable is lost
+ *   crash 3, start 3        unsynced writes are lost
  *   status                  each replica in one line
  */
 export class TraceInterpreter {

@@ -51,7 +51,7 @@ export function messageInWords(message: Message): string {
   }
 }
 
-/** An effect as a line of a trace shows it; messages show when they arrive, applied entries by their texts. */
+/** An effect as a trace line. Messages are shown when they arrive, not when they are sent. */
 export function effectInWords(effect: Effect): string | undefined {
   switch (effect.kind) {
     case 'persist':
@@ -65,9 +65,9 @@ export function effectInWords(effect: Effect): string | undefined {
     case 'apply':
       return `learns that ${entriesInWords(effect.entries)} is chosen`
     case 'refused':
-      return `refuses a proposal: ${effect.reason}`
+      return `rejects a proposal: ${effect.reason}`
     case 'transferStarted':
-      return 'admits nothing any more'
+      return 'stops taking proposals'
     case 'transferRefused':
       return `does not hand over: ${effect.reason}`
     case 'reconfigured':
@@ -76,13 +76,13 @@ export function effectInWords(effect: Effect): string | undefined {
       return `does not change the voters: ${effect.reason}`
     case 'configured': {
       const { number, voters } = effect.configuration
-      return `takes up configuration ${number}: ${voters.map((voter) => voter.broker).join(' ')}`
+      return `activates configuration ${number}: ${voters.map((voter) => voter.broker).join(' ')}`
     }
     case 'appended':
       return `puts a proposal at slot ${effect.slot}`
     case 'role': {
       if (effect.role === 'leader') return `leads at ${formatBallot(effect.ballot)}`
-      if (effect.role === 'retired') return 'votes and learns no more'
+      if (effect.role === 'retired') return 'retires'
       if (effect.role === 'candidate') return `is a candidate with ${formatBallot(effect.ballot)}`
       return effect.leader === undefined
         ? 'knows no leader'

@@ -7,7 +7,7 @@ import { TraceInterpreter } from './trace-interpreter.ts'
 /** Tests run from the checkout, so that the traces beside the sources are compared and rewritten. */
 const TRACES = join(process.cwd(), 'test', 'paxos', 'traces')
 
-/** The file with the output beneath each command made anew. Text and empty lines stay. */
+/** Regenerates the output below each command. Comments and empty lines are kept. */
 function replay(file: string): string {
   const interpreter = new TraceInterpreter()
   const lines: string[] = []
@@ -28,12 +28,12 @@ function replay(file: string): string {
 
 const names = readdirSync(TRACES).filter((name) => name.endsWith('.txt'))
 
-test('there are fourteen conversations', () => {
+test('there are fourteen traces', () => {
   assert.equal(names.length, 14)
 })
 
 for (const name of names) {
-  test(`the conversation '${name}' goes as its file says`, () => {
+  test(`the trace '${name}' replays as recorded`, () => {
     const path = join(TRACES, name)
     const file = readFileSync(path, 'utf8')
     const replayed = replay(file)

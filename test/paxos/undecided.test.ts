@@ -8,7 +8,7 @@ import { VirtualCluster } from './virtual-cluster.ts'
 const RECORD_BYTES = 1_000
 const UNCOMMITTED_BYTES_MAX = 4_096
 const TAIL_BYTES_MAX = 2_048
-/** Of all entries of one frame, plenty. */
+/** A generous allowance for the entry headers in one frame. */
 const HEADS_BYTES_MAX = 1024 * 1024
 
 function bytesOf(message: Message): number {
@@ -17,7 +17,7 @@ function bytesOf(message: Message): number {
   return entries.reduce((sum, { body }) => sum + body.length, 0)
 }
 
-/** Messages arrive and disks sync until one leads; nobody gets its log. */
+/** Runs until a replica leads, without delivering its log to any follower. */
 function electUnheard(cluster: VirtualCluster): number {
   for (let passedMs = 0; passedMs < 10_000 && cluster.leader === undefined; passedMs += 5) {
     cluster.pass(5)
@@ -31,12 +31,12 @@ function electUnheard(cluster: VirtualCluster): number {
   return leader
 }
 
-/*
- * All brokers lose power, and with it all that their indexes said of what is applied. The first new leader stores its ballot and
- * fails before another one adopts it: two ballots stand on two disks, and nobody can say which log is the chosen one without
- * sending it. Were that the whole log, no frame would take it, and the group would never choose anything again.
+/**
+ * All brokers lose power, and their indexes forget what was applied. The first new leader stores its ballot and fails
+ * before any follower adopts it. Two disks now have different ballots, so the undecided part of the log must be sent.
+ * If that were the whole log, it would not fit in a frame, and the group would be stuck forever.
  */
-test('what a start finds undecided is no more than a leader may have undecided, however long the log is', () => {
+test('the undecided tail after a restart stays within the limit of a leader, however long the log is', () => {
   let longest = 0
   const cluster = new VirtualCluster({
     size: 3,
@@ -74,7 +74,7 @@ test('what a start finds undecided is no more than a leader may have undecided, 
   assert.ok(longest <= UNCOMMITTED_BYTES_MAX + TAIL_BYTES_MAX, `${longest} bytes of records in one message`)
 })
 
-test('a frame takes all that can be undecided, and the chosen entries before it that are kept', () => {
+test('a frame fits the largest undecided tail plus the chosen entries in memory', () => {
   const { uncommittedBytesMax, tailBytesMax, windowBytesMax } = DEFAULT_TUNING
   const keptBytesMax = Math.max(tailBytesMax, windowBytesMax)
   assert.ok(uncommittedBytesMax + keptBytesMax + HEADS_BYTES_MAX <= FRAME_BYTES_MAX)

@@ -17,7 +17,7 @@ import { configurationOf as configurationOfEntry } from '../../src/paxos/members
 import { brokerId, slot, storeId, type BrokerId, type Replica, type Slot } from '../../src/types/ids.ts'
 import { ADMITTED } from '../support/admitted.ts'
 
-/** Entries that one answer to a pull carries, few so that tests see several. */
+/** Small, so that a pull needs several chunks. */
 const CHUNK_ENTRIES_MAX = 4
 
 type Persist = Extract<Effect, { kind: 'persist' }>
@@ -32,7 +32,7 @@ export interface Letter {
 export interface VirtualReplica {
   readonly id: number
   paxos: Paxos | undefined
-  /** What a crash leaves. */
+  /** The durable state, which survives a crash. */
   state: StateRecord
   known: Slot
   entries: Map<number, Entry>
@@ -54,7 +54,7 @@ export function configurationOf(size: number): Configuration {
   return { number: 1, voters, learners: [], fromSlot: slot(0) }
 }
 
-/** The body as text; of a stop-sign the configuration that it begins. */
+/** The body as text. For a stop-sign, the next configuration. */
 export function textOf(entry: Entry): string {
   const next = configurationOfEntry(entry)
   if (next === undefined) return new TextDecoder().decode(entry.body)
@@ -64,16 +64,16 @@ export function textOf(entry: Entry): string {
 export interface VirtualClusterOptions {
   /** Voters of the first configuration. */
   readonly size: number
-  /** Replicas beside them, made to learn. */
+  /** Additional replicas that can become learners. */
   readonly spares?: number
   readonly tuning?: Partial<PaxosTuning>
   readonly random?: () => number
   readonly onEffect?: (replica: VirtualReplica, effect: Effect) => void
-  /** Another core than the real one, to show that a test would notice. */
+  /** A mutant of the core, to show that a test detects it. */
   readonly paxos?: (options: PaxosOptions, recovered: RecoveredState) => Paxos
 }
 
-/** Several replicas, their disks and a wire between them, all under the hand of a test. Nothing moves by itself. */
+/** Replicas, their disks and the network, all driven explicitly by the test. */
 export class VirtualCluster {
   readonly replicas: VirtualReplica[]
   readonly #tuning: PaxosTuning
@@ -117,7 +117,7 @@ export class VirtualCluster {
     this.start(id)
   }
 
-  /** Tells everybody who learns. */
+  /** Names the learners on every replica. */
   learn(...ids: readonly number[]): void {
     const replicas = ids.map(replicaOf)
     for (const { id } of this.replicas) this.step(id, { kind: 'learners', replicas })
@@ -156,11 +156,11 @@ export class VirtualCluster {
     )
     Object.assign(replica, { pending: [], gated: [], durable: 0, applied: [] })
     const effects = replica.paxos.step(ADMITTED, { nowMs: this.nowMs, random: this.#random() })
-    // What it would ask for now is left to the test: nothing moves by itself. What it knows to be chosen is applied.
+    // Apply the chosen entries, but drop the other effects: the test decides what happens next.
     for (const effect of effects) if (effect.kind === 'apply') this.#carryOut(replica, effect)
   }
 
-  /** Loses what is not durable, and what has not left. */
+  /** Loses pending writes and unsent messages. */
   crash(id: number): void {
     this.replica(id).paxos = undefined
     this.wire = this.wire.filter((letter) => letter.to !== id)
@@ -185,7 +185,7 @@ export class VirtualCluster {
     else if (effect.kind === 'serve') this.#serve(replica, effect)
   }
 
-  /** What is chosen may still wait for the disk here, so the read looks through pending writes as a store does. */
+  /** Like a real store, includes pending writes. */
   #serve(replica: VirtualReplica, { to, fromSlot, commit }: Extract<Effect, { kind: 'serve' }>): void {
     const written = new Map(replica.entries)
     for (const persist of replica.pending) {
@@ -202,7 +202,7 @@ export class VirtualCluster {
     this.#carryOut(replica, { kind: 'send', to, message, after: 0 })
   }
 
-  /** Makes everything that was written durable, and lets go what waited for it. */
+  /** Makes all writes durable and releases the messages that waited for them. */
   makeDurable(id: number): boolean {
     const replica = this.replica(id)
     if (replica.paxos === undefined || replica.pending.length === 0) return false
@@ -226,13 +226,12 @@ export class VirtualCluster {
     return true
   }
 
-  /** Takes a letter off the wire and hands it over. */
   deliver(letter: Letter): void {
     this.wire.splice(this.wire.indexOf(letter), 1)
     this.step(letter.to, { kind: 'message', from: brokerId(letter.from), message: letter.message })
   }
 
-  /** Syncs disks and delivers until nothing moves. Time stands still. */
+  /** Syncs disks and delivers messages until nothing is pending. No time passes. */
   stabilize(): void {
     for (let round = 0; round < 1000; round++) {
       let hasMoved = false
@@ -243,7 +242,7 @@ export class VirtualCluster {
       }
       if (!hasMoved) return
     }
-    throw new Error('The cluster does not come to rest.')
+    throw new Error('The cluster does not stabilize.')
   }
 
   /** Lets time pass; each replica gets its ticks when it asked for them. */
@@ -280,7 +279,7 @@ export class VirtualCluster {
     return this.step(id, { kind: 'propose', proposals })
   }
 
-  /** Tells every replica who hears whom, as its detector would. `hears(a, b)`: b hears a. */
+  /** Gives every replica the view that its detector would have. `hears(a, b)`: b hears a. */
   link(hears: (from: number, to: number) => boolean = () => true, unaware: readonly number[] = []): void {
     const isUp = (id: number): boolean => this.replica(id).paxos !== undefined
     const ids = this.replicas.map(({ id }) => id)
@@ -302,7 +301,7 @@ export class VirtualCluster {
     }
   }
 
-  /** The one that leads at the highest ballot, if any does. */
+  /** The leader with the highest ballot, if any. */
   get leader(): VirtualReplica | undefined {
     const leaders = this.replicas.filter(({ paxos }) => paxos?.role === 'leader')
     return leaders.sort((a, b) =>

@@ -1,5 +1,5 @@
-// Says whether histories are linearizable, one object at a time: `checker KIND HISTORY [TIMEOUT]`, KIND being topic or end.
-// Exit code 0: all are; 1: one is not, and a picture of it lies beside the history; 3: the time did not suffice for one.
+// Checks the history of each object for linearizability: `checker topic|end HISTORY [TIMEOUT]`.
+// Exit code 0: all pass. 1: one fails, and a visualization is written next to the history. 3: one timed out.
 package main
 
 import (

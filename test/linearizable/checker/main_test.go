@@ -36,11 +36,11 @@ func TestTopics(t *testing.T) {
 		"absent after it was created":    {[]Operation{create, {Client: 2, Action: "get", Outcome: "absent", CallNs: 3, ReturnNs: 4}}, 1},
 		"created twice":                  {[]Operation{create, {Client: 2, Action: "create", Outcome: "created", ID: "b", CallNs: 3, ReturnNs: 4}}, 1},
 		"another one without a deletion": {[]Operation{create, {Client: 2, Action: "get", Outcome: "found", ID: "b", CallNs: 3, ReturnNs: 4}}, 1},
-		"a creation nobody was told of": {[]Operation{
+		"a creation of unknown outcome": {[]Operation{
 			{Client: 1, Action: "create", Outcome: "unknown", CallNs: 1, ReturnNs: forever},
 			{Client: 2, Action: "get", Outcome: "absent", CallNs: 3, ReturnNs: 4},
 			{Client: 2, Action: "get", Outcome: "found", ID: "a", CallNs: 5, ReturnNs: 6}}, 0},
-		"a creation nobody was told of, undone": {[]Operation{
+		"a creation of unknown outcome, undone": {[]Operation{
 			{Client: 1, Action: "create", Outcome: "unknown", CallNs: 1, ReturnNs: forever},
 			{Client: 2, Action: "get", Outcome: "found", ID: "a", CallNs: 3, ReturnNs: 4},
 			{Client: 2, Action: "get", Outcome: "absent", CallNs: 5, ReturnNs: 6}}, 1},

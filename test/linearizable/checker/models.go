@@ -6,8 +6,8 @@ import (
 	"github.com/anishathalye/porcupine"
 )
 
-// Operation is one line of a history: what a client asked, what it was told, and when, in nanoseconds of one clock. An outcome
-// that nobody knows has no return time of its own: it may take effect until the end of time.
+// Operation is one line of a history: a request, its result, and their times in nanoseconds on one clock. An operation
+// with an unknown outcome never returns, so it may take effect at any later time.
 type Operation struct {
 	Object   string `json:"object"`
 	Client   int    `json:"client"`
@@ -19,10 +19,10 @@ type Operation struct {
 	ReturnNs int64  `json:"returnNs"`
 }
 
-// A topic whose creation nobody was told of has an id that nobody knows.
+// The id of a topic whose creation had an unknown outcome.
 const unknownID = "?"
 
-// topicModel: a name holds no topic (""), or one with an id. Created anew, it has another id.
+// topicModel: a name refers to no topic ("") or to a topic id. A recreated topic has a new id.
 var topicModel = porcupine.NondeterministicModel{
 	Init: func() []interface{} { return []interface{}{""} },
 	Step: func(state, input, _ interface{}) []interface{} {

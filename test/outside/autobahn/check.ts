@@ -5,10 +5,10 @@ import { startEchoServer } from './echo-server.ts'
 import { expectationOf, type Verdict } from './expectations.ts'
 
 const FOLDER = join(OUTSIDE, 'autobahn')
-/** Fewer than that, and the package does not run what it did. */
+/** Fewer cases mean that the package no longer runs the whole suite. */
 const CASE_COUNT_MIN = 500
 
-/** The cases of the Autobahn test suite against an echo that speaks as a broker's WebSockets do. */
+/** Runs the Autobahn test suite against an echo server built from the broker's WebSocket code. */
 export async function checkWithAutobahn(): Promise<CheckOutcome> {
   const programs = pythonEnvironment('autobahn', join(FOLDER, 'requirements.txt'))
   const server = await startEchoServer()

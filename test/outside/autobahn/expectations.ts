@@ -1,4 +1,4 @@
-/** As drive.py says it. */
+/** One output line of drive.py. */
 export interface Verdict {
   readonly case: string
   readonly behavior: string
@@ -19,10 +19,10 @@ interface Explanation {
   readonly code: number
 }
 
-/** NON-STRICT is conformant, INFORMATIONAL is of what the standard leaves open. */
+/** NON-STRICT is conformant. INFORMATIONAL covers behaviour that the standard leaves open. */
 const GOOD: ReadonlySet<string> = new Set(['OK', 'NON-STRICT', 'INFORMATIONAL'])
 
-/** What does not pass because a broker decides so, and the close code that says it. */
+/** The cases that fail by design, with the expected close codes. */
 const EXPLANATIONS: readonly Explanation[] = [
   {
     reason: 'compression is not offered: it would cost memory for each subscriber',
@@ -44,7 +44,7 @@ const EXPLANATIONS: readonly Explanation[] = [
   },
 ]
 
-/** Passed, or not passed for a reason that is a decision of the broker, or failed. */
+/** Classifies a case as passed, failed by design, or failed. */
 export function expectationOf({ case: name, behavior, close, code }: Verdict): Expectation {
   if (GOOD.has(behavior) && GOOD.has(close)) return { kind: 'passed', reason: '' }
   const explanation = EXPLANATIONS.find(

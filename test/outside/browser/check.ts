@@ -47,7 +47,7 @@ export async function checkWithBrowser(): Promise<CheckOutcome> {
   return { kind: 'passed', sentence: sentences.join('; ') }
 }
 
-/** The conformance cases, in a page; another Chromium, which ends with its script. */
+/** Runs the conformance cases in a page of a separate Chromium process. */
 async function runClient(): Promise<string> {
   const folder = mkdtempSync(join(tmpdir(), 'synod-outside-'))
   const cluster = await ConformanceCluster.start(folder, PAGES_MAY_CALL)

@@ -1,6 +1,6 @@
 import { chromiumProgram, nodePackage } from '../prepare.ts'
 
-/** What is used of playwright-core. */
+/** The subset of playwright-core that the checks use. */
 export interface Page {
   goto(url: string): Promise<unknown>
   evaluate<Result, Argument>(
@@ -22,7 +22,7 @@ export interface Browser {
   close(): Promise<void>
 }
 
-/** Chromium without a window. What it would send to its maker is off: tests speak to this machine only. */
+/** Headless Chromium without background networking, so that tests contact only this machine. */
 export async function launchChromium(): Promise<Browser> {
   const { chromium } = nodePackage('playwright-core') as {
     chromium: { launch(options: object): Promise<Browser> }

@@ -5,7 +5,7 @@ import type { Browser } from './chromium.ts'
 
 const LINE_SHOWN = `[...document.querySelectorAll('pre')].at(-1).innerText`
 
-/** A person opens the address of a broker and runs in the console what the page shows: the page's policy has to allow it. */
+/** Runs the snippet from a broker's home page in the browser console. The page's security policy must allow it. */
 export async function tryInConsole(browser: Browser, url: string): Promise<string> {
   assert.equal((await call(url, '/v1/topics/greetings', { method: 'PUT' })).status, 201)
   assert.equal((await produce(url, 'greetings', 'hello')).status, 201)
@@ -17,7 +17,7 @@ export async function tryInConsole(browser: Browser, url: string): Promise<strin
     const line = await page.evaluate<string>(LINE_SHOWN)
     await page.evaluate(`void (${line})`)
     await eventually(() => assert.match(said.join('\n'), /^\{"topic":"greetings",.*"text":"hello"/))
-    return 'a record by the line that the first page shows'
+    return 'a record sent with the snippet on the home page'
   } finally {
     await page.close()
   }

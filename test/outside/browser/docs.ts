@@ -3,10 +3,10 @@ import type { Browser } from './chromium.ts'
 
 const PHONE = { width: 390, height: 844 }
 const DESK = { width: 1280, height: 800 }
-/** What the page shows of the document once it has read it. */
+/** True once the page has rendered the API reference. */
 const IS_SHOWN = `document.body.innerText.includes('/v1/topics')`
 const IDS_NOT_VISIBLE = `((ids) => ids.filter((id) => !document.getElementById(id)?.checkVisibility()))`
-/** Whether a script that got into the page would run: its policy forbids all. */
+/** Whether an injected script runs. The page's security policy must forbid that. */
 const RUNS_A_SCRIPT = `{
   const script = document.createElement('script')
   script.textContent = 'globalThis.hasRun = true'
@@ -14,7 +14,7 @@ const RUNS_A_SCRIPT = `{
   globalThis.hasRun === true
 }`
 
-/** The reference that a broker serves: whole, without a word to another host, and readable on a phone. */
+/** Checks that the API reference is complete, contacts no other host, and fits a phone screen. */
 export async function lookAtDocs(browser: Browser, url: string): Promise<string> {
   const page = await browser.newPage()
   const complaints: string[] = []
@@ -52,7 +52,7 @@ export async function lookAtDocs(browser: Browser, url: string): Promise<string>
   }
 }
 
-/** Those of the document that the same broker serves. */
+/** From the broker's own OpenAPI document. */
 async function operationIds(url: string): Promise<readonly string[]> {
   const document = (await (await fetch(`${url}/openapi.json`)).json()) as {
     readonly paths: Readonly<Record<string, Readonly<Record<string, { readonly operationId: string }>>>>

@@ -3,7 +3,7 @@ import type { ChaosCluster } from '../../chaos/chaos-cluster.ts'
 import { call, json } from '../../system/api.ts'
 import type { Browser } from './chromium.ts'
 
-/** What a page without any client does: fetch with headers that need a preflight, and sockets with credit. */
+/** A page without a client library: fetch with headers that need a preflight, and WebSockets with credit. */
 const CALLS = `(async (url) => {
   const topic = url + '/v1/topics/pages'
   const created = await fetch(topic, { method: 'PUT', headers: { 'content-type': 'application/json' }, body: '{"partitions":1}' })
@@ -42,7 +42,7 @@ const CALLS = `(async (url) => {
       if (frame.type === 'welcome')
         send({ type: 'subscribe', id: 'a', sid: 's', topic: 'pages', from: 'earliest', credit: { records: 2, bytes: 1000000 } })
       if (frame.type === 'records') said.push(...frame.records.map((record) => record.text))
-      // A pong comes behind all that the credit allowed.
+      // The pong arrives after all records that the credit allows.
       if (frame.type === 'records' && said.length === 2) send({ type: 'ping' })
       if (frame.type === 'pong') {
         said.push('pong')
@@ -55,7 +55,7 @@ const CALLS = `(async (url) => {
   return { created: created.status, stored, value, problem, simple, session }
 })`
 
-/** A session of the binary form: bytes that are no UTF-8 go there and come back, the second record for credit given later. */
+/** A binary session: sends invalid UTF-8 and reads it back. The second record needs additional credit. */
 const BINARY_SESSION = `((url) => new Promise((resolve, reject) => {
   const socket = new WebSocket(url.replace('http', 'ws') + '/v1/ws', 'synod.v1.bin')
   socket.binaryType = 'arraybuffer'
@@ -121,7 +121,7 @@ export async function speakFromPage(
       [254, 13],
       1000,
     ])
-    return 'a preflight, headers of answers, problems, a subscription, sessions of both forms with credit'
+    return 'a preflight, response headers, problems, a subscription, text and binary sessions with credit'
   } finally {
     await page.close()
   }

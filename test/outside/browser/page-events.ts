@@ -1,7 +1,7 @@
 import type { EventReader } from '../events-scene.ts'
 import type { Browser } from './chromium.ts'
 
-/** A page of that address, which reads by the browser's own EventSource. */
+/** Opens a page that reads with the browser's own EventSource. */
 export async function openEvents(browser: Browser, pageUrl: string, url: string): Promise<EventReader> {
   const page = await browser.newPage()
   await page.goto(pageUrl)

@@ -9,7 +9,7 @@ const ROOT = fileURLToPath(new URL('../../../', import.meta.url))
 const MODULE = /^\/(clients\/typescript|test\/outside\/browser\/page)\/[\w/-]+\.js$/
 const PAGE = '/test/outside/browser/page'
 
-/** Modules of Node that the conformance cases name, and the conversation of theirs that needs a process. */
+/** Browser replacements for the Node-only modules that the conformance cases import. */
 const IMPORTS = {
   'node:assert/strict': `${PAGE}/assert.js`,
   ws: `${PAGE}/ws.js`,

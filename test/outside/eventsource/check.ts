@@ -2,14 +2,14 @@ import { withCluster } from '../cluster.ts'
 import { readEventsOverAKill, type EventReader } from '../events-scene.ts'
 import { nodePackage, type CheckOutcome } from '../prepare.ts'
 
-/** What is used of the package `eventsource`. */
+/** The subset of the package `eventsource` that the check uses. */
 interface EventSourceLike {
   readonly readyState: number
   addEventListener(type: string, listener: (event: { readonly data: string }) => void): void
   close(): void
 }
 
-/** The EventSource that programs on Node use reads what a broker sends. */
+/** Reads from a broker with the usual EventSource package for Node. */
 export async function checkWithEventSource(): Promise<CheckOutcome> {
   const { EventSource } = nodePackage('eventsource') as { EventSource: new (url: string) => EventSourceLike }
   const sentence = await withCluster((cluster) =>

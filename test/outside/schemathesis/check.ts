@@ -10,7 +10,10 @@ const DOCUMENT = join(OUTSIDE, '../../openapi/openapi.yaml')
 /** The same cases each time. */
 const SEED = 20261123
 
-/** Schemathesis reads the document, asks three brokers whatever it allows and forbids, and holds the answers against it. */
+/**
+ * Schemathesis sends valid and invalid requests to three brokers, and checks the responses against the OpenAPI
+ * document.
+ */
 export async function checkWithSchemathesis(): Promise<CheckOutcome> {
   const programs = pythonEnvironment('schemathesis', join(FOLDER, 'requirements.txt'))
   const folder = mkdtempSync(join(tmpdir(), 'synod-schemathesis-'))

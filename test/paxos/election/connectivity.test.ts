@@ -4,13 +4,13 @@ import { majority } from '../../../src/types/majority.ts'
 import { seeded } from '../../support/random.ts'
 import { DetectedCluster, type Reach } from '../detected-cluster.ts'
 
-/** Virtual milliseconds in which a leader has to stand, and then to stay. */
+/** Virtual milliseconds in which a leader must be elected, and for which it must then stay. */
 const ELECTED_MS = 5000
 const STAYS_MS = 3000
 /** Ballots that an election may use up under a fixed graph. */
 const BALLOTS_MAX = 4
 
-/** Ordered pairs of a graph's nodes, the bit of each in the graph's number being its place. */
+/** The possible edges. An edge's index is its bit in the number that encodes a graph. */
 function pairs(size: number, isDirected: boolean): [number, number][] {
   const all: [number, number][] = []
   for (let a = 1; a <= size; a++) {
@@ -42,18 +42,18 @@ function describeGraph(size: number, reach: Reach): string {
 
 interface Kind {
   readonly isDirected: boolean
-  /** The replicas start under the graph; else they have a leader of the whole graph first. */
+  /** Apply the graph from the start, instead of after an election on the complete graph. */
   readonly isFromStart?: boolean
 }
 
-/** Under the graph somebody leads soon, stays, and decides, with few ballots. */
+/** Checks that a leader is elected soon and with few ballots, stays, and commits. */
 function checkGraph(size: number, graph: number, { isDirected, isFromStart = false }: Kind): boolean {
   const reach = reachOf(size, graph, isDirected)
   const detected = new DetectedCluster(size, seeded(graph * 10 + size))
   const { cluster } = detected
   if (!isFromStart) {
     detected.run(2000)
-    assert.ok(cluster.leader, 'A whole graph has a leader.')
+    assert.ok(cluster.leader, 'A complete graph has a leader.')
   }
   const roundBefore = cluster.leader?.paxos?.promised.round ?? 0
   detected.reach = reach
@@ -67,7 +67,7 @@ function checkGraph(size: number, graph: number, { isDirected, isFromStart = fal
   const round = Math.max(...cluster.replicas.map(({ paxos }) => paxos?.promised.round ?? 0))
   assert.ok(round - roundBefore <= BALLOTS_MAX, `${name} used ${round - roundBefore} ballots.`)
   if (!hasQuorumConnected(size, reach)) {
-    assert.deepEqual(elected, [], `${name} has no quorum, so nobody leads.`)
+    assert.deepEqual(elected, [], `${name} has no quorum, so it has no leader.`)
     return false
   }
   assert.equal(elected.length, 1, `${name} has one leader, not: ${elected.join(', ')}.`)

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import type { PeerView } from '../../../src/paxos/link-view.ts'
 import type { Message } from '../../../src/paxos/messages.ts'
 import { DEFAULT_TUNING } from '../../../src/paxos/options.ts'
-import { brokerId, slot, type BrokerId } from '../../../src/types/ids.ts'
+import { brokerId, slot } from '../../../src/types/ids.ts'
+import { kinds, viewOf } from '../fixtures.ts'
 import { ballot, LoneReplica, logOf } from '../lone-replica.ts'
 import { VirtualCluster } from '../virtual-cluster.ts'
 
@@ -20,26 +20,18 @@ interface Seen {
   readonly fullPeers?: readonly number[]
 }
 
-/** Tells replica 2 what its detector sees of 1 and 3. */
+/** Gives replica 2 a view of brokers 1 and 3. */
 function see(
   replica: LoneReplica,
   { dead = [], boots = {}, links = {}, draining = false, full = false, fullPeers = [] }: Seen = {},
 ): void {
-  const peers = new Map<BrokerId, PeerView>()
-  for (const id of [1, 3]) {
-    peers.set(brokerId(id), {
-      alive: !dead.includes(id),
-      bootId: boots[id] ?? 'first',
-      stalled: false,
-      draining: false,
-      full: fullPeers.includes(id),
-      links: new Set((links[id] ?? ALL.filter((other) => !dead.includes(other))).map(brokerId)),
-    })
-  }
-  replica.step({
-    kind: 'links',
-    links: { selfStalled: false, selfDraining: draining, selfFull: full, peers },
-  })
+  const view = viewOf([1, 3], ALL, (id) => ({
+    alive: !dead.includes(id),
+    bootId: boots[id] ?? 'first',
+    full: fullPeers.includes(id),
+    links: new Set((links[id] ?? ALL.filter((other) => !dead.includes(other))).map(brokerId)),
+  }))
+  replica.step({ kind: 'links', links: { ...view, selfDraining: draining, selfFull: full } })
 }
 
 /** Replica 2 of three, led by 1 at ballot 1.1.1. */
@@ -68,18 +60,14 @@ function preVote(attempt = 1, commit = 0): Message {
   }
 }
 
-function kinds(messages: readonly Message[]): string[] {
-  return messages.map((message) => message.kind)
-}
-
-/** Lets the replica's deadline come, and says what it sends to 3. */
+/** Advances to the replica's deadline and returns what it sends to broker 3. */
 function wake(replica: LoneReplica): string[] {
   replica.nowMs = replica.paxos.deadlineMs ?? Infinity
   replica.step({ kind: 'tick' })
   return kinds(replica.sentTo(3))
 }
 
-test('a follower with a happy leader wants no ticks and endorses nobody', () => {
+test('a follower with a working leader needs no ticks and rejects pre-votes', () => {
   const replica = follower()
   assert.equal(replica.paxos.deadlineMs, undefined)
   assert.deepEqual(kinds(replica.receive(3, preVote())), ['preVoteRejected'])
@@ -99,26 +87,26 @@ test('a follower starts a pre-vote when its leader lost its quorum', () => {
   assert.deepEqual(wake(replica), ['preVote'])
 })
 
-test('a follower starts a pre-vote when its leader is another process now', () => {
+test('a follower starts a pre-vote when its leader has restarted', () => {
   const replica = follower()
   see(replica, { boots: { 1: 'second' } })
   assert.deepEqual(wake(replica), ['preVote'])
 })
 
-test('a leader that speaks on is no longer missed as another process: its first word came before its first heartbeat', () => {
+test('a restarted leader whose first message preceded its first heartbeat is followed again after its next message', () => {
   const replica = follower()
   see(replica, { boots: { 1: 'second' } })
   replica.receive(1, { kind: 'learn', ballot: A, commit: slot(0) })
   assert.deepEqual([replica.paxos.leader, replica.paxos.deadlineMs], [brokerId(1), undefined])
   assert.deepEqual(kinds(replica.receive(3, preVote())), ['preVoteRejected'])
-  // A word that was on its way while it cannot be heard makes no other process of it.
+  // A delayed message that arrives while the leader is unreachable does not change its boot id.
   see(replica, { dead: [1] })
   replica.receive(1, { kind: 'learn', ballot: A, commit: slot(0) })
   see(replica, { boots: { 1: 'third' } })
   assert.deepEqual(wake(replica), ['preVote'])
 })
 
-test('a leader answers a pre-vote with its word alone, which no refusal can overtake', () => {
+test('a leader responds to a pre-vote with Learn only, never with a rejection', () => {
   const cluster = new VirtualCluster({ size: 3 })
   cluster.link()
   cluster.run(2_000)
@@ -129,7 +117,7 @@ test('a leader answers a pre-vote with its word alone, which no refusal can over
   assert.deepEqual(sent, ['learn'])
 })
 
-test('a leader that was heard before its first heartbeat is not another process when that one comes', () => {
+test('the first heartbeat of a known leader is not mistaken for a restart', () => {
   const replica = new LoneReplica({ state: { promised: A, acceptedBallot: A } })
   see(replica, { boots: { 1: '' } })
   replica.receive(1, { kind: 'learn', ballot: A, commit: slot(0) })
@@ -139,27 +127,27 @@ test('a leader that was heard before its first heartbeat is not another process 
   assert.notEqual(replica.paxos.deadlineMs, undefined)
 })
 
-test('a leader that only others hear, and that reaches a quorum, is happy', () => {
+test('a follower keeps an unreachable leader that is quorum-connected according to other voters', () => {
   const replica = follower()
   see(replica, { dead: [1], links: { 3: [1, 2, 3] } })
   assert.deepEqual(kinds(replica.receive(3, preVote())), ['preVoteRejected'])
-  assert.deepEqual(wake(replica), ['syncRequest'], 'It asks the one it hears for what is chosen.')
+  assert.deepEqual(wake(replica), ['syncRequest'], 'It pulls from the voter that it can reach.')
 })
 
-test('who reaches no quorum does not start a pre-vote', () => {
+test('a replica that reaches no quorum does not start a pre-vote', () => {
   const replica = follower()
   see(replica, { dead: [1, 3] })
   assert.equal(replica.paxos.deadlineMs, undefined)
 })
 
-test('a broker that drains does not start a pre-vote, but endorses', () => {
+test('a draining broker grants pre-votes but starts none', () => {
   const replica = follower()
   see(replica, { dead: [1], draining: true })
   assert.equal(replica.paxos.deadlineMs, undefined)
   assert.deepEqual(kinds(replica.receive(3, preVote())), ['preVoteGranted'])
 })
 
-test('a broker that is short of room starts a pre-vote after those that are not, and is not kept from it', () => {
+test('a broker with a nearly full disk starts a pre-vote, but after the others', () => {
   const waitOf = (seen: Seen): number => {
     const replica = follower()
     see(replica, { dead: [1], ...seen })
@@ -171,25 +159,23 @@ test('a broker that is short of room starts a pre-vote after those that are not,
   assert.equal(waitOf({ full: true, fullPeers: [3] }), waitOf({}) + rankMs)
 })
 
-test('a leader that is short of room leads on until somebody takes over', () => {
+test('followers do not depose a leader with a nearly full disk', () => {
   const replica = follower()
   see(replica, { fullPeers: [1] })
   assert.equal(replica.paxos.deadlineMs, undefined)
 })
 
-test('a new group is not begun by the first of its replicas when that one is short of room', () => {
-  const peer = { alive: true, bootId: 'first', stalled: false, draining: false, full: false }
-  const peers = new Map([2, 3].map((id) => [brokerId(id), { ...peer, links: new Set(ALL.map(brokerId)) }]))
+test('the first voter of a new group does not campaign first if its disk is nearly full', () => {
   const waitOf = (selfFull: boolean): number => {
     const replica = new LoneReplica({ self: 1 })
-    replica.step({ kind: 'links', links: { selfStalled: false, selfDraining: false, selfFull, peers } })
+    replica.step({ kind: 'links', links: { ...viewOf([2, 3], ALL), selfFull } })
     return (replica.paxos.deadlineMs ?? Infinity) - replica.nowMs
   }
   assert.equal(waitOf(false), 0)
   assert.ok(waitOf(true) >= 3 * DEFAULT_TUNING.preVoteRankMs)
 })
 
-test('a leader that comes back before the pre-vote is left in peace', () => {
+test('a scheduled pre-vote is cancelled when the leader returns', () => {
   const replica = follower()
   see(replica, { dead: [1] })
   assert.notEqual(replica.paxos.deadlineMs, undefined)
@@ -197,7 +183,7 @@ test('a leader that comes back before the pre-vote is left in peace', () => {
   assert.equal(replica.paxos.deadlineMs, undefined)
 })
 
-test('a voter forgets its leader when that one starts a pre-vote, resigns, endorses or refuses', () => {
+test('a voter forgets a leader that resigns, or that starts, grants or rejects a pre-vote', () => {
   const signs: Message[] = [
     preVote(),
     { kind: 'resign', ballot: A },
@@ -212,7 +198,7 @@ test('a voter forgets its leader when that one starts a pre-vote, resigns, endor
   }
 })
 
-test('MaxLag: a pre-candidate that is far behind is refused twice, and endorsed the third time', () => {
+test('MaxLag: the pre-vote of a lagging replica is rejected twice, and granted the third time', () => {
   const replica = follower(5)
   see(replica, { dead: [1] })
   assert.deepEqual(kinds(replica.receive(3, preVote(1, 3))), ['preVoteGranted'])
@@ -221,7 +207,7 @@ test('MaxLag: a pre-candidate that is far behind is refused twice, and endorsed 
   assert.deepEqual(kinds(replica.receive(3, preVote(3, 2))), ['preVoteGranted'])
 })
 
-test('a granted pre-vote delays the own pre-vote for a first attempt only, so nobody who fails keeps others from trying', () => {
+test('only granting a first attempt delays the local pre-vote, so a failing replica blocks no other', () => {
   const replica = follower()
   see(replica, { dead: [1] })
   const { deadlineMs } = replica.paxos
@@ -231,7 +217,7 @@ test('a granted pre-vote delays the own pre-vote for a first attempt only, so no
   assert.ok((replica.paxos.deadlineMs ?? 0) > (deadlineMs ?? 0))
 })
 
-test('a pre-vote that a majority refuses is tried again after a longer wait', () => {
+test('a rejected pre-vote is retried with backoff', () => {
   const replica = follower()
   see(replica, { dead: [1] })
   wake(replica)
@@ -243,7 +229,7 @@ test('a pre-vote that a majority refuses is tried again after a longer wait', ()
   assert.deepEqual(wake(replica), ['preVote'])
 })
 
-test('answers to an earlier attempt elect nobody', () => {
+test('responses to an earlier pre-vote attempt are ignored', () => {
   const replica = follower()
   see(replica, { dead: [1] })
   wake(replica)
@@ -254,7 +240,7 @@ test('answers to an earlier attempt elect nobody', () => {
   assert.equal(replica.paxos.role, 'candidate')
 })
 
-test('a campaign goes above every round that was met', () => {
+test('a campaign uses a round above all rounds seen', () => {
   const replica = follower()
   see(replica, { dead: [1] })
   wake(replica)
@@ -269,7 +255,7 @@ test('a campaign goes above every round that was met', () => {
   assert.deepEqual(replica.paxos.promised, ballot(8, 2))
 })
 
-test('only the first voter of a group that nobody has led campaigns without asking', () => {
+test('only the first voter of a new group campaigns without a pre-vote', () => {
   const second = new LoneReplica({ self: 2 })
   see(second)
   assert.deepEqual(wake(second), ['preVote'])

@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { ROUND_JUMP_MAX } from '../../../src/paxos/election/rounds.ts'
-import { brokerId, slot } from '../../../src/types/ids.ts'
+import { slot } from '../../../src/types/ids.ts'
+import { viewOf } from '../fixtures.ts'
 import { ballot, LoneReplica } from '../lone-replica.ts'
 
 const KNOWN = ballot(5, 3)
@@ -24,16 +25,13 @@ test('a Prepare is promised up to the bound above the highest known round, and n
   assert.deepEqual(far.paxos.promised, KNOWN)
 })
 
-test('one message of the last round there is does not use the rounds up', () => {
+test('a message with the highest possible round does not exhaust the rounds', () => {
   const replica = follower()
   replica.receive(1, prepareOf(2 ** 32 - 1))
   replica.receive(3, { kind: 'nack', promised: ballot(2 ** 32 - 1, 1) })
-  const told = { configNumber: 1, attempt: 1, commit: slot(0), promised: ballot(2 ** 32 - 1, 1) }
-  replica.receive(3, { kind: 'preVoteRejected', ...told })
-  replica.step({
-    kind: 'links',
-    links: { selfStalled: false, selfDraining: false, selfFull: false, peers: wholePeers() },
-  })
+  const fields = { configNumber: 1, attempt: 1, commit: slot(0), promised: ballot(2 ** 32 - 1, 1) }
+  replica.receive(3, { kind: 'preVoteRejected', ...fields })
+  replica.step({ kind: 'links', links: viewOf([1, 3], [1, 2, 3]) })
   for (let tries = 0; tries < 3 && replica.paxos.role === 'follower'; tries++) {
     replica.nowMs += 5_000
     replica.step({ kind: 'tick' })
@@ -45,7 +43,7 @@ test('one message of the last round there is does not use the rounds up', () => 
   assert.ok(round <= 6 + 3 * ROUND_JUMP_MAX, `Three messages lead to round ${round} at most.`)
 })
 
-test('a replica that was away for very many campaigns follows once it was told often enough', () => {
+test('a replica that missed very many campaigns promises after enough repeated Prepares', () => {
   const replica = follower()
   const round = 5 + 3 * ROUND_JUMP_MAX
   const answers = [1, 2, 3].map(() => replica.receive(1, prepareOf(round))[0]?.kind)
@@ -55,9 +53,3 @@ test('a replica that was away for very many campaigns follows once it was told o
   const [answer] = replica.receive(1, { kind: 'acceptSync', ballot: ballot(round, 1), ...none })
   assert.equal(answer?.kind, 'accepted')
 })
-
-function wholePeers() {
-  const links = new Set([1, 2, 3].map(brokerId))
-  const view = { alive: true, stalled: false, draining: false, full: false, links }
-  return new Map([1, 3].map((id) => [brokerId(id), { ...view, bootId: `${id}#0` }]))
-}

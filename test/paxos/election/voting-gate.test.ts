@@ -1,10 +1,11 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { NO_BALLOT } from '../../../src/paxos/ballot.ts'
-import type { LinkView, PeerView } from '../../../src/paxos/link-view.ts'
+import type { PeerView } from '../../../src/paxos/link-view.ts'
 import type { Message } from '../../../src/paxos/messages.ts'
 import { mayVote } from '../../../src/paxos/may-vote.ts'
 import { brokerId, slot, storeId, type StoreId } from '../../../src/types/ids.ts'
+import { viewOf } from '../fixtures.ts'
 import { ballot, logOf, LoneReplica } from '../lone-replica.ts'
 import { configurationOf } from '../virtual-cluster.ts'
 
@@ -19,11 +20,11 @@ function storeStatus(size: number, answered: readonly number[], isFenced = false
   return { isFenced, answers: storesOf(size, answered) }
 }
 
-function stand(replica: LoneReplica, answered: readonly number[], isFenced = false): void {
+function setStatus(replica: LoneReplica, answered: readonly number[], isFenced = false): void {
   replica.step({ kind: 'storeStatus', storeStatus: storeStatus(3, answered, isFenced) })
 }
 
-/** What asks a replica for its vote, or tells it what to write. */
+/** Messages that ask a replica to vote or to write. */
 const REQUESTS: readonly Message[] = [
   { kind: 'preVote', configNumber: 1, ...LOG, attempt: 1 },
   { kind: 'prepare', ballot: ballot(9, 1), ...LOG },
@@ -35,7 +36,7 @@ const REQUESTS: readonly Message[] = [
   { kind: 'syncChunk', fromSlot: slot(1), entries: logOf(['a', ballot(1, 1)]), commit: slot(1) },
 ]
 
-test('a group votes when half of its other voters have answered, so one that is dead blocks nobody', () => {
+test('a replica votes once half of the other voters have confirmed its store, so one dead broker does not block it', () => {
   const self = brokerId(1)
   const least = (size: number): number => {
     for (let count = 0; count < size; count++) {
@@ -47,15 +48,15 @@ test('a group votes when half of its other voters have answered, so one that is 
   assert.deepEqual([1, 2, 3, 4, 5, 6, 7].map(least), [0, 1, 1, 2, 2, 3, 3])
 })
 
-test('the own answer, and one of a store that has no vote, do not count', () => {
+test('confirmations from the replica itself or from a non-voting store do not count', () => {
   const configuration = configurationOf(3)
   const answers = new Set([...storesOf(3, [1]), storeId('e'.repeat(32))])
   assert.equal(mayVote(brokerId(1), configuration, { isFenced: false, answers }), false)
 })
 
-test('until it is admitted a replica promises, accepts, endorses and writes nothing, and does not campaign', () => {
+test('an unconfirmed replica does not vote, write or campaign', () => {
   const replica = new LoneReplica({ self: 2 })
-  stand(replica, [])
+  setStatus(replica, [])
   for (const message of REQUESTS) {
     assert.deepEqual(replica.receive(1, message), [], message.kind)
     assert.deepEqual(replica.written, [], message.kind)
@@ -64,30 +65,30 @@ test('until it is admitted a replica promises, accepts, endorses and writes noth
   assert.equal(replica.paxos.deadlineMs, undefined)
 })
 
-test('who is not admitted still serves what it knows to be chosen', () => {
+test('an unconfirmed replica still serves chosen entries', () => {
   const replica = new LoneReplica({ self: 2, log: logOf(['a', ballot(1, 1)]), commit: 1 })
-  stand(replica, [])
+  setStatus(replica, [])
   replica.receive(1, { kind: 'syncRequest', fromSlot: slot(1), resetSlot: slot(0), part: 0 })
   assert.equal(replica.effects[0]?.kind, 'serve')
 })
 
-test('once it is admitted a replica asks whom it promised last, and answers', () => {
+test('once confirmed, a replica requests a Prepare from the owner of its promise, and votes', () => {
   const replica = new LoneReplica({ self: 2, state: { promised: ballot(3, 1) } })
-  stand(replica, [])
-  stand(replica, [3])
+  setStatus(replica, [])
+  setStatus(replica, [3])
   assert.deepEqual(replica.sentTo(1), [{ kind: 'prepareRequest', ballot: ballot(3, 1) }])
   const [promise] = replica.receive(1, { kind: 'prepare', ballot: ballot(9, 1), ...LOG })
   assert.equal(promise?.kind, 'promise')
 })
 
-test('a lone voter asks nobody, and begins when it is told that its start is durable', () => {
+test('a sole voter needs no confirmation, and campaigns after the first store status', () => {
   const replica = new LoneReplica({ self: 1, size: 1 })
   replica.step({ kind: 'storeStatus', storeStatus: { isFenced: false, answers: new Set() } })
   replica.step({ kind: 'tick' })
   assert.equal(replica.paxos.role, 'candidate')
 })
 
-test('a leader that turns out to have forgotten leads no more and answers nothing', () => {
+test('a leader whose store is fenced steps down and stops responding', () => {
   const replica = new LoneReplica({ self: 1, size: 1 })
   replica.step({ kind: 'tick' })
   replica.step({ kind: 'persisted', id: 1 })
@@ -99,7 +100,7 @@ test('a leader that turns out to have forgotten leads no more and answers nothin
   assert.equal(replica.paxos.role, 'follower')
 })
 
-test('links to a broker whose store is another one, or has forgotten, make no quorum', () => {
+test('links to a replaced or fenced store do not count towards a quorum', () => {
   const { voters } = configurationOf(3)
   const stores = [
     { store: { storeId: storeId('e'.repeat(32)), isFenced: false }, leads: false },
@@ -113,18 +114,7 @@ test('links to a broker whose store is another one, or has forgotten, make no qu
   }
 })
 
-/** Broker 1 is dead, broker 3 is there. */
+/** Broker 1 is dead and broker 3 is alive. */
 function see(replica: LoneReplica, more: Partial<PeerView>): void {
-  const links = new Set([2, 3].map(brokerId))
-  const view: PeerView = {
-    alive: true,
-    bootId: 'c',
-    stalled: false,
-    draining: false,
-    full: false,
-    links,
-    ...more,
-  }
-  const peers: LinkView['peers'] = new Map([[brokerId(3), view]])
-  replica.step({ kind: 'links', links: { selfStalled: false, selfDraining: false, selfFull: false, peers } })
+  replica.step({ kind: 'links', links: viewOf([3], [2, 3], () => more) })
 }

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { DEFAULT_TUNING } from '../../../src/paxos/options.ts'
 import { brokerId, slot } from '../../../src/types/ids.ts'
+import { viewOf } from '../fixtures.ts'
 import { ballot, LoneReplica, logOf } from '../lone-replica.ts'
 import { VirtualCluster } from '../virtual-cluster.ts'
 
@@ -17,17 +18,17 @@ function openFollower(): LoneReplica {
   return new LoneReplica({ state: { promised: A, acceptedBallot: A }, log: LOG, commit: 1 })
 }
 
-test('a replica in which nothing moves fetches what another one tells it to be chosen', () => {
+test('an idle replica pulls after a commit hint', () => {
   const replica = openFollower()
   assert.deepEqual(hint(replica, 3, 2), [{ kind: 'syncRequest', fromSlot: 2, resetSlot: 0, part: 0 }])
-  // One request at a time; what it knows already it does not ask for.
+  // Only one request is in flight, and known entries are not requested.
   assert.deepEqual(hint(replica, 1, 2), [])
   replica.receive(3, { kind: 'syncChunk', fromSlot: slot(2), entries: LOG.slice(1), commit: slot(2) })
   assert.equal(replica.paxos.commit, 2)
   assert.deepEqual(hint(replica, 3, 2), [])
 })
 
-test('a replica in which slots are being chosen leaves the rest to its leader', () => {
+test('an active replica ignores commit hints', () => {
   const replica = openFollower()
   replica.receive(1, { kind: 'learn', ballot: A, commit: slot(2) })
   assert.equal(replica.paxos.commit, 2)
@@ -36,13 +37,10 @@ test('a replica in which slots are being chosen leaves the rest to its leader', 
   assert.deepEqual(hint(replica, 3, 3), [{ kind: 'syncRequest', fromSlot: 3, resetSlot: 0, part: 0 }])
 })
 
-test('while who is known to have more does not answer, all others are asked in turn', () => {
+test('if the replica that is ahead stays silent, all voters are asked in turn', () => {
   const replica = new LoneReplica({ size: 5, log: LOG, commit: 1 })
-  const links = new Set([1, 2, 3, 4, 5].map(brokerId))
-  const view = { alive: true, bootId: '1', stalled: false, draining: false, full: false, links }
-  const peers = new Map([1, 3, 4, 5].map((id) => [brokerId(id), view]))
-  replica.step({ kind: 'links', links: { selfStalled: false, selfDraining: false, selfFull: false, peers } })
-  // Its replica is deleted in the moment after it said so.
+  replica.step({ kind: 'links', links: viewOf([1, 3, 4, 5], [1, 2, 3, 4, 5]) })
+  // Broker 5's replica is deleted right after the hint.
   const asked = hint(replica, 5, 3).map(() => 5)
   while (asked.length < 6) {
     replica.nowMs += DEFAULT_TUNING.retransmitMs
@@ -52,10 +50,10 @@ test('while who is known to have more does not answer, all others are asked in t
   assert.deepEqual(asked, [5, 1, 3, 4, 5, 1])
 })
 
-test('a replica whose voters are all gone asks who tells it that more is chosen, whoever that is', () => {
+test('a replica whose known voters are all gone pulls from the sender of a hint', () => {
   const replica = openFollower()
   assert.equal(hint(replica, 1, 2).length, 1)
-  // Broker 1 does not answer and broker 3 is asked; as long as one of them may, nobody else is.
+  // The source changes only after a request to a known voter has timed out.
   assert.deepEqual(hint(replica, 4, 2), [])
   replica.nowMs += DEFAULT_TUNING.retransmitMs
   replica.step({ kind: 'tick' })
@@ -64,7 +62,7 @@ test('a replica whose voters are all gone asks who tells it that more is chosen,
   assert.equal(replica.paxos.commit, 2)
 })
 
-test('a leader counts for itself and fetches nothing', () => {
+test('a leader ignores commit hints', () => {
   const cluster = new VirtualCluster({ size: 3 })
   cluster.link()
   cluster.run(2_000)
@@ -75,7 +73,7 @@ test('a leader counts for itself and fetches nothing', () => {
   assert.equal(leader.paxos?.role, 'leader')
 })
 
-test('a follower that lost both final Learns stays behind in an idle group until it is told', () => {
+test('a follower that lost both final Learns stays behind until it gets a commit hint', () => {
   const cluster = new VirtualCluster({ size: 3 })
   cluster.link()
   cluster.run(2_000)

@@ -1,16 +1,9 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { Effect } from '../../../src/paxos/effects.ts'
-import type { PaxosTuning, VoterProgress } from '../../../src/paxos/options.ts'
+import type { VoterProgress } from '../../../src/paxos/options.ts'
+import { electedCluster } from '../fixtures.ts'
 import { VirtualCluster } from '../virtual-cluster.ts'
-
-function ledCluster(size: number, tuning: Partial<PaxosTuning> = {}): VirtualCluster {
-  const cluster = new VirtualCluster({ size, tuning })
-  cluster.link()
-  cluster.run(100)
-  assert.equal(cluster.leader?.id, 1)
-  return cluster
-}
 
 function refusals(effects: readonly Effect[]): string[] {
   return effects.flatMap((effect) => (effect.kind === 'refused' ? [effect.reason] : []))
@@ -24,12 +17,12 @@ function acceptsTo(cluster: VirtualCluster, id: number): number {
   return cluster.wire.filter(({ to, message }) => to === id && message.kind === 'accept').length
 }
 
-test('a replica that does not lead refuses proposals', () => {
-  assert.deepEqual(refusals(ledCluster(3).propose(2, 'a')), ['not-leader'])
+test('a replica that does not lead rejects proposals', () => {
+  assert.deepEqual(refusals(electedCluster({ size: 3 }).propose(2, 'a')), ['not-leader'])
 })
 
 test('all proposals of one event are one persist and one Accept for each follower', () => {
-  const cluster = ledCluster(3)
+  const cluster = electedCluster({ size: 3 })
   const effects = cluster.propose(1, 'a', 'b', 'c')
   assert.deepEqual(appendedSlots(effects), [1, 2, 3])
   assert.equal(effects.filter((effect) => effect.kind === 'persist').length, 1)
@@ -46,8 +39,8 @@ test('a lone voter chooses what is on its disk, and not before', () => {
   assert.deepEqual(cluster.replica(1).applied, ['a'])
 })
 
-test('proposals beyond the slots that may be open are refused, those before are appended', () => {
-  const cluster = ledCluster(3, { uncommittedSlotsMax: 2 })
+test('proposals are appended up to uncommittedSlotsMax, and the rest is rejected', () => {
+  const cluster = electedCluster({ size: 3, tuning: { uncommittedSlotsMax: 2 } })
   const effects = cluster.propose(1, 'a', 'b', 'c')
   assert.deepEqual(appendedSlots(effects), [1, 2])
   assert.deepEqual(refusals(effects), ['full'])
@@ -55,14 +48,14 @@ test('proposals beyond the slots that may be open are refused, those before are 
   assert.deepEqual(appendedSlots(cluster.propose(1, 'd')), [3])
 })
 
-test('proposals beyond the bytes that may be open are refused, but a lone one always fits', () => {
-  const cluster = ledCluster(3, { uncommittedBytesMax: 10 })
+test('proposals beyond uncommittedBytesMax are rejected, but a single one always fits', () => {
+  const cluster = electedCluster({ size: 3, tuning: { uncommittedBytesMax: 10 } })
   assert.deepEqual(appendedSlots(cluster.propose(1, 'longer than ten bytes')), [1])
   assert.deepEqual(refusals(cluster.propose(1, 'b')), ['full'])
 })
 
 test('with a full window new entries wait, and go as one Accept when there is room', () => {
-  const cluster = ledCluster(3, { windowMessagesMax: 2 })
+  const cluster = electedCluster({ size: 3, tuning: { windowMessagesMax: 2 } })
   for (const text of ['a', 'b', 'c', 'd']) cluster.propose(1, text)
   assert.equal(acceptsTo(cluster, 2), 2)
   cluster.stabilize()
@@ -71,13 +64,13 @@ test('with a full window new entries wait, and go as one Accept when there is ro
 })
 
 test('a window is also bounded by bytes', () => {
-  const cluster = ledCluster(3, { windowBytesMax: 100 })
+  const cluster = electedCluster({ size: 3, tuning: { windowBytesMax: 100 } })
   for (const text of ['a', 'b', 'c']) cluster.propose(1, text)
   assert.equal(acceptsTo(cluster, 2), 1)
 })
 
-test('a proposal is refused when fewer voters are in sync than a majority', () => {
-  const cluster = ledCluster(3)
+test('a proposal is rejected when fewer voters are in sync than a majority', () => {
+  const cluster = electedCluster({ size: 3 })
   cluster.crash(2)
   cluster.crash(3)
   cluster.link()
@@ -85,7 +78,7 @@ test('a proposal is refused when fewer voters are in sync than a majority', () =
 })
 
 test('minInSync asks for more than a majority', () => {
-  const cluster = ledCluster(3, { minInSync: 3 })
+  const cluster = electedCluster({ size: 3, tuning: { minInSync: 3 } })
   assert.deepEqual(refusals(cluster.propose(1, 'a')), [])
   cluster.stabilize()
   cluster.crash(3)
@@ -93,8 +86,8 @@ test('minInSync asks for more than a majority', () => {
   assert.deepEqual(refusals(cluster.propose(1, 'b')), ['not-enough-in-sync'])
 })
 
-test('MaxLag: a follower beyond it is out of sync, and back at half of it only', () => {
-  const cluster = ledCluster(3, { maxLagSlots: 4, windowMessagesMax: 1 })
+test('MaxLag: a follower leaves the in-sync set beyond it, and rejoins only at half of it', () => {
+  const cluster = electedCluster({ size: 3, tuning: { maxLagSlots: 4, windowMessagesMax: 1 } })
   const isThirdInSync = (): boolean | undefined =>
     cluster.paxos(1).progress({ nowMs: cluster.nowMs, random: 0 })[2]?.inSync
   assert.equal(isThirdInSync(), true)
@@ -115,7 +108,7 @@ test('MaxLag: a follower beyond it is out of sync, and back at half of it only',
 })
 
 test('MaxLag: a follower that lacks a slot for longer than maxLagMs is out of sync', () => {
-  const cluster = ledCluster(3, { maxLagMs: 200, retransmitMs: 100_000 })
+  const cluster = electedCluster({ size: 3, tuning: { maxLagMs: 200, retransmitMs: 100_000 } })
   cluster.propose(1, 'a')
   cluster.wire = cluster.wire.filter(({ to }) => to !== 3)
   cluster.stabilize()
@@ -136,7 +129,7 @@ test('MaxLag: a follower that lacks a slot for longer than maxLagMs is out of sy
 })
 
 test('the memory tail stays under its bound while a follower is behind, and is empty when the group is idle', () => {
-  const cluster = ledCluster(3, { tailBytesMax: 1000 })
+  const cluster = electedCluster({ size: 3, tuning: { tailBytesMax: 1000 } })
   cluster.crash(3)
   cluster.link()
   for (let count = 0; count < 20; count++) {
@@ -151,7 +144,7 @@ test('the memory tail stays under its bound while a follower is behind, and is e
 })
 
 test('an idle group wants no ticks', () => {
-  const cluster = ledCluster(3)
+  const cluster = electedCluster({ size: 3 })
   cluster.propose(1, 'a')
   cluster.run(2000)
   assert.deepEqual(
@@ -161,7 +154,7 @@ test('an idle group wants no ticks', () => {
 })
 
 test('a leader whose proposal stays undecided resigns', () => {
-  const cluster = ledCluster(3)
+  const cluster = electedCluster({ size: 3 })
   cluster.propose(1, 'a')
   for (let second = 0; second < 6; second++) {
     cluster.pass(1000)
@@ -171,7 +164,7 @@ test('a leader whose proposal stays undecided resigns', () => {
 })
 
 test('a leader with a stalled disk resigns at once, and another one takes over', () => {
-  const cluster = ledCluster(3)
+  const cluster = electedCluster({ size: 3 })
   const links = { selfStalled: true, selfDraining: false, selfFull: false, peers: new Map() }
   const effects = cluster.step(1, { kind: 'links', links })
   assert.equal(cluster.paxos(1).role, 'follower')
@@ -180,8 +173,8 @@ test('a leader with a stalled disk resigns at once, and another one takes over',
   assert.equal(cluster.leader?.id, 2)
 })
 
-test('a leader that is told to resign lets another one lead', () => {
-  const cluster = ledCluster(3)
+test('after a leader is asked to resign, another replica leads', () => {
+  const cluster = electedCluster({ size: 3 })
   cluster.step(1, { kind: 'resign' })
   cluster.run(2000)
   assert.equal(cluster.leader?.id, 2)

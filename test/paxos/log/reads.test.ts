@@ -2,7 +2,8 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { Effect } from '../../../src/paxos/effects.ts'
 import { WAITING_READS_MAX } from '../../../src/paxos/log/reads.ts'
-import { VirtualCluster } from '../virtual-cluster.ts'
+import { electedCluster } from '../fixtures.ts'
+import type { VirtualCluster } from '../virtual-cluster.ts'
 
 function ledCluster(size = 3): { readonly cluster: VirtualCluster; readonly answers: string[] } {
   const answers: string[] = []
@@ -10,10 +11,7 @@ function ledCluster(size = 3): { readonly cluster: VirtualCluster; readonly answ
     if (effect.kind === 'readReady') answers.push(`${effect.token} at ${effect.slot}`)
     if (effect.kind === 'readRefused') answers.push(`${effect.token} refused`)
   }
-  const cluster = new VirtualCluster({ size, onEffect })
-  cluster.link()
-  cluster.run(100)
-  return { cluster, answers }
+  return { cluster: electedCluster({ size, onEffect }), answers }
 }
 
 function probes(cluster: VirtualCluster): number {
@@ -31,7 +29,7 @@ test('a read is answered with commit as of its arrival once a quorum confirms th
   assert.deepEqual(answers, ['7 at 1'])
 })
 
-test('reads that arrive while a probe is under way share the next one', () => {
+test('reads that arrive while a probe is in flight share the next one', () => {
   const { cluster, answers } = ledCluster()
   cluster.step(1, { kind: 'readIndex', token: 1 })
   assert.equal(probes(cluster), 2)
@@ -60,7 +58,7 @@ test('an acknowledgement of an earlier probe confirms nothing', () => {
   assert.deepEqual(answers, ['1 at 0'])
 })
 
-test('who does not lead refuses a read, and so does a leader that steps down', () => {
+test('followers reject reads, and so does a leader that steps down', () => {
   const { cluster, answers } = ledCluster()
   cluster.step(2, { kind: 'readIndex', token: 1 })
   cluster.step(1, { kind: 'readIndex', token: 2 })
@@ -68,7 +66,7 @@ test('who does not lead refuses a read, and so does a leader that steps down', (
   assert.deepEqual(answers, ['1 refused', '2 refused'])
 })
 
-test('a new leader refuses reads until what it took over is chosen', () => {
+test('a new leader rejects reads until its adopted log is chosen', () => {
   const { cluster, answers } = ledCluster()
   cluster.propose(1, 'a')
   cluster.stabilize()
@@ -94,7 +92,7 @@ test('a lone voter answers at once', () => {
   assert.deepEqual(answers, ['1 at 0'])
 })
 
-test('reads that no quorum confirms are refused in the end', () => {
+test('reads that no quorum confirms are rejected in the end', () => {
   const { cluster, answers } = ledCluster()
   cluster.step(1, { kind: 'readIndex', token: 1 })
   for (let count = 0; count < 12; count++) {
@@ -104,7 +102,7 @@ test('reads that no quorum confirms are refused in the end', () => {
   assert.deepEqual(answers, ['1 refused'])
 })
 
-test('more reads than may wait are refused', () => {
+test('reads beyond WAITING_READS_MAX are rejected', () => {
   const { cluster, answers } = ledCluster()
   for (let token = 0; token <= WAITING_READS_MAX; token++) cluster.step(1, { kind: 'readIndex', token })
   assert.deepEqual(answers, [`${WAITING_READS_MAX} refused`])

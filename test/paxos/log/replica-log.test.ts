@@ -26,7 +26,7 @@ test('a log takes only an entry that links to its end', () => {
   assert.ok(!log.linksAt(1, first))
 })
 
-test('an entry of a lower ballot than the one before it is refused', () => {
+test('an entry of a lower ballot than the one before it is rejected', () => {
   const [first, second] = logOf(['a', B], ['b', A])
   assert.ok(first && second)
   const log = new ReplicaLog({ ...EMPTY, tail: [first] })

@@ -2,12 +2,12 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { VirtualCluster } from '../virtual-cluster.ts'
 
-/** How long a message is under way, and about how long a disk takes. */
+/** The latency of a message, and roughly of a disk write. */
 const TRIP_MS = 5
-/** The leader holds about three chosen entries of this size for those that are behind; a pull brings four at a time. */
+/** The leader keeps about three chosen entries in memory. A pull returns four at a time. */
 const TAIL_BYTES_MAX = 500
 
-/** One value is proposed, and what was under way arrives; answers to it arrive the next time. */
+/** Proposes one value and delivers the messages in flight. Their responses arrive in the next pass. */
 function pass(cluster: VirtualCluster): void {
   const arriving = cluster.wire.slice()
   cluster.pass(TRIP_MS)
@@ -16,11 +16,11 @@ function pass(cluster: VirtualCluster): void {
   cluster.propose(1, 'value')
 }
 
-/*
- * The leader chooses a value in each trip, so by the time that a follower has all of the last chunk, has been asked for its promise and
- * has given it, more is chosen than the leader holds for those that are merely a little behind.
+/**
+ * The leader commits one value per trip. Between the follower's last chunk and its promise, the leader therefore
+ * commits more than its usual memory tail holds.
  */
-test('a follower that fell out is in sync again while the load goes on', () => {
+test('a lagging follower gets back in sync under continuous load', () => {
   const cluster = new VirtualCluster({ size: 3, tuning: { tailBytesMax: TAIL_BYTES_MAX, maxLagSlots: 40 } })
   cluster.link()
   cluster.run(100)
@@ -32,7 +32,7 @@ test('a follower that fell out is in sync again while the load goes on', () => {
   cluster.start(3)
   cluster.link()
   assert.equal(isThirdInSync(), false)
-  // Of four entries that a pull brings in two trips two are new ones, so 200 trips are what it takes at least.
+  // In two trips a pull brings four entries while two new ones are chosen, so catching up takes at least 200 trips.
   let trips = 0
   while (isThirdInSync() !== true && trips < 1_000) {
     pass(cluster)

@@ -8,6 +8,7 @@ import { ENTRY_KIND, type Checkpoint, type Entry } from '../../../src/paxos/stat
 import { CHECKPOINT_PARTS_MAX, CHECKPOINTS_MAX, OPEN_MARKS_MAX } from '../../../src/paxos/trim/trim.ts'
 import { decodeTrim, encodeTrim } from '../../../src/paxos/trim/trim-body.ts'
 import { brokerId, slot } from '../../../src/types/ids.ts'
+import { acceptAfter, viewOf } from '../fixtures.ts'
 import { ballot, damagedIn, LoneReplica } from '../lone-replica.ts'
 import { configurationOf } from '../virtual-cluster.ts'
 
@@ -35,7 +36,7 @@ function followerOf(log: readonly Entry[], options: ConstructorParameters<typeof
   return replica
 }
 
-function tell(replica: LoneReplica, at: number, parts: readonly Uint8Array[] = [ROWS]): void {
+function reportCheckpoint(replica: LoneReplica, at: number, parts: readonly Uint8Array[] = [ROWS]): void {
   const machine = { offset: at * 10, lastAppendedAtMs: at, logBytes: at * 100 }
   replica.step({ kind: 'checkpointed', slot: slot(at), machine, parts })
 }
@@ -68,7 +69,7 @@ function requestIn(messages: readonly Message[]): readonly number[] {
 test('a mark becomes a checkpoint, its rows durable before the state record that names it', () => {
   const log = logWithMarks('a', 0)
   const replica = followerOf(log)
-  tell(replica, 2, [ROWS, ROWS])
+  reportCheckpoint(replica, 2, [ROWS, ROWS])
   const persists = replica.effects.flatMap((effect) => (effect.kind === 'persist' ? [effect] : []))
   assert.deepEqual(
     persists.map(({ writes }) => writes.map((write) => (write.kind === 'rows' ? write.part : write.kind))),
@@ -81,27 +82,27 @@ test('a mark becomes a checkpoint, its rows durable before the state record that
 test('a trim moves the start of the log to the earlier mark that it names, not to its own', () => {
   const log = logWithMarks('a', 0, 'b', 2)
   const replica = followerOf(log)
-  tell(replica, 2)
-  tell(replica, 4)
+  reportCheckpoint(replica, 2)
+  reportCheckpoint(replica, 4)
   assert.deepEqual(replica.paxos.logStart, checkpointOf(log, 2))
   assert.deepEqual(slotsOf(replica.paxos.checkpoints), [5])
 })
 
 test('a replica without the checkpoint that a trim names keeps its log', () => {
   const replica = followerOf(logWithMarks('a', 0, 'b', 2))
-  tell(replica, 4)
+  reportCheckpoint(replica, 4)
   assert.equal(replica.paxos.logStart.slot, 1)
   assert.deepEqual(slotsOf(replica.paxos.checkpoints), [5])
 })
 
-test('of more checkpoints than are kept the oldest stay, which the log reaches first, and the newest', () => {
+test('a full list of checkpoints keeps the oldest ones and the newest', () => {
   const replica = followerOf(logWithMarks(0, 0, 0, 0, 0))
-  for (let at = 1; at <= 5; at++) tell(replica, at)
+  for (let at = 1; at <= 5; at++) reportCheckpoint(replica, at)
   assert.deepEqual(slotsOf(replica.paxos.checkpoints), [2, 3, 6])
   assert.equal(replica.paxos.checkpoints.length, CHECKPOINTS_MAX)
 })
 
-test('a mark behind which nothing was stored gets no checkpoint, unless much stands between; the log is trimmed all the same', () => {
+test('a mark without new records or much log growth gets no checkpoint, but still trims', () => {
   const replica = followerOf(logWithMarks('a', 0, 2, 0))
   const machine = { offset: 1, lastAppendedAtMs: 1, logBytes: 100 }
   replica.step({ kind: 'checkpointed', slot: slot(2), machine, parts: [ROWS] })
@@ -114,19 +115,19 @@ test('a mark behind which nothing was stored gets no checkpoint, unless much sta
   assert.deepEqual(slotsOf(replica.paxos.checkpoints), [5])
 })
 
-test('where a crash took the checkpoint that a trim names the log begins at the one before', () => {
+test('if a crash lost the checkpoint that a trim names, the log starts at the previous one', () => {
   const replica = followerOf(logWithMarks('a', 0, 'b', 0, 'c', 4))
-  tell(replica, 2)
-  tell(replica, 6)
+  reportCheckpoint(replica, 2)
+  reportCheckpoint(replica, 6)
   assert.equal(replica.paxos.logStart.slot, 3)
   assert.deepEqual(slotsOf(replica.paxos.checkpoints), [7])
 })
 
-test('a store that has forgotten something makes no checkpoint: it stays as it was found', () => {
+test('a fenced store writes no checkpoint', () => {
   const replica = followerOf(logWithMarks('a', 0))
   replica.step({ kind: 'storeStatus', storeStatus: { isFenced: true, answers: new Set() } })
   const before = replica.written.length
-  tell(replica, 2)
+  reportCheckpoint(replica, 2)
   assert.deepEqual([replica.written.length, replica.paxos.checkpoints], [before, []])
 })
 
@@ -136,8 +137,8 @@ test('a mark that is applied once more after a start changes nothing', () => {
   const state = { ...HOLDS_A, logStart: checkpointOf(log, 1), checkpoints: known, lastSlot: slot(3) }
   const replica = new LoneReplica({ state, log, commit: 1 })
   replica.receive(1, { kind: 'learn', ballot: A, commit: slot(3) })
-  tell(replica, 2)
-  tell(replica, 3)
+  reportCheckpoint(replica, 2)
+  reportCheckpoint(replica, 3)
   assert.deepEqual(replica.written, [])
   assert.deepEqual(slotsOf(replica.paxos.checkpoints), [3, 4])
 })
@@ -146,24 +147,24 @@ test('a mark that was chosen before a crash and is applied after it trims the lo
   const log = logWithMarks('a', 0, 'b', 2)
   const state = { ...HOLDS_A, checkpoints: [checkpointOf(log, 2)], lastSlot: slot(4) }
   const replica = new LoneReplica({ state, log, commit: 3, known: 4 })
-  tell(replica, 4)
+  reportCheckpoint(replica, 4)
   assert.deepEqual(replica.paxos.logStart, checkpointOf(log, 2))
   assert.deepEqual(slotsOf(replica.paxos.checkpoints), [5])
 })
 
-test('a checkpoint in more parts than there may be is not taken, nor one of a mark that nobody applied', () => {
+test('a checkpoint with too many parts, or for an unknown mark, is ignored', () => {
   const replica = followerOf(logWithMarks(0))
-  tell(replica, 1, Array<Uint8Array>(CHECKPOINT_PARTS_MAX + 1).fill(ROWS))
-  tell(replica, 1)
-  tell(replica, 9)
+  reportCheckpoint(replica, 1, Array<Uint8Array>(CHECKPOINT_PARTS_MAX + 1).fill(ROWS))
+  reportCheckpoint(replica, 1)
+  reportCheckpoint(replica, 9)
   assert.deepEqual(replica.paxos.checkpoints, [])
 })
 
-test('of more marks than may be open the oldest are forgotten', () => {
+test('beyond OPEN_MARKS_MAX, the oldest marks are dropped', () => {
   const replica = followerOf(logWithMarks(...Array<number>(OPEN_MARKS_MAX + 1).fill(0)))
-  tell(replica, 1)
+  reportCheckpoint(replica, 1)
   assert.deepEqual(replica.paxos.checkpoints, [])
-  tell(replica, 2)
+  reportCheckpoint(replica, 2)
   assert.deepEqual(slotsOf(replica.paxos.checkpoints), [3])
 })
 
@@ -185,7 +186,7 @@ test('a pull below the start of the log is answered with the next part of its ch
   assert.equal(replica.effects[0]?.kind, 'serve')
 })
 
-test('a checkpoint is gathered part by part, and put in force with the last one', () => {
+test('a checkpoint is received part by part, and installed with the last one', () => {
   const log = logWithMarks('a', 'b', 0)
   const replica = pulling()
   const checkpoint = checkpointOf(log, 3, 2)
@@ -204,7 +205,7 @@ test('a checkpoint is gathered part by part, and put in force with the last one'
   assert.deepEqual([replica.paxos.promised, replica.paxos.acceptedBallot], [A, A], 'They stay.')
 })
 
-test('parts of another checkpoint begin anew', () => {
+test('a part of a different checkpoint restarts the transfer', () => {
   const log = logWithMarks('a', 'b', 0, 0)
   const replica = pulling()
   replica.receive(1, reset(checkpointOf(log, 3, 2), 0))
@@ -216,7 +217,7 @@ test('parts of another checkpoint begin anew', () => {
   assert.equal(replica.paxos.commit, 4)
 })
 
-test('the first part from somebody who was not asked does not end what is being gathered', () => {
+test('an unsolicited first part does not interrupt a checkpoint transfer', () => {
   const checkpoint = checkpointOf(logWithMarks('a', 'b', 0), 3, 2)
   const replica = pulling()
   replica.receive(1, reset(checkpoint, 0))
@@ -229,7 +230,7 @@ test('the first part from somebody who was not asked does not end what is being 
   assert.equal(replica.paxos.commit, 3)
 })
 
-test('what voters of a later configuration say does not end what is being gathered', () => {
+test('messages from a later configuration do not interrupt a checkpoint transfer', () => {
   const checkpoint = checkpointOf(logWithMarks('a', 'b', 0), 3, 2)
   const replica = pulling()
   const preVote = {
@@ -247,15 +248,12 @@ test('what voters of a later configuration say does not end what is being gather
   assert.equal(replica.paxos.commit, 3)
 })
 
-test('who tells unasked of a checkpoint is asked when the one who was asked is silent, and not before', () => {
+test('the sender of an unsolicited checkpoint becomes the source only after the current source times out', () => {
   const configuration = { ...configurationOf(3), number: 3, fromSlot: slot(1) }
   const checkpoint = { ...checkpointOf(logWithMarks('a', 'b', 0), 3, 2), configuration }
   const replica = pulling()
-  // All that this replica knows is broker 1, whose own replica is gone.
-  const links = new Set([brokerId(1), brokerId(2)])
-  const view = { alive: true, bootId: '1', stalled: false, draining: false, full: false, links }
-  const peers = new Map([[brokerId(1), view]])
-  replica.step({ kind: 'links', links: { selfStalled: false, selfDraining: false, selfFull: false, peers } })
+  // This replica knows only broker 1, whose replica was deleted.
+  replica.step({ kind: 'links', links: viewOf([1], [1, 2]) })
   assert.deepEqual(requestIn(replica.receive(4, reset(checkpoint))), [])
   replica.nowMs += DEFAULT_TUNING.retransmitMs
   replica.step({ kind: 'tick' })
@@ -267,7 +265,7 @@ test('who tells unasked of a checkpoint is asked when the one who was asked is s
   assert.deepEqual([replica.paxos.commit, replica.paxos.configuration.number], [3, 3])
 })
 
-test('a damaged part, one that is none, and one of a configuration that cannot be are ignored', () => {
+test('a corrupt part, a part out of range, and a part with an invalid configuration are ignored', () => {
   const log = logWithMarks('a', 0)
   const replica = pulling()
   const checkpoint = checkpointOf(log, 2)
@@ -280,7 +278,7 @@ test('a damaged part, one that is none, and one of a configuration that cannot b
   assert.equal(replica.paxos.commit, 0)
 })
 
-test('a checkpoint of a later configuration brings that with it, in one state record, and no tail stays', () => {
+test('a checkpoint of a later configuration activates it in one state record, and drops the tail', () => {
   const log = logWithMarks('a', 0, 'b')
   const replica = pulling({ log, commit: 0 })
   const configuration = { ...configurationOf(4), number: 3, fromSlot: slot(1) }
@@ -294,7 +292,7 @@ test('a checkpoint of a later configuration brings that with it, in one state re
   assert.deepEqual(states[0]?.state.acceptedBallot, states[0]?.state.promised)
 })
 
-test('a checkpoint of an earlier configuration mends what is damaged below the stop-sign, and all above stays', () => {
+test('a checkpoint of an earlier configuration replaces damage below the stop-sign, and keeps the entries above', () => {
   const log = logWithMarks('a', 0, 'b', 'c', 'd')
   const configuration = { ...configurationOf(3), number: 2, fromSlot: slot(4) }
   const promised = { ...ballot(2, 1), config: 2 }
@@ -317,7 +315,7 @@ test('a checkpoint of an earlier configuration mends what is damaged below the s
   assert.equal(replica.paxos.logStart.slot, 3)
 })
 
-test('parts that nobody asked for are not gathered: who sends them is asked, by who holds less', () => {
+test('an unsolicited part is dropped, and a replica that is behind pulls from its sender', () => {
   const log = logWithMarks('a', 0)
   const behind = new LoneReplica({ state: HOLDS_A })
   assert.deepEqual(requestIn(behind.receive(1, reset(checkpointOf(log, 2, 2), 0))), [1, 0, 0])
@@ -326,17 +324,17 @@ test('parts that nobody asked for are not gathered: who sends them is asked, by 
   assert.deepEqual(level.effects, [])
 })
 
-test('who is asked for an entry that is trimmed says where its log begins', () => {
+test('a repair request for a trimmed entry is answered with the log start', () => {
   const log = logWithMarks('a', 0, 'b', 2)
   const replica = followerOf(log)
-  tell(replica, 2)
-  tell(replica, 4)
+  reportCheckpoint(replica, 2)
+  reportCheckpoint(replica, 4)
   const { slot: at, origin, chain } = log[1]!
   const request = { kind: 'repairRequest', slot: at, origin, chain } as const
   assert.deepEqual(replica.receive(3, request), [{ kind: 'repairTrimmed', logStart: slot(3) }])
 })
 
-test('a damaged entry that others have trimmed is trimmed here too, to a checkpoint of its own that is no later', () => {
+test('a damaged entry that a peer has trimmed is trimmed locally, no further than the peer did', () => {
   const log = logWithMarks('a', 0, 'b', 'c', 0, 'd')
   const known = [checkpointOf(log, 2), checkpointOf(log, 5)]
   const state = { ...HOLDS_A, checkpoints: known, lastSlot: slot(6) }
@@ -344,7 +342,11 @@ test('a damaged entry that others have trimmed is trimmed here too, to a checkpo
   replica.step({ kind: 'damaged', entries: [damagedIn(log, 2)], isStateLost: false })
   assert.equal(replica.paxos.damagedCount, 1)
   replica.receive(3, { kind: 'repairTrimmed', logStart: slot(2) })
-  assert.deepEqual([replica.paxos.damagedCount, replica.paxos.logStart.slot], [1, 1], 'None is as early.')
+  assert.deepEqual(
+    [replica.paxos.damagedCount, replica.paxos.logStart.slot],
+    [1, 1],
+    'No local checkpoint is early enough.',
+  )
   replica.receive(3, { kind: 'repairTrimmed', logStart: slot(5) })
   assert.equal(replica.paxos.damagedCount, 0)
   assert.deepEqual(replica.paxos.logStart, known[0])
@@ -352,7 +354,7 @@ test('a damaged entry that others have trimmed is trimmed here too, to a checkpo
   assert.equal(replica.written.at(-1)?.kind, 'state')
 })
 
-test('a checkpoint is gone on with when the leader that ordered it is gone before it was whole', () => {
+test('a checkpoint transfer resumes after the leader that required it is gone', () => {
   const replica = pulling()
   const checkpoint = checkpointOf(logWithMarks('a', 0), 2, 3)
   assert.deepEqual(requestIn(replica.receive(1, reset(checkpoint, 0))), [1, 3, 1])
@@ -362,7 +364,7 @@ test('a checkpoint is gone on with when the leader that ordered it is gone befor
   assert.deepEqual(requestIn(again), [1, 3, 1])
 })
 
-test('without a checkpoint of its own that of the other one is asked for, part by part, and what is applied stays', () => {
+test("without a local checkpoint, the peer's is requested part by part, and the applied state is kept", () => {
   const log = logWithMarks('a', 0, 'b', 'c', 0, 'd')
   const replica = new LoneReplica({ state: { ...HOLDS_A, lastSlot: slot(6) }, log, commit: 6 })
   replica.step({ kind: 'damaged', entries: [damagedIn(log, 1)], isStateLost: false })
@@ -392,7 +394,7 @@ test('a checkpoint below commit is not taken where it contradicts the log, or no
   const whole = new LoneReplica({ state, log, commit: 4 })
   whole.receive(3, reset(checkpointOf(log, 2)))
   assert.equal(whole.paxos.logStart.slot, 1)
-  // What it holds in memory it compares: above slot 1, which is known to be chosen and rotted since.
+  // Slots in memory are compared. They start above slot 1, which is chosen and damaged.
   const rotten = new LoneReplica({ state, log, commit: 1 })
   rotten.step({ kind: 'damaged', entries: [damagedIn(log, 1)], isStateLost: false })
   rotten.receive(3, { kind: 'syncChunk', fromSlot: slot(2), entries: log.slice(1), commit: slot(4) })
@@ -402,25 +404,19 @@ test('a checkpoint below commit is not taken where it contradicts the log, or no
   assert.deepEqual([rotten.paxos.damagedCount, rotten.paxos.logStart.slot], [0, 3])
 })
 
-test('a word of a trim changes nothing where no entry is damaged', () => {
+test('RepairTrimmed is ignored if no entry is damaged', () => {
   const log = logWithMarks('a', 0, 'b')
   const replica = followerOf(log)
-  tell(replica, 2)
+  reportCheckpoint(replica, 2)
   replica.receive(3, { kind: 'repairTrimmed', logStart: slot(3) })
   assert.equal(replica.paxos.logStart.slot, 1)
 })
 
-test('T1: a SyncReset that comes late, at or below commit, is ignored with all that was accepted since', () => {
+test('a late SyncReset at or below the commit index is ignored, and newer entries are kept (mutant T1)', () => {
   const log = logWithMarks('a', 0, 'b', 'c')
   const replica = pulling()
   replica.receive(1, { kind: 'syncChunk', fromSlot: slot(1), entries: log.slice(0, 3), commit: slot(3) })
-  replica.receive(1, {
-    kind: 'accept',
-    ballot: A,
-    previous: slot(3),
-    entries: log.slice(3),
-    commit: slot(3),
-  })
+  replica.receive(1, acceptAfter(3, A, log.slice(3), 3))
   replica.receive(1, reset(checkpointOf(log, 2)))
   assert.deepEqual([replica.paxos.lastSlot, replica.paxos.logStart.slot], [4, 1])
 })
@@ -436,13 +432,13 @@ test('a tail that links to the checkpoint stays, and is not written again', () =
   )
 })
 
-test('a tail that does not link to the checkpoint was never chosen and goes', () => {
+test('a tail that does not link to the checkpoint is dropped', () => {
   const replica = pulling({ log: logWithMarks('x', 'y', 'z'), commit: 0 })
   replica.receive(1, reset(checkpointOf(logWithMarks('a', 0), 2)))
   assert.deepEqual([replica.paxos.commit, replica.paxos.lastSlot], [2, 2])
 })
 
-test('a replica that goes on from a checkpoint applies what follows it', () => {
+test('a replica that installs a checkpoint applies the entries after it', () => {
   const log = logWithMarks('a', 0, 'b')
   const replica = pulling()
   replica.receive(1, reset(checkpointOf(log, 2)))
@@ -453,7 +449,7 @@ test('a replica that goes on from a checkpoint applies what follows it', () => {
   )
 })
 
-test('a candidate that goes on from a checkpoint leads no more', () => {
+test('a candidate that installs a checkpoint steps down', () => {
   const replica = new LoneReplica({ size: 1, self: 1 })
   replica.step({ kind: 'tick' })
   assert.equal(replica.paxos.role, 'candidate')
@@ -466,7 +462,7 @@ test('a candidate that goes on from a checkpoint leads no more', () => {
   assert.equal(replica.paxos.role, 'follower')
 })
 
-test('the body of a TRIM comes back as it was written, and what is none says nothing', () => {
+test('a TRIM body survives encoding, and a malformed one decodes to undefined', () => {
   const trim = { upTo: Number.MAX_SAFE_INTEGER, beforeOffset: 7 }
   const body = encodeTrim(trim)
   assert.deepEqual(decodeTrim(body), trim)

@@ -1,4 +1,4 @@
-/** What the conformance cases use of node:assert/strict, where there is no Node. */
+/** The subset of node:assert/strict that the conformance cases use, for the browser. */
 const assert = {
   ok(value: unknown, message?: string): void {
     if (!value) throw new Error(message ?? `${String(value)} is not true`)
@@ -12,7 +12,7 @@ const assert = {
   },
 }
 
-/** Equal for equal values: names in order, and what JSON does not know written out. */
+/** A canonical form: keys are sorted, and values that JSON lacks are spelled out. */
 function show(value: unknown): string {
   if (value === undefined) return 'undefined'
   if (value instanceof Uint8Array) return `bytes ${value.join(' ')}`

@@ -1,6 +1,6 @@
-/** Stands for the conversation over standard input and output: the page tells the process that opened it. */
+/** Replaces standard input and output: the page talks to the process that opened it. */
 interface Page {
-  /** Resolves when it is done, with 'done', or was taken down. */
+  /** Resolves when the line is recorded, or with 'done' when its request is carried out. */
   tell(line: string): Promise<string>
 }
 

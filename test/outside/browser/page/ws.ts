@@ -1,2 +1,2 @@
-/** Stands for the package `ws`: a browser has a WebSocket of its own. */
+/** Replaces the package `ws` with the browser's WebSocket. */
 export const { WebSocket } = globalThis as unknown as { readonly WebSocket: unknown }
