@@ -151,7 +151,7 @@ describe('the house', () => {
     assert.deepEqual(named(/`rules\.(\w+)`/g, protocol), named(/^ {2}(\w+)\(/gm, text('src/paxos/rules.ts')))
     const mutants = filesBelow('test/sim/mutants', '.ts').map(text).join('\n')
     assert.deepEqual(
-      [...named(/\bmutant\s([\w-]+)/g, protocol)].filter((name) => !mutants.includes(`'${name}'`)),
+      [...named(/\bmutant\s`?([\w-]+)/g, protocol)].filter((name) => !mutants.includes(`'${name}'`)),
       [],
     )
   })

@@ -22,16 +22,16 @@ export function randomHistory(seed: number): Operation[] {
     return logs.map(() => 0)
   })
   for (let left = positions.length * logs.length; left > 0;) {
-    const who = random.integer(READERS.length)
+    const readerIndex = random.integer(READERS.length)
     const partition = random.integer(logs.length)
-    const from = positions[who]![partition]!
+    const from = positions[readerIndex]![partition]!
     const log = logs[partition]!
     if (from > log.length) continue
     const page = log.slice(from, from + 1 + random.integer(8))
     // A position beyond the end marks a partition that is read to its end.
-    positions[who]![partition] = page.length === 0 ? log.length + 1 : from + page.length
+    positions[readerIndex]![partition] = page.length === 0 ? log.length + 1 : from + page.length
     if (page.length === 0) left--
-    else operations.push(poll(READERS[who]!, partition, from, page))
+    else operations.push(poll(READERS[readerIndex]!, partition, from, page))
   }
   const partitions = logs.map((_, partition) => partition)
   for (const reader of READERS) operations.push({ type: 'end', reader, partitions })

@@ -201,7 +201,7 @@ function restartAll(options: Partial<VirtualClusterOptions> = {}): VirtualCluste
   return cluster
 }
 
-test('a restarted replica knows that the stop-sign of its configuration is chosen (mutant R2)', () => {
+test('a restarted replica knows that the stop-sign of its configuration is chosen (mutant forgets-stop-sign)', () => {
   const cluster = restartAll()
   assert.deepEqual(cluster.replica(1).applied, ['a', 'stop-sign(2: 1 2)'])
   assert.ok([1, 2].includes(cluster.leader?.id ?? 0))

@@ -51,7 +51,7 @@ function repairer(size = 3, self = 2): LoneReplica {
   return new LoneReplica({ self, size, state: AT_A, log: LOG, commit: 4 })
 }
 
-test('a replica with a damaged uncommitted slot promises durably, but as non-voting (mutant A1)', () => {
+test('a replica with a damaged uncommitted slot promises durably, but as non-voting (mutant promise-omits-damaged)', () => {
   const replica = abstainer()
   assert.equal(replica.paxos.status, 'abstaining')
   const promise = only(replica.receive(3, prepare), 'promise')

@@ -412,7 +412,7 @@ test('RepairTrimmed is ignored if no entry is damaged', () => {
   assert.equal(replica.paxos.logStart.slot, 1)
 })
 
-test('a late SyncReset at or below the commit index is ignored, and newer entries are kept (mutant T1)', () => {
+test('a late SyncReset at or below the commit index is ignored, and newer entries are kept (mutant trusts-late-reset)', () => {
   const log = logWithMarks('a', 0, 'b', 'c')
   const replica = pulling()
   replica.receive(1, { kind: 'syncChunk', fromSlot: slot(1), entries: log.slice(0, 3), commit: slot(3) })
