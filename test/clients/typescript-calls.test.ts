@@ -93,12 +93,12 @@ test('a header beyond ASCII is sent as UTF-8', async () => {
   let sent: string | null = null
   const client = createSynodClient(URL_OF_NOBODY, {
     fetch: (_, init) => {
-      sent = new Headers(init?.headers).get('record-header-who')
+      sent = new Headers(init?.headers).get('record-headers-base64')
       return Promise.resolve(new Response('{}'))
     },
   })
   await client.produceBytes('t', new Uint8Array(), { headers: { who: 'é日本' } })
-  assert.equal(Buffer.from(sent ?? '', 'latin1').toString(), 'é日本')
+  assert.equal(sent, `who=${Buffer.from('é日本').toString('base64')}`)
 })
 
 test('a call after one that its caller gave up begins at the next broker', async () => {

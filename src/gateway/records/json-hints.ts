@@ -16,8 +16,8 @@ const OTHERWISE: Readonly<Record<JsonSource, string>> = {
 }
 
 /**
- * Names the likely reason why JSON does not parse. The sender's file is often fine, and a shell, an editor or curl changed it on the
- * way. `firstValueEnd`: the position after the first value in the source.
+ * Names the likely reason why JSON does not parse. The sender's file is often fine, and a shell, an editor or curl
+ * changed it on the way. `firstValueEnd`: the position after the first value in the source.
  */
 export function malformedJsonHint(source: Buffer, kind: JsonSource, firstValueEnd: number): string {
   const start = source.toString('latin1', 0, 256).trim()

@@ -1,8 +1,8 @@
 import { z } from '@hono/zod-openapi'
 
 /**
- * Removes each `null` that stands for an optional field that is not set, as many serializers write it. Keeps `null` where the schema
- * takes it as a value, and in unknown or required fields, which validation then reports.
+ * Removes each `null` that stands for an optional field that is not set, as many serializers write it. Keeps `null`
+ * where the schema takes it as a value, and in unknown or required fields, which validation then reports.
  */
 export function withoutUnsetFields(schema: unknown, value: unknown): unknown {
   if (schema instanceof z.ZodOptional) return withoutUnsetFields(schema.unwrap(), value)

@@ -32,9 +32,9 @@ export class TimeSteps {
   }
 
   /**
-   * The time from which the record at `offset` ages; it never falls as offsets rise. While the time before a step lies in the
-   * future, the clock was ahead, and earlier records age from the step. Otherwise the step itself may have been the mistake, so
-   * later records count as no older than those before it.
+   * The time from which the record at `offset` ages; it never falls as offsets rise. While the time before a step lies
+   * in the future, the clock was ahead, and earlier records age from the step. Otherwise the step itself may have been
+   * the mistake, so later records count as no older than those before it.
    */
   correctedMs(offset: number, appendedAtMs: number, nowMs: number): number {
     let timeMs = appendedAtMs

@@ -47,7 +47,7 @@ function byPartition([left]: readonly [number, number], [right]: readonly [numbe
   return left - right
 }
 
-test('a cursor over 1,000 partitions stands in an address within 8 KiB', () => {
+test('a cursor over 1,000 partitions is URL-safe and fits 8 KiB', () => {
   const positions = new Map(Array.from({ length: 1_000 }, (_, partition) => [partition, partition * 2 ** 38]))
   const text = encodeCursor({
     topicId: topicId('t16777215'),
@@ -60,7 +60,7 @@ test('a cursor over 1,000 partitions stands in an address within 8 KiB', () => {
   assert.deepEqual(decodeCursor(text).positions, positions)
 })
 
-test('a cursor that was cut, changed or made up is refused', () => {
+test('a cursor that was cut, changed or made up is rejected', () => {
   const positions = new Map([
     [0, 17],
     [3, 1_000_000],
@@ -80,7 +80,7 @@ test('a cursor that was cut, changed or made up is refused', () => {
   )
 })
 
-test('bytes that are no cursor are refused with a right checksum, too', () => {
+test('malformed bytes are rejected even with a correct checksum', () => {
   const long = topicId('t'.repeat(200))
   const positions = new Map([
     [0, 17],

@@ -30,11 +30,11 @@ test('begins in the middle of a batch without encoding it again', () => {
   assert.equal(batch.looks(), 1)
 })
 
-test('refuses to show a batch that has nothing from that offset on', () => {
+test('rejects to show a batch that has nothing from that offset on', () => {
   assert.throws(() => ndjsonFrom('t', 0, countedBatch([storedRecord(5)]), 6), { name: 'InvariantError' })
 })
 
-test('forgets the encodings made first when they take too much, and makes them again', () => {
+test('evicts the oldest encodings over budget, and encodes them again on demand', () => {
   const value = 'x'.repeat(1024 * 1024)
   const count = KEPT_BYTES_MAX / value.length + 1
   const batches = Array.from({ length: count }, (_, offset) =>

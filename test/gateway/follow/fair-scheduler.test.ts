@@ -4,7 +4,7 @@ import { FairScheduler } from '../../../src/gateway/follow/fair-scheduler.ts'
 
 const nextTurn = () => new Promise((resolve) => setImmediate(resolve))
 
-test('goes on at once while a turn has room, and the last to fit may be large', async () => {
+test('admits work immediately while budget remains, even if it is large', async () => {
   const turns = new FairScheduler(100)
   assert.equal(turns.enter(60), undefined)
   assert.equal(turns.enter(1_000), undefined)
@@ -15,7 +15,7 @@ test('goes on at once while a turn has room, and the last to fit may be large', 
   assert.equal(turns.enter(1), undefined, 'a turn begins with all of its room')
 })
 
-test('lets in what waits in its order, a turn’s worth each turn', async () => {
+test('admits waiting work in order, one budget per iteration', async () => {
   const turns = new FairScheduler(100)
   void turns.enter(100)
   const entered: number[] = []
@@ -30,7 +30,7 @@ test('lets in what waits in its order, a turn’s worth each turn', async () => 
   assert.ok(Math.max(...perTurn) <= 2, `${perTurn.join(', ')} entered a turn`)
 })
 
-test('who comes later waits behind those who wait', async () => {
+test('new work queues behind waiting work', async () => {
   const turns = new FairScheduler(10)
   void turns.enter(10)
   const entered: string[] = []

@@ -64,7 +64,7 @@ async function collect(
   return chunks
 }
 
-test('reads a partition in order, from the middle of a batch, and goes on as records come', async () => {
+test('reads a partition in order, from the middle of a batch, and continues as records come', async () => {
   const ports = fakePorts()
   const topic = ports.topics.add('t')
   fill(ports, topic, 0, 5, 3)
@@ -94,7 +94,7 @@ test('partitions take turns: none waits until another is read to its end', async
   follower.stop()
 })
 
-test('one that has to catch up does not keep a partition at its end waiting', async () => {
+test('a partition that catches up does not delay one at its tail', async () => {
   const ports = fakePorts()
   const topic = ports.topics.add('t', 2)
   fill(ports, topic, 1, 200)
@@ -108,7 +108,7 @@ test('one that has to catch up does not keep a partition at its end waiting', as
   follower.stop()
 })
 
-test('reads nothing that nobody asked for', async () => {
+test('reads only when the consumer asks', async () => {
   const ports = fakePorts()
   const topic = ports.topics.add('t')
   fill(ports, topic, 0, 100)
@@ -120,7 +120,7 @@ test('reads nothing that nobody asked for', async () => {
   follower.stop()
 })
 
-test('holds no more than its bound when many partitions wake for a consumer who is away', async () => {
+test('buffers within its limit when many partitions wake while the consumer is busy', async () => {
   const ports = fakePorts()
   const topic = ports.topics.add('t', 50)
   const starts = Object.fromEntries(topic.partitions.map(({ partition }) => [partition, 0]))
@@ -146,7 +146,7 @@ async function collectRest(follower: TopicFollower, count: number): Promise<void
   assert.equal(seen.size, count)
 }
 
-test('ends where it was told to, and never shows what came later', async () => {
+test('stops at the given ends, and never returns later records', async () => {
   const ports = fakePorts()
   const topic = ports.topics.add('t', 3)
   fill(ports, topic, 0, 4)
@@ -165,7 +165,7 @@ test('ends where it was told to, and never shows what came later', async () => {
   assert.deepEqual(seen.toSorted(), ['0@1', '0@2', '0@3', '1@0', '1@1'])
 })
 
-test('waits out a lost leader with growing pauses and goes on at the next offset', async () => {
+test('retries with backoff without a leader, and resumes at the next offset', async () => {
   const timers = new VirtualTimers()
   const ports = fakePorts()
   const topic = ports.topics.add('t')
@@ -197,7 +197,7 @@ test('one partition without a leader does not keep the others from being read', 
   const topic = ports.topics.add('t', 2)
   fill(ports, topic, 1, 10)
   ports.log.beforeRead = ({ partition }) => {
-    if (partition === 0) throw new SynodError('no-leader', 'nobody')
+    if (partition === 0) throw new SynodError('no-leader', 'unknown')
   }
   const follower = follow(ports, topic, { 0: 0, 1: 0 }, { bytesMax: 200, timers: new VirtualTimers() })
   const chunks = await collect(follower, { 0: 0, 1: 0 }, 10)
@@ -205,7 +205,7 @@ test('one partition without a leader does not keep the others from being read', 
   follower.stop()
 })
 
-test('ends with an error that does not pass, after what was read before it', async () => {
+test('throws a permanent error after returning the records before it', async () => {
   const ports = fakePorts()
   const topic = ports.topics.add('t', 2)
   fill(ports, topic, 0, 1)
@@ -218,7 +218,7 @@ test('ends with an error that does not pass, after what was read before it', asy
   assert.equal(await follower.next(), undefined)
 })
 
-test('tells of a trimmed offset instead of skipping it', async () => {
+test('reports a trimmed offset instead of skipping it', async () => {
   const ports = fakePorts()
   const topic = ports.topics.add('t')
   fill(ports, topic, 0, 10)
@@ -229,7 +229,7 @@ test('tells of a trimmed offset instead of skipping it', async () => {
   })
 })
 
-test('stops at once: a waiting read is ended and next answers that there is no more', async () => {
+test('stop cancels a waiting read, and next returns undefined', async () => {
   const ports = fakePorts()
   const topic = ports.topics.add('t', 20)
   const follower = follow(

@@ -15,7 +15,7 @@ function withQuery(path: string, query: string): string {
   return `${path}${path.includes('?') ? '&' : '?'}${query}`
 }
 
-test('every way of reading says how new the answer has to be, partition by partition', async (t) => {
+test('every read endpoint passes on the required consistency for each partition', async (t) => {
   const { call, ports } = await openGateway(t)
   const topic = ports.topics.add('t', 2)
   ports.log.put(topic, 0, [{ value: 'a' }])
@@ -34,7 +34,7 @@ test('every way of reading says how new the answer has to be, partition by parti
   }
 })
 
-test('what is no level and no place is refused', async (t) => {
+test('an invalid consistency or Read-After is rejected', async (t) => {
   const { refused, ports } = await openGateway(t)
   ports.topics.add('t')
   for (const path of READS) {

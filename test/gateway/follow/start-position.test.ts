@@ -14,7 +14,7 @@ function plan(from: string | undefined, context: Parameters<typeof parseFrom>[1]
   return Object.fromEntries(parseFrom(from, context))
 }
 
-test('no from means what the caller falls back to', () => {
+test('a missing from uses the caller’s default', () => {
   assert.deepEqual(plan(undefined, one), { 0: { kind: 'latest' } })
   assert.deepEqual(plan(undefined, three), {
     0: { kind: 'earliest' },
@@ -69,7 +69,7 @@ test('reads every time that a Date can write', () => {
   )
 })
 
-test('refuses everything else and lists the forms', () => {
+test('rejects everything else and lists the forms', () => {
   const bad = [
     '',
     'Earliest',
@@ -122,7 +122,7 @@ test('refuses everything else and lists the forms', () => {
   }
 })
 
-test('refuses a plain offset when several partitions are read', () => {
+test('rejects a plain offset when several partitions are read', () => {
   assert.throws(() => parseFrom('17', three), { code: 'invalid-offset', message: /3 partitions/ })
 })
 
@@ -138,7 +138,7 @@ test('never throws anything but an invalid-offset', () => {
   )
 })
 
-test('a cursor of the topic says where each partition goes on, and begins those that were added since', () => {
+test('a whole-topic cursor resumes each partition, and starts new partitions at 0', () => {
   const positions = new Map([
     [0, 5],
     [1, 9],
@@ -152,7 +152,7 @@ test('a cursor of the topic says where each partition goes on, and begins those 
   assert.deepEqual(plan(from, { ...three, partitions: [1] }), { 1: { kind: 'offset', offset: 9 } })
 })
 
-test('a cursor without a place for a partition, or of another topic, is refused', () => {
+test('a cursor without a position for a partition, or of another topic, is rejected', () => {
   const positions = new Map([[1, 9]])
   const from = (id: string) =>
     `cursor:${encodeCursor({ topicId: topicId(id), isWholeTopic: false, positions, firstPartition: 0 })}`

@@ -53,7 +53,7 @@ test('a value read back as a page and alone has the bytes that were sent', async
   assert.ok(page.text.includes(`"value":${value}`))
 })
 
-test('records without a key share one turn, and a key in between goes its own way', async (t) => {
+test('records without a key share a partition, and a keyed record among them is hashed', async (t) => {
   const { call, ports } = await openGateway(t)
   ports.topics.add('t', 50)
   await call('POST', '/v1/topics/t/batches', {
@@ -63,7 +63,7 @@ test('records without a key share one turn, and a key in between goes its own wa
   assert.equal(ports.log.appends[0]?.records.length, 2)
 })
 
-test('if some partitions fail, the answer is partial-append with a receipt or a problem for each record', async (t) => {
+test('if some partitions fail, the response is partial-append with a receipt or a problem for each record', async (t) => {
   const { call, ports } = await openGateway(t)
   ports.topics.add('t', 3)
   ports.log.beforeAppend = ({ partition }) => {
@@ -102,7 +102,7 @@ test('if some partitions fail, the answer is partial-append with a receipt or a 
   assert.equal((graver.json() as { retryable: boolean }).retryable, true)
 })
 
-test('if all partitions fail, the answer is the gravest failure itself', async (t) => {
+test('if all partitions fail, the response is the most severe error', async (t) => {
   const { refused, ports } = await openGateway(t)
   ports.topics.add('t', 2)
   ports.log.beforeAppend = ({ partition }) => {
@@ -140,7 +140,7 @@ test('a replayed batch is answered 200 with the first receipts', async (t) => {
   })
 })
 
-test('what is about one partition is refused for several', async (t) => {
+test('single-partition options are rejected for several partitions', async (t) => {
   const { refused, call, ports } = await openGateway(t)
   ports.topics.add('t', 2)
   const both = body([{ partition: 0 }, { partition: 1 }])
@@ -165,7 +165,7 @@ test('what is about one partition is refused for several', async (t) => {
   assert.equal(one.status, 201)
 })
 
-test('the body is JSON: another type is refused, none and curl’s own are taken for it', async (t) => {
+test('the content type must be JSON, absent, or curl’s default', async (t) => {
   const { refused, call, ports } = await openGateway(t)
   ports.topics.add('t')
   const records = body([{ text: 'a' }])
@@ -179,7 +179,7 @@ test('the body is JSON: another type is refused, none and curl’s own are taken
   await refused('malformed-json', 'POST', '/v1/topics/t/batches', { body: '{', headers: JSON_TYPE })
 })
 
-test('a record too large names its place, and a body too large is refused whole', async (t) => {
+test('a record too large names its position, and a body too large is rejected whole', async (t) => {
   const { refused, ports } = await openGateway(t, { requestBytesMax: 10_000 })
   ports.topics.add('t', 1, { recordBytesMax: 10 })
   const large = await refused('record-too-large', 'POST', '/v1/topics/t/batches', {
@@ -193,7 +193,7 @@ test('a record too large names its place, and a body too large is refused whole'
   })
 })
 
-test('a batch is recognised by its producer’s numbers, which count its records, and waits for all if asked', async (t) => {
+test('a batch is deduplicated by sequence numbers, which count records, and supports acks=all', async (t) => {
   const { call, refused, ports } = await openGateway(t)
   ports.topics.add('t')
   const send = (seq: number, count: number) => ({
@@ -212,7 +212,7 @@ test('a batch is recognised by its producer’s numbers, which count its records
   assert.ok(ports.log.appends.every(({ acks }) => acks === 'all'))
 })
 
-test('a batch that expects another offset is refused with the actual one', async (t) => {
+test('a batch that expects another offset is rejected with the actual one', async (t) => {
   const { call, refused, ports } = await openGateway(t)
   ports.topics.add('t')
   const send = { body: body([{ text: 'a' }, {}]), headers: { ...JSON_TYPE, 'Expected-Offset': '0' } }

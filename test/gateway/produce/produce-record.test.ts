@@ -72,7 +72,7 @@ test('key, headers and time are kept, also beyond ASCII', async (t) => {
   assert.match(String(problem['hint']), /\?key=/)
 })
 
-test('the partition is the named one, else the key’s, else the idempotency fields’, else the turn’s', async (t) => {
+test('the partition is explicit, else by key, else by idempotency fields, else in rotation', async (t) => {
   const { call, ports } = await openGateway(t)
   ports.topics.add('t', 6)
   const produce = (query: string, headers: Record<string, string> = {}) =>
@@ -87,7 +87,7 @@ test('the partition is the named one, else the key’s, else the idempotency fie
   assert.deepEqual(new Set(partitions.slice(4)), new Set([0, 1, 2, 3, 4, 5]))
 })
 
-test('a missing topic is refused with the command that creates it', async (t) => {
+test('a missing topic is rejected with the command that creates it', async (t) => {
   const { refused, ports, url } = await openGateway(t)
   const none = await refused('topic-not-found', 'POST', '/v1/topics/orders/records', { body: 'x' })
   assert.ok(none.hint.includes(`curl -X PUT ${url}/v1/topics/orders`))
@@ -97,7 +97,7 @@ test('a missing topic is refused with the command that creates it', async (t) =>
   assert.equal(ports.log.appends.length, 0)
 })
 
-test('where topics are created on first use, requests that come together create one', async (t) => {
+test('concurrent requests auto-create a topic once', async (t) => {
   const { call, refused, ports } = await openGateway(t, { autoCreateTopics: true })
   const answers = await Promise.all(
     [1, 2, 3, 4].map(() => call('POST', '/v1/topics/fresh/records', { body: 'x' })),
@@ -111,7 +111,7 @@ test('where topics are created on first use, requests that come together create 
   await refused('invalid-parameter', 'POST', '/v1/topics/-bad/records', { body: 'x' })
 })
 
-test('an idempotency key replays the first receipt and refuses another request', async (t) => {
+test('an idempotency key replays the first receipt and rejects another request', async (t) => {
   const { call, refused, ports } = await openGateway(t)
   ports.topics.add('t', 3)
   const headers = { 'Idempotency-Key': 'k-1' }
@@ -129,7 +129,7 @@ test('an idempotency key replays the first receipt and refuses another request',
   })
 })
 
-test('a producer’s sequence is kept: duplicates, gaps and older epochs are told', async (t) => {
+test('reports a producer’s duplicates, sequence gaps and old epochs', async (t) => {
   const { call, refused, ports } = await openGateway(t)
   ports.topics.add('t')
   const send = (epoch: number, seq: number) => ({
@@ -146,7 +146,7 @@ test('a producer’s sequence is kept: duplicates, gaps and older epochs are tol
   await refused('producer-fenced', 'POST', '/v1/topics/t/records', send(4, 0))
 })
 
-test('a duplicate whose place is forgotten has no offset in its receipt', async (t) => {
+test('a duplicate whose position is forgotten has no offset in its receipt', async (t) => {
   const { call, ports } = await openGateway(t)
   ports.topics.add('t')
   ports.log.append = () =>
@@ -163,7 +163,7 @@ test('a duplicate whose place is forgotten has no offset in its receipt', async 
   assert.ok(!('offset' in (answer.json() as object)))
 })
 
-test('idempotency fields that do not fit together are refused before anything is stored', async (t) => {
+test('inconsistent idempotency fields are rejected before anything is stored', async (t) => {
   const { refused, ports } = await openGateway(t)
   ports.topics.add('t')
   const all = { 'Producer-Id': 'p', 'Producer-Epoch': '0', 'Producer-Seq': '0' }
@@ -183,7 +183,7 @@ test('idempotency fields that do not fit together are refused before anything is
   assert.equal(ports.log.appends.length, 0)
 })
 
-test('Expected-Offset appends at that place only, and needs one partition', async (t) => {
+test('Expected-Offset appends at that position only, and needs one partition', async (t) => {
   const { call, refused, ports } = await openGateway(t)
   ports.topics.add('one')
   ports.topics.add('many', 4)
@@ -198,7 +198,7 @@ test('Expected-Offset appends at that place only, and needs one partition', asyn
   )
 })
 
-test('acks reach the log and other words are refused', async (t) => {
+test('acks is passed to the log, and unknown values are rejected', async (t) => {
   const { call, refused, ports } = await openGateway(t)
   ports.topics.add('t')
   await call('POST', '/v1/topics/t/records?acks=all', { body: 'x' })
@@ -214,7 +214,7 @@ test('acks reach the log and other words are refused', async (t) => {
   await refused('invalid-parameter', 'POST', '/v1/topics/t/records?partition=-1', { body: 'x' })
 })
 
-test('a record that is larger than its topic allows is refused, key and headers counted', async (t) => {
+test('a record that is larger than its topic allows is rejected, key and headers counted', async (t) => {
   const { call, refused, ports } = await openGateway(t, { recordBytesMax: 2_000 })
   ports.topics.add('t', 1, { recordBytesMax: 100 })
   ports.topics.add('wide', 1)
@@ -227,7 +227,7 @@ test('a record that is larger than its topic allows is refused, key and headers 
   })
 })
 
-test('what the log says is told as it is, with when to try again', async (t) => {
+test('errors of the log are passed on, with their retry delay', async (t) => {
   const { call, refused, ports } = await openGateway(t)
   ports.topics.add('t')
   ports.log.beforeAppend = () => {
@@ -255,7 +255,7 @@ test('a log that never answers ends in an unknown outcome', async (t) => {
   assert.equal(problem.sideEffects, 'possible')
 })
 
-test('an error from the inside is logged and told without a word about the inside', async (t) => {
+test('an internal error is logged, and the response reveals no details', async (t) => {
   const { refused, ports, logged } = await openGateway(t)
   ports.topics.add('t')
   ports.log.beforeAppend = () => {

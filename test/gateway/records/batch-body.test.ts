@@ -44,7 +44,7 @@ test('a JSON value is kept byte for byte: big numbers, order, spacing and repeat
   assert.ok(placed.every(({ draft }) => draft.form === 'json' && draft.key === 'k'))
 })
 
-test('of a value given twice the last one counts, as everywhere in JSON', () => {
+test('the last of a repeated value wins, as in JSON.parse', () => {
   const [placed] = parse('{"records":[{"value":1,"v\\u0061lue": 2 }]}')
   assert.equal(Buffer.from(placed?.draft.value ?? []).toString(), '2')
 })
@@ -82,7 +82,7 @@ test('any JSON value comes back as its own source', () => {
   )
 })
 
-test('a value nests as deep in a batch as in a line of an ingest or in a request of its own', () => {
+test('the nesting limit is the same in a batch, an ingest and a single produce', () => {
   const nested = (depth: number) => `{"value":${'['.repeat(depth)}${']'.repeat(depth)}}`
   const batch = (depth: number) => `{"records":[${nested(depth)}]}`
   assert.equal(parse(batch(JSON_DEPTH_MAX)).length, 1)
@@ -103,7 +103,7 @@ test('partition, headers and time are read', () => {
   assert.equal(placed.draft.timestampMs, Date.UTC(2026, 0, 31, 12))
 })
 
-test('what does not fit is refused with a pointer to its place', () => {
+test('an invalid field is rejected with a JSON pointer', () => {
   const one = (record: string) => `{"records":[{"text":"ok"},${record}]}`
   const cases: [body: string, code: string, pointer: string | undefined][] = [
     ['[]', 'invalid-field', ''],
@@ -137,7 +137,7 @@ test('what does not fit is refused with a pointer to its place', () => {
   for (const [body, code, pointer] of cases) assert.deepEqual(refusal(body), { code, pointer }, body)
 })
 
-test('a thousand records are the most', () => {
+test('a batch has at most 1,000 records', () => {
   const of = (count: number) =>
     `{"records":[${Array.from({ length: count }, () => '{"value":1}').join(',')}]}`
   assert.equal(parse(of(BATCH_RECORDS_MAX)).length, BATCH_RECORDS_MAX)

@@ -30,7 +30,7 @@ test('the slices of an array are its elements’ sources, byte for byte', () => 
   )
 })
 
-test('the slices of an object are its members’ sources, and of a name given twice the last', () => {
+test('an object is sliced into its members’ sources, and the last of a repeated name wins', () => {
   fc.assert(
     fc.property(fc.array(fc.tuple(fc.string({ unit: 'binary' }), spaced), { maxLength: 6 }), (members) => {
       const source = Buffer.from(
@@ -45,7 +45,7 @@ test('the slices of an object are its members’ sources, and of a name given tw
   )
 })
 
-test('escaped quotes, escaped names and brackets inside strings mislead nobody', () => {
+test('slicing handles escaped quotes, escaped names and brackets inside strings', () => {
   const source = Buffer.from('{"a\\"}":"]}\\\\","v\\u0061lue":[{"]":"\\\\\\""}],"n":-1.5e+10 }')
   const members = memberSlices(source)
   assert.equal(members.get('a"}')?.toString(), '"]}\\\\"')
@@ -62,11 +62,11 @@ test('text that is not JSON, not UTF-8 or too deep is malformed', () => {
   assert.throws(() => parseJson(nested(JSON_DEPTH_MAX + 1)), { code: 'malformed-json' })
 })
 
-test('four million brackets are refused without being parsed', () => {
+test('four million brackets are rejected without being parsed', () => {
   assert.throws(() => parseJson(Buffer.alloc(4 * 1024 * 1024, '[')), { code: 'malformed-json' })
 })
 
-test('any bytes are parsed or refused as malformed, and nothing else happens', () => {
+test('any bytes are parsed or rejected as malformed, and nothing else happens', () => {
   fc.assert(
     fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => {
       try {

@@ -8,7 +8,7 @@ import {
 } from '../../../src/gateway/records/topic-lookup.ts'
 import { fakePorts } from '../fakes.ts'
 
-test('a key goes where zlib’s crc32 of its UTF-8 says, in every client', () => {
+test('the default partitioner is zlib’s crc32 of the key’s UTF-8', () => {
   const topic = fakePorts().topics.add('t', 7)
   // Known answers: crc32("123456789") is 0xcbf43926.
   assert.equal(partitionOfKey(topic, '123456789'), 0xcbf43926 % 7)
@@ -16,7 +16,7 @@ test('a key goes where zlib’s crc32 of its UTF-8 says, in every client', () =>
   assert.equal(partitionOfKey(topic, 'é'), 0xe048d3e % 7)
 })
 
-test('requests that come together share a partition, and one after the other go through all', () => {
+test('concurrent requests share a partition, and sequential ones rotate', () => {
   const topic = fakePorts().topics.add('t', 3)
   const waiting: (() => void)[] = []
   let isIdle = false

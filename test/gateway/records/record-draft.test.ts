@@ -15,7 +15,7 @@ import {
 
 const makeError = (detail: string, hint: string) => new SynodError('invalid-field', detail, { hint })
 
-test('types are JSON by their essence', () => {
+test('JSON content types are recognised regardless of case and parameters', () => {
   for (const type of [
     'application/json',
     'Application/JSON; charset=utf-8',
@@ -41,7 +41,7 @@ test('JSON may escape a lone surrogate, but not contain one', () => {
   assert.throws(() => valueOfBody(raw, 'application/json'), { code: 'malformed-json' })
 })
 
-test('keys and headers are taken up to their bounds', () => {
+test('keys and headers are accepted up to their limits', () => {
   checkKey('é'.repeat(KEY_BYTES_MAX / 2), makeError)
   assert.throws(() => checkKey(`${'é'.repeat(KEY_BYTES_MAX / 2)}x`, makeError), { code: 'invalid-field' })
   assert.throws(() => checkKey('\udc00', makeError), { code: 'invalid-field' })

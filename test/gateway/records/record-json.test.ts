@@ -7,7 +7,7 @@ import { countedBatch, storedRecord } from '../follow/batches.ts'
 const TIME = '2023-11-14T22:13:20.000Z'
 const at = { timestampMs: Date.parse(TIME) }
 
-test('shows a text record with its place and leaves out what it does not have', () => {
+test('encodes a text record with its position and omits absent fields', () => {
   assert.equal(
     recordJson('greetings', 2, storedRecord(7, { ...at, value: 'hé"llo\n' })),
     `{"topic":"greetings","partition":2,"offset":7,"timestamp":"${TIME}","text":"hé\\"llo\\n"}`,

@@ -4,7 +4,7 @@ import fc from 'fast-check'
 
 import { parseTimestamp } from '../../../src/gateway/records/timestamp.ts'
 
-test('any time since 1970 comes back from its text', () => {
+test('any time since 1970 round-trips', () => {
   fc.assert(
     fc.property(
       fc.date({ min: new Date(0), max: new Date('9999-12-31T23:59:59.999Z'), noInvalidDate: true }),
@@ -20,7 +20,7 @@ test('zones and fractions are understood', () => {
   assert.equal(parseTimestamp('2024-02-29T00:00:00Z'), Date.UTC(2024, 1, 29))
 })
 
-test('what is not an RFC 3339 time of a real day from 1970 to 9999 is refused', () => {
+test('invalid dates and times outside 1970 to 9999 are rejected', () => {
   for (const text of [
     '',
     '2026-01-31',

@@ -31,7 +31,7 @@ function contextOf(ports = fakePorts()): RequestContext {
   }
 }
 
-test('creations under way are bounded, and one that failed is forgotten', async () => {
+test('pending creations are bounded, and a failed one is not cached', async () => {
   const ports = fakePorts()
   const context = contextOf(ports)
   const creator = new TopicCreator(context)

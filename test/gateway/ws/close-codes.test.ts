@@ -20,14 +20,14 @@ const subscribe = (sid: string, topic = 't') => ({
   credit: PLENTY,
 })
 
-/** From now on reads of these partitions find nobody who could answer. */
+/** Makes all further reads of these partitions fail. */
 function losePartitions(
   server: SubscribeServer,
   lost: readonly number[],
   code: ErrorCode = 'no-leader',
 ): void {
   server.ports.log.beforeRead = ({ partition }) => {
-    if (lost.includes(partition)) throw new SynodError(code, 'Nobody can be asked.')
+    if (lost.includes(partition)) throw new SynodError(code, 'No replica responds.')
   }
 }
 
@@ -65,7 +65,7 @@ for (const [errorCode, closeCode] of [
   })
 }
 
-test('rule 7: who waits at the end of partitions without a leader is closed with 4102, unless one of them has one', async (t) => {
+test('rule 7: a subscriber at the tail is closed with 4102 only if no partition has a leader', async (t) => {
   const timers = new VirtualTimers()
   const server = await startSubscribeServer(t, { timers })
   server.ports.topics.add('t', 2)
@@ -80,7 +80,7 @@ test('rule 7: who waits at the end of partitions without a leader is closed with
   assert.equal(await advanceUntil(timers, isClosed, 60), Number.POSITIVE_INFINITY)
 })
 
-test('one partition that can be read is reason enough to stay', async (t) => {
+test('one readable partition keeps the subscription open', async (t) => {
   const timers = new VirtualTimers()
   const server = await startSubscribeServer(t, { timers })
   const topic = server.ports.topics.add('t', 2)
@@ -107,7 +107,7 @@ test('rules 6 and 7: a session of which no subscription finds a majority is clos
   await eventually(() => assert.equal(server.ports.log.waitingCount, 2))
   const lost = new Set<string>(['t'])
   server.ports.log.beforeRead = ({ topic }) => {
-    if (lost.has(topic.name)) throw new SynodError('no-quorum', 'Nobody can be asked.')
+    if (lost.has(topic.name)) throw new SynodError('no-quorum', 'No replica responds.')
   }
   server.ports.log.put(topics[0]!, 0, [{ value: 'last' }])
   await client.next('records')
@@ -144,7 +144,7 @@ async function sessions(t: TestContext, server: SubscribeServer, count: number):
   return clients
 }
 
-test('rule 7: who sends when all room for unfinished frames is taken is closed with 1013, and others go on', async (t) => {
+test('rule 7: a client that exceeds the budget for partial frames is closed with 1013, and others continue', async (t) => {
   const server = await startSubscribeServer(t, { timers: new VirtualTimers() })
   server.ports.topics.add('t')
   const [first, second, small] = await sessions(t, server, 3)
@@ -163,7 +163,7 @@ test('rule 7: who sends when all room for unfinished frames is taken is closed w
   await eventually(() => assert.equal(server.unfinished.takenBytes, 0))
 })
 
-test('whatever a client sends, whole or in fragments, takes no room once it has ended', async (t) => {
+test('a complete message releases its budget, whether it was fragmented or not', async (t) => {
   const server = await startSubscribeServer(t)
   server.ports.topics.add('t')
   const [client] = await sessions(t, server, 1)
@@ -203,7 +203,7 @@ test('rule 7: a large frame that does not end in 30 s is closed with 4100', asyn
   await eventually(() => assert.equal(server.unfinished.takenBytes, 0))
 })
 
-test('pings between the fragments of a message neither make room for it nor give it more time', async (t) => {
+test('pings between fragments neither release a message’s budget nor extend its timeout', async (t) => {
   const timers = new VirtualTimers()
   const server = await startSubscribeServer(t, { timers })
   const [client] = await sessions(t, server, 1)

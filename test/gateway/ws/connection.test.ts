@@ -27,7 +27,7 @@ const KIB_64 = Buffer.alloc(64 * 1024, 'x')
 const LOG_BYTES = 400 * KIB_64.length
 const STEP_BYTES = 1.5 * 1024 * 1024
 
-test('pings every 20 s and lets a client live that answers', async (t) => {
+test('pings every 20 s and keeps a client that responds', async (t) => {
   const timers = new VirtualTimers()
   const server = await startSubscribeServer(t, { timers })
   server.ports.topics.add('t')
@@ -66,7 +66,7 @@ test('ends a client from which nothing came for 40 s, pings or not', async (t) =
   assert.equal(timers.pendingCount, 0)
 })
 
-test('a standstill of the broker itself takes no time from its clients', async (t) => {
+test('a pause of the broker does not count against its clients', async (t) => {
   const timers = new VirtualTimers()
   const server = await startSubscribeServer(t, { timers })
   server.ports.topics.add('t')
@@ -80,7 +80,7 @@ test('a standstill of the broker itself takes no time from its clients', async (
   await eventually(() => assert.equal(server.upgrade.count, 0))
 })
 
-test('stops reading the log for a subscriber that does not read, and nobody else notices', async (t) => {
+test('stops reading the log for a stalled subscriber, without affecting others', async (t) => {
   const server = await startSubscribeServer(t, { timers: new VirtualTimers() })
   const topic = server.ports.topics.add('t')
   await rawSubscriber(t, server)
@@ -134,7 +134,7 @@ test('never drops a slow reader as long as bytes move, and loses nothing for it'
   )
 })
 
-test('lets a slow reader live whose bytes all wait in the buffers of the system', async (t) => {
+test('keeps a slow reader whose backlog is entirely in kernel buffers', async (t) => {
   const timers = new VirtualTimers()
   const server = await startSubscribeServer(t, { timers })
   const topic = server.ports.topics.add('t')
@@ -148,7 +148,7 @@ test('lets a slow reader live whose bytes all wait in the buffers of the system'
   await eventually(() => assert.equal(server.upgrade.count, 0))
 })
 
-test('ends a subscriber of whose waiting bytes none leaves for two minutes', async (t) => {
+test('closes a subscriber whose backlog does not move for two minutes', async (t) => {
   const timers = new VirtualTimers()
   const server = await startSubscribeServer(t, { timers })
   const topic = server.ports.topics.add('t')

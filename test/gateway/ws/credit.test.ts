@@ -43,13 +43,13 @@ test('Bytes that a large record took beyond the credit are paid by the next gran
   assert.equal(recordsAllowed(granted(credit, { records: 0, bytes: 16 }), [1], true), 1)
 })
 
-test('A record larger than the credit waits while another is under way', () => {
+test('A record larger than the credit waits while another is in flight', () => {
   const credit = granted(NO_CREDIT, { records: 2, bytes: 10 })
   assert.equal(recordsAllowed(credit, [11], false), 0)
   assert.equal(recordsAllowed(credit, [11, 1], true), 1)
 })
 
-test('Grants without end stay at the greatest credit', () => {
+test('Grants saturate at the maximum credit', () => {
   const most = granted(NO_CREDIT, { records: CREDIT_MAX, bytes: CREDIT_MAX })
   assert.deepEqual(granted(most, { records: 1, bytes: 1 }), most)
 })

@@ -22,6 +22,6 @@ test('measures text in bytes, not in characters', () => {
   assert.equal(frame.subarray(2).toString(), 'ä€😀')
 })
 
-test('refuses a payload that does not fit into four bytes of length', () => {
+test('rejects a payload that does not fit into four bytes of length', () => {
   assert.throws(() => writeHeader(Buffer.alloc(16), 0, 'text', 2 ** 32), { name: 'InvariantError' })
 })

@@ -25,7 +25,7 @@ async function settle(): Promise<void> {
 }
 
 for (const protocol of ['synod.v1.json', 'synod.v1.bin']) {
-  test(`rule 4: of 10,000 records hardly more than 1 MiB waits for a slow session, and others miss nothing (${protocol})`, async (t) => {
+  test(`rule 4: a slow session buffers about 1 MiB, and others miss nothing (${protocol})`, async (t) => {
     const server = await startSubscribeServer(t, { timers: new VirtualTimers() })
     const topic = server.ports.topics.add('t')
     const slow = await openSession(t, server, [protocol])
@@ -52,7 +52,7 @@ for (const protocol of ['synod.v1.json', 'synod.v1.bin']) {
   })
 }
 
-test('rule 4: subscriptions of one slow session wait together: what waits does not grow with their number', async (t) => {
+test('rule 4: the buffer of a slow session does not grow with its number of subscriptions', async (t) => {
   const server = await startSubscribeServer(t, { timers: new VirtualTimers() })
   const topic = server.ports.topics.add('t')
   const client = await openSession(t, server)
@@ -74,7 +74,7 @@ test('rule 4: subscriptions of one slow session wait together: what waits does n
   )
 })
 
-test('rule 5: a session that answers pings lives, and heartbeats tell browsers that the broker does', async (t) => {
+test('rule 5: a session that answers pings stays open and receives heartbeats', async (t) => {
   const timers = new VirtualTimers()
   const server = await startSubscribeServer(t, { timers })
   const client = await openSession(t, server)
@@ -89,7 +89,7 @@ test('rule 5: a session that answers pings lives, and heartbeats tell browsers t
   assert.equal(server.upgrade.count, 1)
 })
 
-test('rules 5 and 7: a session of which nothing is heard for 40 s is told 4101 and cut off', async (t) => {
+test('rules 5 and 7: a session that is silent for 40 s is closed with 4101', async (t) => {
   const timers = new VirtualTimers()
   const server = await startSubscribeServer(t, { timers })
   // One that reads and says nothing, neither pongs nor the answer to a close.
@@ -109,7 +109,7 @@ test('rules 5 and 7: a session of which nothing is heard for 40 s is told 4101 a
   assert.equal(timers.pendingCount, 0)
 })
 
-test('rule 6: a subscription goes on by itself when leaders change, and its client sees records alone', async (t) => {
+test('rule 6: a subscription continues by itself when leaders change, and its client sees records alone', async (t) => {
   const timers = new VirtualTimers()
   const server = await startSubscribeServer(t, { timers })
   const topic = server.ports.topics.add('t', 2)
@@ -164,7 +164,7 @@ test('64 subscriptions of one session each get all records, and one that ended m
   }
 })
 
-test('who begins and ends subscriptions faster than their starts are found is told to wait', async (t) => {
+test('pending start lookups are bounded, even if their subscriptions have ended', async (t) => {
   const server = await startSubscribeServer(t)
   server.ports.topics.add('t')
   let letGo: () => void = () => undefined

@@ -21,7 +21,7 @@ test('stores records, byte for byte, and answers with their receipts', async (t)
   assert.equal(server.budget.takenBytes, 0)
 })
 
-test('a produce that fails is an error with its id, and the session goes on', async (t) => {
+test('a produce that fails is an error with its id, and the session continues', async (t) => {
   const server = await startSubscribeServer(t)
   server.ports.topics.add('t')
   const client = await openSession(t, server)
@@ -46,7 +46,7 @@ test('a produce that fails is an error with its id, and the session goes on', as
   })
 })
 
-test('produces beyond the bytes that may be under way are refused as overloaded, and give back what they took', async (t) => {
+test('produces beyond the byte budget are rejected as overloaded, and the budget is released', async (t) => {
   const server = await startSubscribeServer(t)
   server.ports.topics.add('t')
   let letGo: () => void = () => undefined
@@ -66,7 +66,8 @@ test('a batch of which some partitions failed is partial-append, with a receipt 
   const server = await startSubscribeServer(t)
   server.ports.topics.add('t', 2)
   server.ports.log.beforeAppend = ({ partition }) => {
-    if (partition === 1) throw new SynodError('no-leader', 'Nobody leads partition 1.', { retryAfterMs: 100 })
+    if (partition === 1)
+      throw new SynodError('no-leader', 'No broker leads partition 1.', { retryAfterMs: 100 })
   }
   for (const protocol of ['synod.v1.json', 'synod.v1.bin']) {
     const client = await openSession(t, server, [protocol])
@@ -83,7 +84,7 @@ test('a batch of which some partitions failed is partial-append, with a receipt 
   }
 })
 
-test('an outcome that is not known may be sent again with the numbers of its producer, and is stored once', async (t) => {
+test('a produce with an unknown outcome can be retried with its sequence number, and is stored once', async (t) => {
   const server = await startSubscribeServer(t)
   const topic = server.ports.topics.add('t')
   const client = await openSession(t, server)
@@ -93,7 +94,7 @@ test('an outcome that is not known may be sent again with the numbers of its pro
   produce('first', first)
   await client.next('produced')
   server.ports.log.beforeAppend = () => {
-    throw new SynodError('outcome-unknown', 'Nobody knows.')
+    throw new SynodError('outcome-unknown', 'Timed out.')
   }
   produce('numbered', { ...first, seq: 1 })
   produce('bare')
@@ -118,7 +119,7 @@ test('an outcome that is not known may be sent again with the numbers of its pro
   assert.equal(server.ports.log.partition(topic, 0).highWatermark, 2)
 })
 
-test('a fenced producer and one whose records go to several partitions are told so, and nothing is stored', async (t) => {
+test('a fenced producer, or one that spans partitions, gets an error and stores nothing', async (t) => {
   const server = await startSubscribeServer(t)
   const topic = server.ports.topics.add('t', 2)
   const client = await openSession(t, server)
@@ -159,7 +160,7 @@ test('produces that a client sends without waiting are stored in their order', a
   for (const { id, results } of client.of('produced')) assert.equal(results[0]?.offset, Number(id))
 })
 
-test('what was stored for a session that left is given back, and nothing is said to nobody', async (t) => {
+test('a produce of a closed session releases its budget and sends no response', async (t) => {
   const server = await startSubscribeServer(t)
   const topic = server.ports.topics.add('t')
   let letGo: () => void = () => undefined

@@ -21,7 +21,7 @@ function assertGapless(received: Received, starts: Record<number, number>): void
   }
 }
 
-test('sends a text frame with one JSON record each, and says on the 101 who answers', async (t) => {
+test('sends one JSON record per text frame, and names the broker in the 101 response', async (t) => {
   const server = await startSubscribeServer(t)
   const topic = server.ports.topics.add('greetings')
   server.ports.log.put(topic, 0, text('hello'))
@@ -135,7 +135,7 @@ test('100 subscribers cost one encoding of each batch', async (t) => {
   )
 })
 
-test('refuses at the handshake, as the problem that HTTP would give', async (t) => {
+test('rejects at the handshake, as the problem that HTTP would give', async (t) => {
   const server = await startSubscribeServer(t)
   server.ports.topics.add('orders', 2)
   const trimmed = server.ports.topics.add('trimmed')
@@ -170,7 +170,7 @@ test('refuses at the handshake, as the problem that HTTP would give', async (t) 
   assert.deepEqual(server.errors, [])
 })
 
-test('a handshake that is no WebSocket of version 13 gets 426 or 400', async (t) => {
+test('a handshake other than WebSocket version 13 gets 426 or 400', async (t) => {
   const server = await startSubscribeServer(t)
   server.ports.topics.add('t')
   const head = 'GET /v1/topics/t/subscribe HTTP/1.1\r\nHost: x\r\nConnection: Upgrade\r\n'
@@ -227,7 +227,7 @@ test('waits a moment for a leader at the handshake, then says that there is none
   const server = await startSubscribeServer(t, { timers })
   server.ports.topics.add('t')
   server.ports.log.beforeRead = () => {
-    throw new SynodError('no-leader', 'nobody leads')
+    throw new SynodError('no-leader', 'no leader')
   }
   const answer = refusal(`ws://127.0.0.1:${server.port}/v1/topics/t/subscribe?from=0`)
   await eventually(() => assert.equal(server.ports.log.reads.length, 1))
@@ -236,7 +236,7 @@ test('waits a moment for a leader at the handshake, then says that there is none
   assert.ok(server.ports.log.reads.length > 2)
 })
 
-test('tells why a subscription ends, and whether to come back, by frame and close code', async (t) => {
+test('reports why a subscription ended, and whether to reconnect, by frame and close code', async (t) => {
   for (const [error, code] of [
     [new SynodError('topic-deleted', 'It was deleted.'), 4507],
     [new SynodError('offset-trimmed', 'It was trimmed.', { facts: { logStart: 9 } }), 4507],
@@ -275,7 +275,7 @@ test('a lost leader is invisible to a subscriber', async (t) => {
   assertGapless(received, { 0: 0 })
 })
 
-test('closes everybody with 1012 when the broker stops, and takes nobody any more', async (t) => {
+test('at shutdown, closes all subscribers with 1012 and rejects new ones', async (t) => {
   const server = await startSubscribeServer(t)
   server.ports.topics.add('t')
   const all = await Promise.all([1, 2, 3].map(() => server.subscribe('t/subscribe')))
@@ -289,7 +289,7 @@ test('closes everybody with 1012 when the broker stops, and takes nobody any mor
   )
 })
 
-test('ignores what a subscriber sends, but not what breaks the protocol', async (t) => {
+test('ignores a subscriber’s messages, but not protocol violations', async (t) => {
   const server = await startSubscribeServer(t)
   const topic = server.ports.topics.add('t')
   const received = await server.subscribe('t/subscribe')
@@ -305,7 +305,7 @@ test('ignores what a subscriber sends, but not what breaks the protocol', async 
   await eventually(() => assert.equal(server.upgrade.count, 0))
 })
 
-test('a subscriber that wants it is sent to the broker that leads, before the socket opens', async (t) => {
+test('redirects the handshake to the leader on request', async (t) => {
   const server = await startSubscribeServer(t)
   server.ports.topics.add('t')
   const query = 't/subscribe?from=earliest&redirect=true'

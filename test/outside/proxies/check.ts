@@ -98,7 +98,11 @@ async function checkIngests(topicUrl: string, proxy: Proxy, folder: string): Pro
 /** Records and receipts pass one by one while their requests stay open, and no record header is lost. */
 async function checkLive(url: string, topic: string): Promise<void> {
   const topicUrl = `${url}/v1/topics/${topic}`
-  await produce(url, topic, 'first', { 'Record-Header-trace_id': '1', 'Record-Header-app.version': '2' })
+  await produce(url, topic, 'first', {
+    'Record-Header-trace_id': '1',
+    'Record-Header-app.version': '2',
+    'Record-Headers-Base64': 'spanID=Mw==',
+  })
   const seen = { stream: '', events: '', subscribe: '', ingest: '' }
   const collect = (name: keyof typeof seen) => (data: Buffer) => (seen[name] += data.toString())
   const open = (name: keyof typeof seen, method: string, query: string) =>
@@ -114,7 +118,9 @@ async function checkLive(url: string, topic: string): Promise<void> {
       for (const name of ['ingest', 'stream', 'events', 'subscribe'] as const)
         await eventually(() => assert.ok(seen[name].includes(`"offset":${offset}`), `${name} is held back.`))
     }
-    for (const header of [/"trace_id":"1"/, /"app.version":"2"/]) assert.match(seen.stream, header)
+    // Proxies may change the case of Record-Header-* names.
+    for (const header of [/"trace_id":"1"/i, /"app.version":"2"/i, /"spanID":"3"/])
+      assert.match(seen.stream, header)
   } finally {
     for (const sent of [...readers, ingest]) sent.destroy()
     socket.terminate()

@@ -33,7 +33,7 @@ function queueOf(bodies: readonly Buffer[]) {
   return { queue, answers }
 }
 
-/** Applies each value at the next slot and answers whoever waits; returns all records, as text. */
+/** Applies and resolves each proposal at the next slot. Returns all records as text. */
 function applyAll(values: readonly Waiting<AppliedBatch>[]): string[] {
   const machine = new RecordMachine(WINDOW)
   return values.flatMap(({ body, recordCount, resolve }, index) => {
@@ -47,8 +47,8 @@ function applyAll(values: readonly Waiting<AppliedBatch>[]): string[] {
   })
 }
 
-/** What a producer is told, without the slot, which it is not. */
-function told(answer: Answer): unknown {
+/** The result without the slot, which producers never see. */
+function visibleResult(answer: Answer): unknown {
   assert.ok(!(answer instanceof SynodError))
   return answer.kind === 'appended' ? { ...answer, slot: undefined } : answer
 }
@@ -60,13 +60,13 @@ const making: fc.Arbitrary<BatchMaking> = fc.oneof(
   { weight: 1, arbitrary: fc.nat(12).map((expectedOffset) => ({ expectedOffset })) },
 )
 
-test('every producer is told what it would have been told alone, and readers see the same records', () => {
+test('coalescing changes neither the receipts nor the records', () => {
   fc.assert(
     fc.property(fc.array(making, { maxLength: 40 }), (makings) => {
       const bodies = makings.map(batch)
       const [alone, together] = [queueOf(bodies), queueOf(bodies)]
       assert.deepEqual(applyAll(coalesceBatches(together.queue)), applyAll(alone.queue))
-      assert.deepEqual(together.answers.map(told), alone.answers.map(told))
+      assert.deepEqual(together.answers.map(visibleResult), alone.answers.map(visibleResult))
     }),
   )
 })
@@ -83,7 +83,7 @@ test('plain batches that wait together are one value', () => {
   )
 })
 
-test('what is judged as a whole stands alone, and nothing passes it', () => {
+test('a batch that is not plain keeps its own slot and its order', () => {
   const keyed = batch({ idempotency: key('k') })
   const { queue } = queueOf([batch(), batch(), keyed, batch(), batch({ expectedOffset: 4 }), batch()])
   const values = coalesceBatches(queue)

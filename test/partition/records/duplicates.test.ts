@@ -46,7 +46,7 @@ test('producers and keys are looked up each in their own table', () => {
   assert.equal(decide(view, readOffered(batch()), 1_000).kind, 'append')
 })
 
-test('the expected offset counts only for what would be appended', () => {
+test('the expected offset is checked only for new batches', () => {
   const offered = (expectedOffset: number, seq: number) =>
     decideAppend(view, readOffered(batch({ expectedOffset, idempotency: producer('p', 1, seq) })), 1_000)
   assert.deepEqual(offered(6, 1), { kind: 'offset-mismatch', highWatermark: 7 })
@@ -55,7 +55,7 @@ test('the expected offset counts only for what would be appended', () => {
   assert.equal(offered(0, 5).kind, 'out-of-order')
 })
 
-test('only a DATA entry that is what it claims has a batch', () => {
+test('only a well-formed DATA entry has a batch', () => {
   const body = batch({ values: ['a', 'b'] })
   assert.equal(batchOf(dataAt(1, body))?.recordCount, 2)
   assert.equal(batchOf(entryAt(1, ENTRY_KIND.DATA, body, 1)), undefined)

@@ -52,7 +52,7 @@ test('a remembered batch is a duplicate with its first offset and time', () => {
   assert.deepEqual(decideProducer(state, claim(1, 3, 2)), second)
 })
 
-test('a batch that is no longer remembered is a duplicate whose place is unknown, never a refusal', () => {
+test('a batch that is no longer remembered is a duplicate whose position is unknown, never a rejection', () => {
   const claims = Array.from({ length: REMEMBERED_BATCHES_MAX + 2 }, (_, index) => claim(1, index))
   const state = appended(...claims)
   assert.equal(state.batches.length, REMEMBERED_BATCHES_MAX)
@@ -62,7 +62,7 @@ test('a batch that is no longer remembered is a duplicate whose place is unknown
   assert.equal(decideProducer(state, claims[2]!).kind, 'duplicate')
 })
 
-test('other records under remembered sequences are refused, not taken for a duplicate', () => {
+test('other records under remembered sequences are rejected, not taken for a duplicate', () => {
   const state = appended(claim(1, 0, 2), claim(1, 2, 2))
   const refused = { kind: 'out-of-order', expectedSeq: 4 }
   assert.deepEqual(decideProducer(state, claim(1, 0, 2, 999)), refused)
@@ -90,7 +90,7 @@ function filled(producerCount: number): ProducerTable {
   return table
 }
 
-test('the table holds its bound and then forgets who was used longest ago', () => {
+test('a full table evicts the least recently used producer', () => {
   const table = filled(PRODUCERS_MAX)
   table.set(
     'p0',

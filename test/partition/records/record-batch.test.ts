@@ -138,7 +138,7 @@ test('values are views into the body, not copies', () => {
   assert.equal(Buffer.from(second!.value).toString(), 'World')
 })
 
-test('a body inside a larger array is read at its place', () => {
+test('a body inside a larger array is read at its position', () => {
   const body = batch({ values: ['hello'] })
   const frame = new Uint8Array(body.length + 20).fill(7)
   frame.set(body, 13)
@@ -163,7 +163,7 @@ test('setting the time changes eight bytes and leaves the content checksum alone
   assert.ok(changed.every((index) => index >= 2 && index < 10))
 })
 
-test('the content checksum is the same for the same records of another sequence, and another for other records', () => {
+test('the content checksum depends on the records, not on the sequence number', () => {
   const checksum = (values: string[], seq: number) => {
     const body = batch({ values, atMs: seq, idempotency: producer('p', 0, seq) })
     return contentChecksum(body, peekBatch(body))
@@ -172,7 +172,7 @@ test('the content checksum is the same for the same records of another sequence,
   assert.notEqual(checksum(['a', 'b'], 0), checksum(['ab', ''], 0))
 })
 
-test('any cut or padded body is refused as malformed', () => {
+test('any cut or padded body is rejected as malformed', () => {
   fc.assert(
     fc.property(batchDraft, fc.nat(), (made, where) => {
       const body = encodeBatch(made)
@@ -185,7 +185,7 @@ test('any cut or padded body is refused as malformed', () => {
   )
 })
 
-test('changed or random bytes are refused as malformed or give a readable batch, never another error', () => {
+test('changed or random bytes are rejected as malformed or give a readable batch, never another error', () => {
   const changed = fc
     .tuple(batchDraft, fc.array(fc.tuple(fc.nat(), fc.nat(255)), { maxLength: 4 }))
     .map(([made, edits]) => {
@@ -243,7 +243,7 @@ test('a committed batch decodes its records once, on first use', () => {
   assert.throws(() => committedBatch(Buffer.from('garbage'), 0), MalformedBatchError)
 })
 
-test('the largest batch of records passes, one more is refused', () => {
+test('the largest batch of records passes, one more is rejected', () => {
   const values = Array.from({ length: RECORDS_PER_BATCH_MAX }, () => 'v')
   assert.equal(checkBatch(batch({ values })).recordCount, RECORDS_PER_BATCH_MAX)
   assert.throws(() => batch({ values: [...values, 'v'] }), refusal('batch-too-large'))
@@ -263,7 +263,7 @@ test('the bytes of a batch are bounded', () => {
   )
 })
 
-test('each part of a record passes at its bound and is refused beyond it', () => {
+test('each part of a record passes at its bound and is rejected beyond it', () => {
   const make = (change: Partial<RecordDraft>) => () =>
     checkBatch(
       encodeBatch({
@@ -288,7 +288,7 @@ test('each part of a record passes at its bound and is refused beyond it', () =>
   assert.throws(make({ form: 'tombstone' }), refusal('invalid-field'))
 })
 
-test('idempotency fields pass at their bounds and are refused beyond them', () => {
+test('idempotency fields pass at their bounds and are rejected beyond them', () => {
   const max = Number.MAX_SAFE_INTEGER
   checkBatch(batch({ idempotency: producer('p'.repeat(PRODUCER_ID_BYTES_MAX), max, max) }))
   checkBatch(batch({ idempotency: key('k'.repeat(IDEMPOTENCY_KEY_BYTES_MAX)) }))

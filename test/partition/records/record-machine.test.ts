@@ -54,7 +54,7 @@ test('a slot that does not follow is a bug', () => {
   assert.throws(() => machine.apply(noopAt(1)), InvariantError)
 })
 
-test('a retry after a timeout is stored once and told its first offset', () => {
+test('a retry after a timeout is stored once and gets the original offset', () => {
   const { machine, data } = open()
   data({ values: ['other'] })
   data({ values: ['a', 'b'], atMs: 7, idempotency: producer('p', 3, 0) })
@@ -72,7 +72,7 @@ test('fenced and out-of-order batches add no records', () => {
   assert.equal(machine.nextOffset, 1)
 })
 
-test('an idempotency key answers a retry, refuses another request, and is apart from producers', () => {
+test('an idempotency key detects retries, rejects other requests, and is separate from producer ids', () => {
   const { data } = open()
   data({ idempotency: key('same', 1) })
   assert.equal(data({ idempotency: producer('same', 0, 0) }).kind, 'appended')
@@ -85,7 +85,7 @@ test('an idempotency key answers a retry, refuses another request, and is apart 
   assert.deepEqual(data({ idempotency: key('same', 2) }), { kind: 'key-reused' })
 })
 
-test('a key is remembered for the window of append time and of keys, as the log tells both', () => {
+test('keys expire by append time and by count', () => {
   const { machine, data } = open()
   data({ atMs: 1_000, idempotency: key('a') })
   assert.equal(data({ atMs: 1_030, idempotency: key('a') }).kind, 'duplicate')
@@ -161,7 +161,7 @@ test('a producer that sends everything again at random has each record once and 
   )
 })
 
-test('two machines that are fed the same log say the same and hold the same rows', () => {
+test('two machines that apply the same log have the same results and rows', () => {
   fc.assert(
     fc.property(logArbitrary, (log) => {
       const one = { machine: new RecordMachine(WINDOW), rows: new RowStore() }
@@ -177,7 +177,7 @@ test('two machines that are fed the same log say the same and hold the same rows
   )
 })
 
-test('a machine restored from rows at any slot goes on as if it had never stopped', () => {
+test('a machine restored from rows at any slot continues as if it had never stopped', () => {
   fc.assert(
     fc.property(logArbitrary, fc.nat(), (log, where) => {
       const cut = log.length === 0 ? 0 : where % log.length

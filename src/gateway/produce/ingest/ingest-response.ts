@@ -17,7 +17,8 @@ interface ResponseParts {
 }
 
 /**
- * The response to an ingest. Its status waits for the first receipt or problem, because many clients look at nothing else.
+ * The response to an ingest. Its status waits for the first receipt or problem, because many clients look at nothing
+ * else.
  *
  * It does not add `Connection: close` to a 200: Node's `fetch` would take an aborted response for a complete one.
  */
@@ -107,9 +108,9 @@ export class IngestResponse {
 }
 
 /**
- * Whether a proxy may lose lines if the response begins before the upload ends. Go's HTTP/1 server, and so Traefik and Caddy, then
- * discards part of the upload and passes the rest on as if it were whole, unless the client sent `Expect`. Both add X-Forwarded-Host.
- * A proxy that is configured to avoid this says so.
+ * Whether a proxy may lose lines if the response begins before the upload ends. Go's HTTP/1 server, and so Traefik and
+ * Caddy, then discards part of the upload and passes the rest on as if it were whole, unless the client sent `Expect`.
+ * Both add X-Forwarded-Host. A proxy that is configured to avoid this says so.
  */
 function isBehindHalfDuplexProxy({ headers }: IncomingMessage): boolean {
   return (

@@ -80,8 +80,9 @@ export interface Ending {
 }
 
 /**
- * Why an ingest failed, or undefined if every line has its receipt. The problem counts the receipts (`accepted`) and names the first
- * line without one. If later lines are stored, or may be, it is 'partial-append' and lists the result of each.
+ * Why an ingest failed, or undefined if every line has its receipt. The problem counts the receipts (`accepted`) and
+ * names the first line without one. If later lines are stored, or may be, it is 'partial-append' and lists the result
+ * of each.
  */
 export function ingestProblem(
   context: RequestContext,

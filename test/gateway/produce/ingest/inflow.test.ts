@@ -21,7 +21,7 @@ function gate(): { readonly held: Promise<void>; readonly open: () => void } {
   return { held, open }
 }
 
-test('while the log is slow the body stays with the client: one window is held, and nothing is lost', async (t) => {
+test('a slow log causes backpressure: one window is buffered, and nothing is lost', async (t) => {
   const ingestWindowBytesMax = 100_000
   const { gateway, url, ports } = await openGateway(t, { ingestWindowBytesMax })
   ports.topics.add('t')
@@ -44,7 +44,7 @@ test('while the log is slow the body stays with the client: one window is held, 
   await eventually(() => assert.equal(gateway.inFlightBytes, 0))
 })
 
-test('short lines count, too: no more of them wait for receipts than one ingest may have', async (t) => {
+test('the number of lines without a receipt is bounded too', async (t) => {
   const { gateway, url, ports } = await openGateway(t)
   ports.topics.add('t')
   const { held, open } = gate()
@@ -77,7 +77,7 @@ test('a client that does not read its receipts is not read from, and gets them a
   assert.deepEqual(JSON.parse(last.trim().split('\n').at(-1)!), { end: true, accepted: 100_000 })
 })
 
-test('all ingests share one budget: who finds it full waits until others are answered', async (t) => {
+test('all ingests share one budget, and wait while it is exhausted', async (t) => {
   const ingestBytesMax = 2 * CHUNK_BYTES
   const { gateway, url, ports } = await openGateway(t, { ingestBytesMax })
   for (const name of ['a', 'b', 'c']) ports.topics.add(name)

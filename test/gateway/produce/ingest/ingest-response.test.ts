@@ -9,7 +9,7 @@ import { openGateway, rawConnection } from '../../support/open-gateway.ts'
 const HEAD = 'POST /v1/topics/t/ingest HTTP/1.1\r\nHost: localhost\r\nTransfer-Encoding: chunked\r\n'
 const RECORD = 'd\r\n{"text":"a"}\n\r\n'
 
-test('100 Continue leaves alone, and the head with the first receipt', async (t) => {
+test('100 Continue is sent alone, and the headers with the first receipt', async (t) => {
   const { port, ports, call } = await openGateway(t, { ingestSilenceMs: 600_000 })
   ports.topics.add('t')
   const { socket, received } = await rawConnection(t, port)

@@ -6,7 +6,7 @@ import { eventually } from '../../../support/eventually.ts'
 import { openGateway } from '../../support/open-gateway.ts'
 import { openIngest, type IngestLine } from '../../support/open-ingest.ts'
 
-/** Who is refused and sends on is listened to for so long. */
+/** How long the broker keeps reading the body of a rejected request. */
 const QUICK = { lingerMs: 20 }
 
 const line = (record: object): string => `${JSON.stringify(record)}\n`
@@ -23,7 +23,7 @@ const problemOf = (answer: readonly IngestLine[]) => {
   return problem
 }
 
-test('each line has its receipt while the body goes on, and the last line counts them', async (t) => {
+test('each line has its receipt while the body continues, and the last line counts them', async (t) => {
   const { url, ports } = await openGateway(t, QUICK)
   ports.topics.add('t')
   const ingest = await openIngest(t, `${url}/v1/topics/t/ingest`)
@@ -38,7 +38,7 @@ test('each line has its receipt while the body goes on, and the last line counts
   assert.deepEqual((await ingest.all).at(-1), { end: true, accepted: 3 })
 })
 
-test('receipts come in the order of the lines, whichever partition is the faster', async (t) => {
+test('receipts are in line order, whichever partition is faster', async (t) => {
   const { url, ports } = await openGateway(t, QUICK)
   ports.topics.add('t', 2)
   let release = (): void => undefined
@@ -61,7 +61,7 @@ test('receipts come in the order of the lines, whichever partition is the faster
   )
 })
 
-test('lines that arrive while a group is under way are the next group, of at most 1,000', async (t) => {
+test('lines that arrive while a group is in flight are the next group, of at most 1,000', async (t) => {
   const { url, ports } = await openGateway(t, QUICK)
   ports.topics.add('t')
   let release = (): void => undefined
@@ -126,7 +126,7 @@ test('a bad line ends the ingest with its number, after the receipts of the line
   }
 })
 
-test('what can be refused before the first line is, as any other request', async (t) => {
+test('an error before the first line gets an ordinary error response', async (t) => {
   const { refused, ports } = await openGateway(t, QUICK)
   ports.topics.add('t')
   const path = '/v1/topics/t/ingest'
@@ -141,7 +141,7 @@ test('what can be refused before the first line is, as any other request', async
   assert.equal(ports.log.appends.length, 0)
 })
 
-test('Producer-Seq and acks go with every group, and the numbers count on', async (t) => {
+test('every group carries acks and the next Producer-Seq', async (t) => {
   const { url, ports } = await openGateway(t, QUICK)
   ports.topics.add('t', 5)
   const ingest = await openIngest(t, `${url}/v1/topics/t/ingest?acks=all`, { headers: producer(0) })
@@ -200,7 +200,7 @@ test('a producer that sends again from anywhere stores nothing twice, however li
   assert.deepEqual([gap.code, gap['expectedSeq'], gap.line], ['sequence-gap', 10, 1])
 })
 
-test('Expected-Offset holds for the first line and counts on', async (t) => {
+test('Expected-Offset applies to the first line and advances', async (t) => {
   const { url, ports } = await openGateway(t, QUICK)
   const topic = ports.topics.add('t')
   ports.log.put(topic, 0, [{ value: 'a' }])
@@ -216,7 +216,7 @@ test('Expected-Offset holds for the first line and counts on', async (t) => {
   assert.deepEqual([problem.code, problem['highWatermark'], problem.line], ['offset-mismatch', 4, 3])
 })
 
-test('what was certainly not stored is tried again for a while; a producer with numbers also when nobody knows', async (t) => {
+test('transient errors are retried, and unknown outcomes only with a producer id', async (t) => {
   const { url, ports } = await openGateway(t, QUICK)
   ports.topics.add('t')
   const failures = ['no-leader', 'outcome-unknown', 'not-enough-in-sync', 'overloaded'] as const
@@ -236,7 +236,7 @@ test('what was certainly not stored is tried again for a while; a producer with 
   assert.deepEqual([problem.code, problem.sideEffects, problem.line], ['outcome-unknown', 'possible', 1])
 })
 
-test('a refusal in the end does not hide that an earlier try may have stored the line', async (t) => {
+test('a final rejection does not hide that an earlier attempt may have stored the line', async (t) => {
   const { url, ports } = await openGateway(t, { ...QUICK, produceTimeoutMs: 1 })
   ports.topics.add('t')
   const left = ['outcome-unknown', 'producer-fenced'] as const
@@ -250,7 +250,7 @@ test('a refusal in the end does not hide that an earlier try may have stored the
   assert.deepEqual([problem.code, problem.retryable], ['outcome-unknown', true])
 })
 
-test('where lines after a failed one are stored, the problem says what became of each', async (t) => {
+test('if lines after a failed one are stored, the problem lists the result of each', async (t) => {
   const { url, ports } = await openGateway(t, QUICK)
   ports.topics.add('t', 2)
   let release = (): void => undefined
@@ -285,7 +285,7 @@ test('a topic that is closed or deleted meanwhile takes no further line', async 
   assert.deepEqual([problem.code, problem.line], ['topic-closed', 2])
 })
 
-test('when the broker stops, what is under way is answered and the rest is refused as draining', async (t) => {
+test('at shutdown, lines in flight are acknowledged and the rest fail with draining', async (t) => {
   const { gateway, url, ports } = await openGateway(t, QUICK)
   ports.topics.add('t')
   let release = (): void => undefined

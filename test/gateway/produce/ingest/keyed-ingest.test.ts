@@ -42,7 +42,7 @@ function storedCount(ports: FakePorts, topic: Topic): number {
 const places = (answer: readonly IngestLine[]) =>
   answer.slice(0, -1).map(({ partition, offset }) => `${partition}@${offset}`)
 
-test('sent again with its key, an ingest stores nothing and its receipts say the same places, however it is cut', async (t) => {
+test('a repeated keyed ingest stores nothing and returns the same offsets, however it is chunked', async (t) => {
   const { url, ports } = await openGateway(t, QUICK)
   const topic = ports.topics.add('t', 3)
   const lines = Array.from({ length: 60 }, (_, index) =>
@@ -77,7 +77,7 @@ test('sent again with its key, an ingest stores nothing and its receipts say the
   assert.equal(storedCount(ports, topic), count)
 })
 
-test('a longer body goes on where the shorter one ended, and a shorter one is answered as far as it goes', async (t) => {
+test('a longer body continues where the shorter one ended, and a shorter one is answered as far as it goes', async (t) => {
   const { url, ports } = await openGateway(t, QUICK)
   const topic = ports.topics.add('t')
   await ingest(t, url, [text(3), text(3, 3)])
@@ -99,7 +99,7 @@ for (const [what, other] of [
   ['header', { text: '2', headers: { a: 'b' } }],
   ['time', { text: '2', timestamp: '2026-01-31T12:00:00.000Z' }],
 ] as const) {
-  test(`a line that is not what its key stands for ends the ingest, and nothing is stored (${what})`, async (t) => {
+  test(`a changed line ends a keyed ingest, and nothing is stored (${what})`, async (t) => {
     const { url, ports } = await openGateway(t, QUICK)
     const topic = ports.topics.add('t')
     await ingest(t, url, [text(2), text(2, 2)])
@@ -114,7 +114,7 @@ for (const [what, other] of [
   })
 }
 
-test('lines that were trimmed since are answered as stored, without a place', async (t) => {
+test('trimmed lines are acknowledged without an offset', async (t) => {
   const { url, ports } = await openGateway(t, QUICK)
   const topic = ports.topics.add('t')
   await ingest(t, url, [text(2), text(2, 2), text(2, 4)])
@@ -134,7 +134,7 @@ test('lines that were trimmed since are answered as stored, without a place', as
   )
 })
 
-test('an ingest whose key was forgotten in the middle goes on, unless a line of it may be stored already', async (t) => {
+test('an ingest whose key was forgotten in the middle continues, unless a line of it may be stored already', async (t) => {
   const { url, ports } = await openGateway(t, QUICK)
   const topic = ports.topics.add('t')
   const forget = () => ports.log.partition(topic, 0).producers.clear()
@@ -146,7 +146,7 @@ test('an ingest whose key was forgotten in the middle goes on, unless a line of 
   await eventually(() => assert.equal(open.lines.length, 5))
   ports.log.beforeAppend = () => {
     ports.log.beforeAppend = forget
-    throw new SynodError('outcome-unknown', 'Nobody knows.', { retryAfterMs: 1 })
+    throw new SynodError('outcome-unknown', 'Timed out.', { retryAfterMs: 1 })
   }
   open.send(text(1, 5).join(''))
   const problem = (await open.all).at(-1)?.problem
@@ -177,7 +177,7 @@ test('two ingests with one key at the same time store each line once', async (t)
   assert.equal(storedCount(ports, topic), 40)
 })
 
-test('what the log recognises is not told to be missing when nobody can read where it is', async (t) => {
+test('a duplicate whose offset cannot be read is not reported as missing', async (t) => {
   const { url, ports } = await openGateway(t, { ...QUICK, produceTimeoutMs: 50 })
   ports.topics.add('t')
   await ingest(t, url, [text(3), text(3, 3)])

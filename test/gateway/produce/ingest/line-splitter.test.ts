@@ -15,7 +15,7 @@ function split(chunks: readonly string[], lineBytesMax = 1_000) {
   }))
 }
 
-test('a body has the same lines however it was cut on its way', () => {
+test('lines do not depend on chunk boundaries', () => {
   fc.assert(
     fc.property(fc.array(fc.string({ unit: fc.constantFrom('a', 'é', '\n', '{') })), (chunks) => {
       const body = chunks.join('')
@@ -36,7 +36,7 @@ test('a body has the same lines however it was cut on its way', () => {
   )
 })
 
-test('a line that is too long is refused by its number, before it is there as a whole', () => {
+test('an oversized line is rejected with its number before it ends', () => {
   assert.equal(split(['aaaa\naaaa'], 4).length, 2)
   const splitter = new LineSplitter(4)
   assert.equal([...splitter.push(Buffer.from('a\naaa'))].length, 1)

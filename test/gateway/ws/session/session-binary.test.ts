@@ -47,7 +47,7 @@ const anyRecord = fc.record({
   key: fc.option(fc.string({ minLength: 1, maxLength: 20, unit: 'grapheme' }), { nil: undefined }),
 })
 
-test('subscriptions of one name at one place share a message; what differs has its own', () => {
+test('subscriptions share a message only if their id and position are equal', () => {
   const batches = [countedBatch([storedRecord(0), storedRecord(1)]), countedBatch([storedRecord(2)])]
   const chunk = { partition: 2, batches, fromOffset: 0, nextOffset: 3, byteLength: 0 }
   const first = BINARY_CODEC.records(chunk, HEAD)
@@ -129,7 +129,7 @@ test('a batch is encoded once for all subscribers of the form', () => {
   assert.equal(batch.looks() - once, 1)
 })
 
-test('values that do not fit their header are refused with a pointer, before anything is stored', () => {
+test('values that do not fit their header are rejected with a pointer, before anything is stored', () => {
   const wrong: readonly [unknown, readonly Uint8Array[], string][] = [
     [[{ size: 3 }], [Buffer.from('ab')], '/records/0/size'],
     [[{ size: 1 }], [Buffer.from('ab')], ''],
@@ -202,7 +202,7 @@ test('bytes come back as they were stored, with no base64 on their way, whatever
   assert.equal(server.budget.takenBytes, 0)
 })
 
-test('one record larger than a copy goes in pieces and arrives whole', async (t) => {
+test('a record above the copy limit is written in pieces and arrives whole', async (t) => {
   const server = await startSubscribeServer(t)
   const topic = server.ports.topics.add('t')
   const value = Buffer.alloc(300_000, 'xyz')
@@ -226,7 +226,7 @@ test('rule 2 holds in the binary form: credit counts keys and values, not header
   await eventually(() => assert.equal(client.offsets('a').length, 10))
 })
 
-test('rule 7: what is no binary frame closes with 4500 after an error that says why', async (t) => {
+test('rule 7: an invalid binary frame gets an error and close code 4500', async (t) => {
   const server = await startSubscribeServer(t)
   server.ports.topics.add('t')
   const long = Buffer.alloc(8)

@@ -57,7 +57,7 @@ function readBoth(frame: unknown): readonly unknown[] {
   )
 }
 
-test('rule 8: what the schema of a frame takes is read as it is, in both forms', () => {
+test('rule 8: valid frames are parsed unchanged, in both forms', () => {
   fc.assert(
     fc.property(anyFrame, (drawn) => {
       const frame = JSON.parse(JSON.stringify(drawn)) as { readonly type: keyof typeof ARBITRARIES }
@@ -67,7 +67,7 @@ test('rule 8: what the schema of a frame takes is read as it is, in both forms',
   )
 })
 
-test('rule 8: what no schema takes is refused in both forms', () => {
+test('rule 8: invalid frames are rejected, in both forms', () => {
   fc.assert(
     fc.property(anyFrame, fc.noBias(fc.nat()), (drawn, seed) => {
       const spoilt = JSON.parse(JSON.stringify(mutateJson(drawn, new Random(seed)) ?? null)) as unknown
@@ -80,7 +80,7 @@ test('rule 8: what no schema takes is refused in both forms', () => {
   )
 })
 
-test('rule 8: what only claims to have a length is refused as anything else that does not fit', () => {
+test('rule 8: an object with a fake length is rejected', () => {
   const length = { toString: 1 }
   const none = { length }
   const frames = [

@@ -9,7 +9,7 @@ test('a ping is answered with a pong of the same id, in both forms, after what w
   const server = await startSubscribeServer(t)
   for (const protocol of ['synod.v1.json', 'synod.v1.bin']) {
     const client = await openSession(t, server, [protocol])
-    client.send({ type: 'unsubscribe', id: 'u', sid: 'nobody' })
+    client.send({ type: 'unsubscribe', id: 'u', sid: 'unknown' })
     client.send({ type: 'ping', id: 'here' })
     client.send({ type: 'ping' })
     await client.next('pong', ({ id }) => id === undefined)
@@ -44,7 +44,7 @@ test('after unsubscribe comes end, and no frame of the subscription follows', as
   )
 })
 
-test('rule 7: what is no WebSocket closes with 1002, what is no UTF-8 with 1007, in sessions and the simple form', async (t) => {
+test('rule 7: protocol violations close with 1002 and invalid UTF-8 with 1007, on both endpoints', async (t) => {
   const server = await startSubscribeServer(t)
   server.ports.topics.add('t')
   const reserved = Buffer.from([0xf1, 0x80, 0, 0, 0, 0])

@@ -44,7 +44,7 @@ test('rule 1: subscribed comes before any record, with the start positions, fixe
   assert.deepEqual(client.offsets('a', 1), [2])
 })
 
-test('rule 2: no more records than the credit, and a grant lets go on', async (t) => {
+test('rule 2: no more records than the credit, and a grant resumes delivery', async (t) => {
   const server = await startSubscribeServer(t)
   const topic = server.ports.topics.add('t')
   for (let index = 0; index < 20; index++)
@@ -59,7 +59,7 @@ test('rule 2: no more records than the credit, and a grant lets go on', async (t
   assert.deepEqual(client.offsets('a'), upTo(7))
 })
 
-test('rule 2: no more bytes than the credit, except one record larger than it when nothing is under way', async (t) => {
+test('rule 2: no more bytes than the credit, except one record larger than it when nothing is in flight', async (t) => {
   const server = await startSubscribeServer(t)
   const topic = server.ports.topics.add('t')
   server.ports.log.put(topic, 0, [{ value: 'x'.repeat(60) }, { value: 'x'.repeat(60), key: 'key' }])
@@ -77,7 +77,7 @@ test('rule 2: no more bytes than the credit, except one record larger than it wh
   await eventually(() => assert.deepEqual(client.offsets('a'), upTo(4)))
 })
 
-test('rules 2 and 3 hold for any records and grants, and nobody with credit waits while there are records', async (t) => {
+test('rules 2 and 3 hold for any records and grants, and a subscriber with credit never stalls', async (t) => {
   const server = await startSubscribeServer(t)
   let topicCount = 0
   const sizes = fc.array(fc.array(fc.integer({ min: 0, max: 300 }), { minLength: 1, maxLength: 5 }), {
@@ -174,7 +174,7 @@ test('rule 3: a cursor whose next records are trimmed is answered with a reset t
   assert.deepEqual(types.slice(0, 3), ['subscribed', 'reset', 'records'])
 })
 
-test('rule 3: what is trimmed before a slow subscriber had it is a reset in a new epoch', async (t) => {
+test('rule 3: trimming past a slow subscriber causes a reset in a new epoch', async (t) => {
   const server = await startSubscribeServer(t)
   const topic = server.ports.topics.add('t')
   for (let index = 0; index < 10; index++) server.ports.log.put(topic, 0, [{ value: 'x'.repeat(100_000) }])
@@ -232,7 +232,7 @@ test('rule 3: records of a partition that was added and trimmed before it was no
   await eventually(() => assert.deepEqual(client.offsets('a', 0), [0]))
 })
 
-test('seek goes on at another place in a new epoch, with the credit that is left', async (t) => {
+test('seek continues at another position in a new epoch, with the credit that is left', async (t) => {
   const server = await startSubscribeServer(t)
   const topic = server.ports.topics.add('t')
   for (let index = 0; index < 10; index++) server.ports.log.put(topic, 0, [{ value: 'x' }])
@@ -273,7 +273,7 @@ test('rule 4: a session that does not read is not dropped, and the log is not re
   await eventually(() => assert.deepEqual(client.offsets('a'), upTo(400)), { timeoutMs: 20_000 })
 })
 
-test('rule 5: a heartbeat says of each subscription how far behind it is and what credit it has', async (t) => {
+test('rule 5: a heartbeat reports the lag and credit of each subscription', async (t) => {
   const timers = new VirtualTimers()
   const server = await startSubscribeServer(t, { timers })
   const topic = server.ports.topics.add('t')
@@ -308,7 +308,7 @@ test('rule 6: an error with a sid ends that subscription only', async (t) => {
   await eventually(() => assert.deepEqual(client.offsets('c'), [0]))
 })
 
-test('rule 7: what is no frame closes with 4500 after an error that says why', async (t) => {
+test('rule 7: an invalid frame gets an error and close code 4500', async (t) => {
   const server = await startSubscribeServer(t)
   server.ports.topics.add('t')
   const wrong: readonly [string | Buffer, string][] = [
@@ -359,15 +359,15 @@ test('rule 7: a broker that stops sends goaway first, then closes with 1001', as
   await closing
 })
 
-test('a sid in use, one that is unknown, and late credit are told apart', async (t) => {
+test('a duplicate sid, an unknown sid and late credit are handled differently', async (t) => {
   const server = await startSubscribeServer(t)
   server.ports.topics.add('t')
   const client = await openSession(t, server)
   client.send(subscribe('a'))
   client.send({ ...subscribe('a'), id: 'twice' })
-  client.send({ type: 'unsubscribe', id: 'u', sid: 'nobody' })
-  client.send({ type: 'seek', id: 's', sid: 'nobody' })
-  client.send({ type: 'credit', sid: 'nobody', records: 1, bytes: 1 })
+  client.send({ type: 'unsubscribe', id: 'u', sid: 'unknown' })
+  client.send({ type: 'seek', id: 's', sid: 'unknown' })
+  client.send({ type: 'credit', sid: 'unknown', records: 1, bytes: 1 })
   await client.settled()
   assert.deepEqual(
     client.of('error').map(({ id, sid, problem }) => [id, sid, problem.code]),
@@ -380,7 +380,7 @@ test('a sid in use, one that is unknown, and late credit are told apart', async 
   await client.next('subscribed', ({ sid }) => sid === 'a')
 })
 
-test('rule 7: who offers only subprotocols that are not known is told so and closed with 4504', async (t) => {
+test('rule 7: offering only unsupported subprotocols gets an error and close code 4504', async (t) => {
   const server = await startSubscribeServer(t)
   const socket = connect(server.port, '127.0.0.1')
   t.after(() => socket.destroy())
@@ -397,7 +397,7 @@ test('rule 7: who offers only subprotocols that are not known is told so and clo
   assert.ok(!answer.includes('welcome'))
 })
 
-test('rule 8: the first frame says what the session allows; an unknown parameter is refused at the handshake', async (t) => {
+test('rule 8: the first frame says what the session allows; an unknown parameter is rejected at the handshake', async (t) => {
   const server = await startSubscribeServer(t)
   const client = await openSession(t, server, ['synod.v1.json'])
   assert.equal(client.socket.protocol, 'synod.v1.json')
