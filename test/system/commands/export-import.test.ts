@@ -137,7 +137,7 @@ test('an export can be imported into fewer partitions, and through a pipe', asyn
   writeFileSync(file, lines.join('\n'))
   await synod('topic', 'create', 'few', '--partitions', '2', '--url', url)
   const refused = await runSynod(['topic', 'import', 'few', file, '--url', url])
-  assert.match(refused.err, /^synod: Line 2001 names the partition 2.*\n.*--repartition/)
+  assert.match(refused.err, /^synod: Line 2001 has partition 2.*\n.*--repartition/)
   const stored = 'Stored 3,000 records in few.\n'
   assert.equal(await synod('topic', 'import', 'few', file, '--repartition', '--url', url), stored)
 
