@@ -1,10 +1,10 @@
 #!/bin/sh
-# Makes what is generated in the clients from openapi/openapi.yaml: `clients/generate.sh [--check] [typescript|python|go|java …]`,
-# all of them by default. With --check nothing is changed: the exit code says whether what is checked in is what would be made.
+# Generates the clients' typed APIs from openapi/openapi.yaml, by default for all languages:
+# clients/generate.sh [--check] [typescript|python|go|java …]
+# --check changes nothing, and fails if the committed code is out of date.
 #
-# Each clients/LANGUAGE/generate.sh takes a folder, fills it with what belongs in the client's folder for generated code, and
-# says with `--into` which one that is. It ends with 69 and a sentence if a tool that it cannot install is not here; that fails
-# only if the language was named.
+# Each clients/LANGUAGE/generate.sh writes its code to a given folder; with `--into`, it prints where that code belongs.
+# It exits with 69 if a required tool is missing. That is an error only if the language was requested.
 set -eu
 clients=$(cd "$(dirname "$0")" && pwd)
 root=$(dirname "$clients")

@@ -19,29 +19,29 @@ import (
 )
 
 const (
-	// callTimeout is for all tries of a call together whose context has no deadline.
+	// callTimeout covers all attempts of a call whose context has no deadline.
 	callTimeout = 30 * time.Second
-	// tryTimeout is for one try of one broker; longer than a broker takes to say that it does not know.
+	// tryTimeout covers one attempt. It is longer than a broker needs to report outcome-unknown.
 	tryTimeout = 10 * time.Second
-	// waitMax is how long a broker waits for records at most. What a call asks for is added to both of the above.
+	// waitMax limits a long poll. The wait of a call is added to its timeouts.
 	waitMax         = time.Minute
 	backoffFirst    = 100 * time.Millisecond
 	backoffMax      = 5 * time.Second
 	problemBytesMax = 1 << 20
-	// callsMax wait for an answer at the same time. A stream has its own when it begins.
+	// callsMax limits concurrent calls. A stream counts only until its response starts.
 	callsMax         = 100
 	placeholderOfURL = "http://broker"
 )
 
 type triesMaxKey struct{}
 
-// WithTriesMax bounds how often a call with this context is sent; 1 sends it once, whatever comes of it.
+// WithTriesMax limits the attempts of calls with this context. 1 disables retries.
 func WithTriesMax(ctx context.Context, triesMax int) context.Context {
 	return context.WithValue(ctx, triesMaxKey{}, triesMax)
 }
 
-// brokers sends requests to the brokers of a cluster. Any broker takes any request, so it asks one of them and goes on to the
-// next when that does not help. It is the transport of the generated client.
+// brokers is the transport of the generated client. Any broker accepts any request, so it uses one and fails over to
+// the next.
 type brokers struct {
 	urls         []*url.URL
 	http         *http.Client
@@ -74,14 +74,14 @@ func (b *brokers) current() (int64, *url.URL) {
 	return at, b.urls[at]
 }
 
-// moveOn goes on from a broker that did not help, unless another call did so meanwhile.
+// moveOn switches to the next broker, unless another call has already done so.
 func (b *brokers) moveOn(from int64) {
 	b.at.CompareAndSwap(from, (from+1)%int64(len(b.urls)))
 }
 
-// Do gives the answer of a broker, with a status below 400 and its body read, unless it is a stream. Any other answer is an
-// error: a *Problem or a *NoAnswer. What failed is sent again exactly when the brokers say that this may help and does no
-// harm, or when nobody said anything and sending it twice does none.
+// Do returns a response with a status below 400. Its body is buffered unless it is a stream. Errors are *Problem or
+// *NoAnswer. It retries if the broker marks the error as retryable, or if there was no response and the request is
+// idempotent.
 func (b *brokers) Do(request *http.Request) (*http.Response, error) {
 	ctx := request.Context()
 	asked := waitOf(request.URL)
@@ -102,7 +102,7 @@ func (b *brokers) Do(request *http.Request) (*http.Response, error) {
 		}
 		mayHaveHappened = mayHaveHappened || isUnclear(err)
 		isWorthAnother := canBeSentAgain(request, err)
-		// Also before giving up: the next call is not to begin at a broker that did not help this one.
+		// Also when giving up, so that the next call starts at another broker.
 		if isWorthAnother || isUnclear(err) {
 			b.moveOn(at)
 		}
@@ -121,7 +121,7 @@ func (b *brokers) Do(request *http.Request) (*http.Response, error) {
 	}
 }
 
-// waitOf is how long the broker is asked to wait for a first record: wait=20s, wait=500ms, or a plain number of seconds.
+// waitOf parses the long poll time of a request: wait=20s, wait=500ms, or a number of seconds.
 func waitOf(asked *url.URL) time.Duration {
 	text := asked.Query().Get("wait")
 	if !strings.HasSuffix(text, "s") {
@@ -159,7 +159,8 @@ func (b *brokers) try(request *http.Request, target *url.URL, timeout time.Durat
 		attempt.Body = body
 	}
 	if key, has := attempt.Header["Idempotency-Key"]; has {
-		// net/http would send a request with it again by itself, and what became of the first would be lost. It looks for this spelling only.
+		// net/http silently retries requests with this header, which hides the first outcome. It recognizes only the
+		// canonical spelling.
 		delete(attempt.Header, "Idempotency-Key")
 		attempt.Header["idempotency-key"] = key
 	}
@@ -189,7 +190,7 @@ func (b *brokers) try(request *http.Request, target *url.URL, timeout time.Durat
 	return response, nil
 }
 
-// stream is a body without an end that was foreseen; closing it ends the request.
+// stream is a body of unknown length. Closing it ends the request.
 type stream struct {
 	io.ReadCloser
 	cancel context.CancelFunc
@@ -216,7 +217,7 @@ func addressedTo(target, asked *url.URL) *url.URL {
 }
 
 func noAnswer(request *http.Request, target *url.URL, wasSent bool, cause error) *NoAnswer {
-	// That the caller gave up says more than what the connection says of it.
+	// The caller's cancellation is more informative than the connection error.
 	if err := request.Context().Err(); err != nil {
 		cause = err
 	} else if errors.Is(cause, context.Canceled) {
@@ -252,7 +253,7 @@ func canBeSentAgain(request *http.Request, err error) bool {
 	return false
 }
 
-// isHarmlessTwice tells whether it only reads, or sets, or has what makes a produce idempotent.
+// isHarmlessTwice reports whether the request is idempotent.
 func isHarmlessTwice(request *http.Request) bool {
 	switch request.Method {
 	case http.MethodGet, http.MethodHead, http.MethodPut:
@@ -261,7 +262,7 @@ func isHarmlessTwice(request *http.Request) bool {
 	return request.Header.Get("Idempotency-Key") != "" || request.Header.Get("Producer-Id") != ""
 }
 
-// asUnclear: what the last try says of itself does not hold for the tries before it.
+// asUnclear marks side effects as possible, because an earlier attempt may have succeeded.
 func asUnclear(err error) error {
 	switch err := err.(type) {
 	case *Problem:
@@ -279,13 +280,13 @@ func retryAfter(err error) time.Duration {
 	return 0
 }
 
-// backoff is how long to wait after the n-th failure in a row, from 1: doubled each time, half of it by chance.
+// backoff returns the delay after the nth consecutive failure (from 1): exponential, with jitter.
 func backoff(failures int) time.Duration {
 	full := min(backoffMax, backoffFirst<<min(failures-1, 10))
 	return full/2 + rand.N(full/2)
 }
 
-// sleep tells whether the context lasted so long.
+// sleep returns false if the context ends first.
 func sleep(ctx context.Context, duration time.Duration) bool {
 	timer := time.NewTimer(duration)
 	defer timer.Stop()

@@ -16,7 +16,7 @@ import (
 
 const passing = `{"code":"no-leader","status":503,"retryable":true,"sideEffects":"none","retryAfterMs":1}`
 
-// answering gives a broker that answers its n-th request, from 1, as told; a nil answer breaks the connection.
+// answering starts a broker with a scripted response to its nth request (from 1). A nil response breaks the connection.
 func answering(t *testing.T, answer func(count int64, keys string) (int, string)) (string, *atomic.Int64) {
 	t.Helper()
 	var count atomic.Int64
@@ -71,7 +71,7 @@ func TestACallThatMayNotBeSentTwiceIsNotSentAgainAfterAConnectionThatBroke(t *te
 }
 
 func TestNothingIsSentAgainBehindTheBackOfTheClient(t *testing.T) {
-	// On a connection that was used before, net/http would do so after the second answer broke off.
+	// On a reused connection, net/http would retry by itself when the second response breaks off.
 	url, count := answering(t, func(count int64, _ string) (int, string) {
 		return []int{201, 0, 503}[min(count, 3)-1], []string{`{"results":[]}`, "", passing}[min(count, 3)-1]
 	})
@@ -95,7 +95,7 @@ func TestACallThatMayNotBeSentTwiceIsNotSentAgainWhenAProxyGaveUp(t *testing.T) 
 	if err == nil || firstCount.Load() != 1 || secondCount.Load() != 0 {
 		t.Fatalf("%v %d %d", err, firstCount.Load(), secondCount.Load())
 	}
-	// The next one does not begin at the broker that did not help.
+	// The next call must not start at the broker that failed.
 	if _, err := client.API().DrainBrokerWithResponse(t.Context(), "a"); err != nil || firstCount.Load() != 1 {
 		t.Fatalf("%v %d", err, firstCount.Load())
 	}

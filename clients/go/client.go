@@ -19,10 +19,10 @@ import (
 	"synod.dev/client/generated"
 )
 
-// Client talks to the brokers of a cluster, of which any takes any call. It is safe for use by many goroutines.
+// Client talks to the brokers of a cluster. It is safe for concurrent use.
 //
-// Every call fails with a *Problem for what a broker answered and with a *NoAnswer when none did, after it has tried again, at
-// other brokers too, as long as that may help and does no harm. A context without a deadline gives up after 30 seconds.
+// Calls retry and fail over while that is safe and useful. Then they fail with a *Problem (an error from a broker) or a
+// *NoAnswer. Without a deadline in the context, they give up after 30 seconds.
 type Client struct {
 	http    *http.Client
 	logger  *slog.Logger
@@ -33,7 +33,8 @@ type Client struct {
 // Option changes how a client works.
 type Option func(*Client)
 
-// WithHTTPClient makes it use this one, for its certificates or proxies. It should have no Timeout, which would end streams.
+// WithHTTPClient sets the HTTP client, for example for certificates or proxies. Do not set its Timeout, which would end
+// streams.
 func WithHTTPClient(httpClient *http.Client) Option {
 	return func(client *Client) { client.http = httpClient }
 }
@@ -44,7 +45,7 @@ func WithLogger(logger *slog.Logger) Option {
 	return func(client *Client) { client.logger = logger }
 }
 
-// New makes a client of the brokers with these URLs.
+// New creates a client for the brokers at these URLs.
 func New(addresses []string, options ...Option) (*Client, error) {
 	transport := http.DefaultTransport.(*http.Transport).Clone()
 	transport.MaxIdleConnsPerHost = callsMax
@@ -61,12 +62,12 @@ func New(addresses []string, options ...Option) (*Client, error) {
 	return client, err
 }
 
-// API is the whole API, typed, sent in the same way: errors are *Problem and *NoAnswer too.
+// API returns the whole typed API, with the same failover and errors.
 func (c *Client) API() *generated.ClientWithResponses {
 	return c.api
 }
 
-// CreateTopic creates the topic, or makes sure that it is as asked for.
+// CreateTopic creates the topic, or verifies that it exists with these settings.
 func (c *Client) CreateTopic(ctx context.Context, topic string, spec generated.TopicSpec) error {
 	response, err := c.api.CreateTopic(ctx, topic, spec)
 	if err != nil {
@@ -81,9 +82,9 @@ type ProduceOptions struct {
 	// partition's last 100,000 (topic settings dedupWindowMs, dedupWindowCount). For a load that may be repeated later, use
 	// Ingest. Random if empty.
 	IdempotencyKey string
-	// AcksAll waits for every replica that is in sync too.
+	// AcksAll waits for all in-sync replicas.
 	AcksAll bool
-	// ExpectedOffset: stored only if that offset is next in their one partition, else the code is offset-mismatch.
+	// ExpectedOffset makes the call fail with offset-mismatch unless this is the partition's next offset.
 	ExpectedOffset *int64
 }
 
@@ -120,12 +121,12 @@ type BytesOptions struct {
 	// ContentType is application/octet-stream if empty.
 	ContentType string
 	Key         *string
-	// Partition is where it goes, instead of its key.
+	// Partition selects the partition, regardless of the key.
 	Partition *int
 	Headers   map[string]string
 }
 
-// ProduceBytes is Produce for one record that is these bytes.
+// ProduceBytes produces one record with a raw value.
 func (c *Client) ProduceBytes(ctx context.Context, topic string, value []byte, options BytesOptions) (Receipt, error) {
 	params := &generated.ProduceRecordParams{
 		Key: options.Key, IdempotencyKey: options.key(), ExpectedOffset: options.ExpectedOffset,
@@ -162,7 +163,7 @@ func (c *Client) ProduceBytes(ctx context.Context, topic string, value []byte, o
 	return receipt, err
 }
 
-// ReadBytes is the value of one record as the bytes that it is; a tombstone has none.
+// ReadBytes returns the raw value of one record. A tombstone has no value.
 func (c *Client) ReadBytes(
 	ctx context.Context, topic string, partition int, offset int64, readAfter ...Receipt,
 ) ([]byte, error) {
@@ -179,17 +180,17 @@ func (c *Client) ReadBytes(
 type PageOptions struct {
 	// From is where to begin, the earliest record if empty.
 	From string
-	// Cursor is that of the page before, instead of From.
+	// Cursor continues after the page that returned this cursor.
 	Cursor string
 	// Limit is 100 if it is 0, and at most 1,000.
 	Limit int
 	// Wait is how long to wait for a record if there is none yet, at most a minute. It extends the default timeout.
 	Wait time.Duration
-	// ReadAfter are receipts of records that the answer must know of, on whatever broker.
+	// ReadAfter lists receipts of writes that the read must see, at any broker.
 	ReadAfter []Receipt
 }
 
-// ReadPage reads some records of all partitions.
+// ReadPage reads one page from all partitions.
 func (c *Client) ReadPage(ctx context.Context, topic string, options PageOptions) (Page, error) {
 	params := &generated.ReadTopicParams{
 		From: given(options.From), Cursor: given(options.Cursor), ReadAfter: placesOf(options.ReadAfter),
@@ -227,7 +228,7 @@ func decode(response *http.Response, err error, into any) error {
 	}
 	defer response.Body.Close()
 	if err := json.NewDecoder(response.Body).Decode(into); err != nil {
-		return &NoAnswer{Detail: fmt.Sprintf("What came with %s is no answer.", response.Status), WasSent: true, Cause: err}
+		return &NoAnswer{Detail: fmt.Sprintf("The response with %s is invalid.", response.Status), WasSent: true, Cause: err}
 	}
 	return nil
 }

@@ -9,14 +9,14 @@ import (
 	"synod.dev/client/generated"
 )
 
-// subprotocol is that of binary frames: values come as the bytes that they are, so that credit in bytes adds up exactly.
+// subprotocol selects binary frames. They carry raw values, so byte credit can be counted exactly.
 const subprotocol = "synod.v1.bin"
 
 const lengthBytes = 4
 
-var errNoFrame = errors.New("what came is no frame")
+var errNoFrame = errors.New("malformed frame")
 
-// serverFrame is any frame of a broker: the members of those that this client knows.
+// serverFrame has the fields of all broker frames that this client knows.
 type serverFrame struct {
 	Type      string             `json:"type"`
 	Cursor    string             `json:"cursor"`
@@ -39,11 +39,11 @@ type frameRecord struct {
 	Size *int `json:"size"`
 }
 
-// sizedRecord is a record and what it costs of the credit: the bytes of its key and value.
+// sizedRecord is a record with its cost in credit: the size of its key and value.
 type sizedRecord struct {
 	record Record
 	size   int
-	// err is why it cannot be given out; that is to stop none before it.
+	// err is a decoding error. It is deferred, so that earlier records are still delivered.
 	err error
 }
 
@@ -77,7 +77,7 @@ func decodeFrame(message []byte) (*serverFrame, error) {
 		if head.Offset == nil || size < 0 || size > len(values) {
 			return nil, errNoFrame
 		}
-		// A copy: who keeps one record is not to keep all that came with it.
+		// Copy, so that keeping one record does not keep the whole frame alive.
 		value := bytes.Clone(values[:size])
 		values = values[size:]
 		if head.Size == nil {

@@ -10,7 +10,7 @@ import (
 	"synod.dev/client/generated"
 )
 
-// Problem is what a broker answered instead of what was asked for (RFC 9457). Find it with errors.As.
+// Problem is an error response from a broker (RFC 9457). Find it with errors.As.
 //
 // AdditionalProperties has the facts that go with some codes, like highWatermark.
 type Problem struct {
@@ -21,12 +21,12 @@ func (p *Problem) Error() string {
 	return strings.TrimSpace(fmt.Sprintf("%s: %s %s", p.Code, p.Detail, p.Hint))
 }
 
-// SideEffectsPossible tells whether something may have been stored or changed although the call failed.
+// SideEffectsPossible reports whether the call may have stored or changed something although it failed.
 func (p *Problem) SideEffectsPossible() bool {
 	return p.SideEffects != "none"
 }
 
-// RetryAfter is when trying again may help; 0 if the broker does not say.
+// RetryAfter is the delay that the broker suggests, or 0.
 func (p *Problem) RetryAfter() time.Duration {
 	if p.RetryAfterMs == nil {
 		return 0
@@ -34,10 +34,10 @@ func (p *Problem) RetryAfter() time.Duration {
 	return time.Duration(*p.RetryAfterMs) * time.Millisecond
 }
 
-// NoAnswer means that no broker answered, or that the connection broke before it had.
+// NoAnswer means that no broker responded, or that the connection broke first.
 type NoAnswer struct {
 	Detail string
-	// WasSent: the request may have reached a broker, so what it asked for may have been done.
+	// WasSent reports whether the request may have reached a broker and been executed.
 	WasSent bool
 	Cause   error
 }
@@ -53,22 +53,22 @@ func (n *NoAnswer) Unwrap() error {
 	return n.Cause
 }
 
-// CodeUnexpectedAnswer is the code of a Problem that this client made of an answer that no broker gives.
+// CodeUnexpectedAnswer marks a response that did not come from a broker.
 const CodeUnexpectedAnswer generated.ErrorCode = "unexpected-answer"
 
-// problemOf is what a broker, or something between, answered with an error status.
+// problemOf parses an error response from a broker or a proxy.
 func problemOf(status int, body []byte, address string) *Problem {
 	var said Problem
 	if json.Unmarshal(body, &said.Problem) == nil && said.Code != "" {
 		return &said
 	}
-	// A proxy's page is no problem document; its status is all there is to know.
+	// A proxy's error page is not a problem document, so only its status is used.
 	isPassing := status == http.StatusBadGateway || status == http.StatusServiceUnavailable ||
 		status == http.StatusGatewayTimeout
 	return &Problem{generated.Problem{
 		Code:        CodeUnexpectedAnswer,
 		Status:      status,
-		Title:       "Something else than a broker answered",
+		Title:       "The response is not from a broker",
 		Detail:      fmt.Sprintf("%s answered %d.", address, status),
 		Hint:        "Check the address of the broker.",
 		Retryable:   isPassing,

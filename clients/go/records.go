@@ -14,7 +14,7 @@ import (
 	"synod.dev/client/generated"
 )
 
-// Form is how a value is to be understood.
+// Form describes how a value is encoded.
 type Form string
 
 const (
@@ -25,7 +25,7 @@ const (
 	FormNone Form = ""
 )
 
-// Record is a record as a reader gets it.
+// Record is a stored record.
 type Record struct {
 	Topic     string
 	Partition int
@@ -37,11 +37,11 @@ type Record struct {
 	ContentType string
 	Headers     map[string]string
 	Form        Form
-	// Value is as it was produced, byte for byte: the text of a JSON value, UTF-8, or bytes, as Form tells.
+	// Value holds exactly the produced bytes: JSON, UTF-8 text or binary data, depending on Form.
 	Value []byte
 }
 
-// IsTombstone tells that the record has no value: what its key stood for is gone.
+// IsTombstone reports whether the record has no value, which marks its key as deleted.
 func (r *Record) IsTombstone() bool {
 	return r.Form == FormNone
 }
@@ -49,12 +49,12 @@ func (r *Record) IsTombstone() bool {
 // Decode reads a value that is JSON.
 func (r *Record) Decode(into any) error {
 	if r.Form != FormJSON {
-		return fmt.Errorf("record %d of partition %d is no JSON but '%s'", r.Offset, r.Partition, r.Form)
+		return fmt.Errorf("record %d of partition %d is not JSON but '%s'", r.Offset, r.Partition, r.Form)
 	}
 	return json.Unmarshal(r.Value, into)
 }
 
-// recordHead is what stands beside the value, over HTTP and in frames.
+// recordHead holds the fields of a record other than its value.
 type recordHead struct {
 	Topic       string            `json:"topic"`
 	Partition   int               `json:"partition"`
@@ -66,7 +66,7 @@ type recordHead struct {
 	binaryFields
 }
 
-// record fails for a time that Go does not take, such as one in the year 10000.
+// record fails for a time that Go cannot parse, such as one in the year 10000.
 func (h *recordHead) record(form Form, value []byte) (Record, error) {
 	if h.KeyBytes != nil {
 		key := string(h.KeyBytes)
@@ -82,12 +82,12 @@ func (h *recordHead) record(form Form, value []byte) (Record, error) {
 	return Record{h.Topic, h.Partition, *h.Offset, timestamp, h.Key, h.ContentType, h.Headers, form, value}, err
 }
 
-// undecodable says which record it is, so that a reader can go on after it.
+// undecodable names the record, so that a reader can skip it.
 func undecodable(partition, offset any, cause error) error {
-	return fmt.Errorf("record %v of partition %v cannot be decoded, but read with ReadBytes: %w", offset, partition, cause)
+	return fmt.Errorf("record %v of partition %v cannot be decoded, read it with ReadBytes: %w", offset, partition, cause)
 }
 
-// UnmarshalJSON reads a record as it comes over HTTP. The generated type has no place for a null that is a value.
+// UnmarshalJSON decodes the HTTP form of a record. The generated type cannot represent null as a value.
 func (r *Record) UnmarshalJSON(data []byte) error {
 	var said struct {
 		recordHead
@@ -159,7 +159,7 @@ func (h newRecordHead) encodable() newRecordHead {
 func JSON(value any) NewRecord {
 	if raw, ok := value.(json.RawMessage); ok {
 		if !json.Valid(raw) {
-			return NewRecord{err: errors.New("a json.RawMessage is no JSON")}
+			return NewRecord{err: errors.New("a json.RawMessage is not JSON")}
 		}
 		return NewRecord{form: FormJSON, value: raw}
 	}
@@ -170,7 +170,7 @@ func JSON(value any) NewRecord {
 // Text makes a record of a text, which is UTF-8.
 func Text(text string) NewRecord {
 	if !utf8.ValidString(text) {
-		return NewRecord{err: errors.New("a text is no UTF-8: produce it as Bytes")}
+		return NewRecord{err: errors.New("a text is not UTF-8: produce it as Bytes")}
 	}
 	return NewRecord{form: FormText, value: []byte(text)}
 }
@@ -180,7 +180,7 @@ func Bytes(value []byte) NewRecord {
 	return NewRecord{form: FormBytes, value: value}
 }
 
-// Tombstone makes a record without a value: what its key stood for is gone.
+// Tombstone creates a record without a value, which marks its key as deleted.
 func Tombstone() NewRecord {
 	return NewRecord{}
 }
@@ -197,20 +197,19 @@ func (n NewRecord) WithHeaders(headers map[string]string) NewRecord {
 	return n
 }
 
-// OnPartition says where it goes, instead of its key.
+// OnPartition selects the partition, regardless of the key.
 func (n NewRecord) OnPartition(partition int) NewRecord {
 	n.head.Partition = &partition
 	return n
 }
 
-// At gives it a time of its own, which is only shown.
+// At sets the record's own timestamp, which brokers store but do not use.
 func (n NewRecord) At(timestamp time.Time) NewRecord {
 	n.head.Timestamp = &timestamp
 	return n
 }
 
-// batchBody writes values itself: encoding/json would make JSON shorter and write some of its characters in another way, and a
-// value is kept byte for byte.
+// batchBody writes the values itself, because encoding/json would compact and escape them.
 func batchBody(records []NewRecord) ([]byte, error) {
 	var body bytes.Buffer
 	body.WriteString(`{"records":[`)
@@ -263,10 +262,10 @@ func encodeJSON(value any) ([]byte, error) {
 	return bytes.TrimSuffix(encoded.Bytes(), []byte("\n")), err
 }
 
-// Receipt says where a record is stored. It is on the disks of a majority.
+// Receipt identifies a stored record, which is durable on a majority.
 type Receipt = generated.Receipt
 
-// Page is some records of all partitions.
+// Page holds one page of records from all partitions.
 type Page struct {
 	Records []Record `json:"records"`
 	// Cursor is where the next page begins.
@@ -275,7 +274,7 @@ type Page struct {
 	UpToDate bool `json:"upToDate"`
 }
 
-// placesOf is what Read-After names, so that a read knows of these records on any broker.
+// placesOf builds the Read-After header, which makes a read at any broker see these writes.
 func placesOf(receipts []Receipt) *string {
 	last := map[int64]int64{}
 	for _, receipt := range receipts {

@@ -22,10 +22,10 @@ const (
 	messageBytesMax = 64 << 20
 )
 
-// Credit is what the brokers may send before the loop has taken it: all that ever waits in the client.
+// Credit limits how much brokers may send ahead of the consumer, and thus what the client buffers.
 type Credit struct {
 	Records int `json:"records"`
-	// Bytes of keys and values. A single record that is larger comes alone.
+	// Bytes counts keys and values. A larger record is sent alone.
 	Bytes int `json:"bytes"`
 }
 
@@ -46,26 +46,25 @@ type creditFrame struct {
 	Credit
 }
 
-// session is one WebSocket with one subscription, and the frames that came over it and are not taken yet. A goroutine opens it and
-// reads it all the time, so that pings are answered however slow the consumer is, and one that never waits for long gets there too.
+// session is one WebSocket with one subscription and its buffered frames. A goroutine opens it and reads continuously.
+// So pings are answered even for a slow consumer, and a consumer with short timeouts still gets connected.
 type session struct {
 	credit Credit
-	// socket is there once a frame has come.
+	// socket is set before the first frame is delivered.
 	socket *websocket.Conn
 	// frames has room for all that the credit allows, so reading never waits for the consumer.
 	frames chan *serverFrame
 	// end is why the session ended; read it when frames is closed.
 	end   error
 	taken Credit
-	// life ends with the session. Opening and sending end with it and not with the context of who asks for a record, which would
-	// cut the socket off in the middle of a frame.
+	// life ends with the session. Dialing and sending use it, because the caller's context could cut a frame in half.
 	life  context.Context
 	close context.CancelFunc
 }
 
-// openSession begins to open it; next tells how that went.
+// openSession starts to connect. Errors are reported by next.
 func openSession(httpClient *http.Client, broker *url.URL, subscribe subscribeFrame) *session {
-	// The frame of subscribed, and one for each record: a frame has at least one.
+	// Room for the subscribed frame, and at worst one frame per record.
 	made := &session{credit: subscribe.Credit, frames: make(chan *serverFrame, subscribe.Credit.Records+1)}
 	made.life, made.close = context.WithCancel(context.Background())
 	go func() {
@@ -76,7 +75,7 @@ func openSession(httpClient *http.Client, broker *url.URL, subscribe subscribeFr
 	return made
 }
 
-// run gives how the session ended.
+// run returns the error that ended the session.
 func (s *session) run(httpClient *http.Client, broker *url.URL, subscribe subscribeFrame) error {
 	socket, err := dial(s.life, httpClient, broker)
 	if err != nil {
@@ -90,7 +89,7 @@ func (s *session) run(httpClient *http.Client, broker *url.URL, subscribe subscr
 	return s.read()
 }
 
-// dial fails with a *Problem for a handshake that was refused, and with a *NoAnswer if there was none.
+// dial fails with a *Problem if the handshake is rejected, and with a *NoAnswer if there is no response.
 func dial(ctx context.Context, httpClient *http.Client, broker *url.URL) (*websocket.Conn, error) {
 	opening, stopOpening := context.WithTimeout(ctx, openTimeout)
 	defer stopOpening()
@@ -110,7 +109,7 @@ func dial(ctx context.Context, httpClient *http.Client, broker *url.URL) (*webso
 	return socket, nil
 }
 
-// next gives the next frame of records or of subscribed. It fails with how the session ended, after all that came before that.
+// next returns the next records or subscribed frame. Buffered frames come before the error that ended the session.
 func (s *session) next(ctx context.Context) (*serverFrame, error) {
 	select {
 	case frame, isOpen := <-s.frames:
@@ -123,7 +122,7 @@ func (s *session) next(ctx context.Context) (*serverFrame, error) {
 	}
 }
 
-// done: the reader is done with a record that cost so much, and as much more may come. Told in halves of the credit.
+// done returns the credit of a consumed record. Credit is sent once half of it has been consumed.
 func (s *session) done(size int) {
 	s.taken.Records++
 	s.taken.Bytes += size
@@ -181,24 +180,24 @@ func (s *session) readFrame() (*serverFrame, error) {
 		return nil, endOfSocket(err)
 	}
 	if kind != websocket.MessageBinary {
-		return nil, &NoAnswer{Detail: "A text message came.", WasSent: true}
+		return nil, &NoAnswer{Detail: "Unexpected text message.", WasSent: true}
 	}
 	frame, err := decodeFrame(message)
 	if err != nil {
-		// What is no frame comes from something between, or from a broker that is broken.
+		// A malformed frame comes from a proxy or a faulty broker.
 		return nil, &NoAnswer{Detail: "The session broke.", WasSent: true, Cause: err}
 	}
 	return frame, nil
 }
 
-// endOf is how the session ends, if the frame ends it.
+// endOf returns the error with which this frame ends the session, if any.
 func endOf(frame *serverFrame) error {
 	switch frame.Type {
 	case "goaway":
 		return &NoAnswer{Detail: "The broker stops.", WasSent: true}
 	case "error":
 		if frame.Problem == nil {
-			return &NoAnswer{Detail: "An error without a problem came.", WasSent: true}
+			return &NoAnswer{Detail: "An error frame has no problem.", WasSent: true}
 		}
 		return &Problem{*frame.Problem}
 	case "reset":
@@ -208,9 +207,9 @@ func endOf(frame *serverFrame) error {
 }
 
 func endOfSocket(err error) error {
-	// With these a broker says that it makes no sense to come again.
+	// These close codes mean that reconnecting will not help.
 	if code := websocket.CloseStatus(err); code >= 4500 && code <= 4599 {
-		return fmt.Errorf("the session ended for good: %w", err)
+		return fmt.Errorf("the session ended permanently: %w", err)
 	}
 	return &NoAnswer{Detail: "The session broke.", WasSent: true, Cause: err}
 }
@@ -227,7 +226,7 @@ func trimmed(lostCount int64) *Problem {
 	}}
 }
 
-// isPassing: a reader goes on at another broker after it; any other error will not pass by itself.
+// isPassing reports whether the error is transient, so that the reader should try another broker.
 func isPassing(err error) bool {
 	var problem *Problem
 	if errors.As(err, &problem) {

@@ -18,15 +18,15 @@ type StreamOptions struct {
 	From string
 	// Partition is the only one to read, if given.
 	Partition *int
-	// Follow also gives what comes.
+	// Follow keeps the stream open for new records.
 	Follow bool
-	// ReadAfter are receipts of records that the stream must know of, on whatever broker.
+	// ReadAfter lists receipts of writes that the read must see, at any broker.
 	ReadAfter []Receipt
 }
 
-// Stream iterates over what is there now, or with Follow also what comes, over one HTTP connection; the broker is held back while
-// the loop is busy. It does not go on by itself when the connection breaks (*NoAnswer): Subscribe does. An error is the last
-// thing that it gives. A deadline of the context holds for the whole of it.
+// Stream iterates over the existing records, and with Follow also new ones, over one HTTP connection with backpressure.
+// Unlike Subscribe, it does not reconnect (*NoAnswer). An error ends the iteration. The context's deadline applies to
+// the whole stream.
 func (c *Client) Stream(ctx context.Context, topic string, options StreamOptions) iter.Seq2[Record, error] {
 	from, follow := options.From, generated.StreamTopicParamsFollow("false")
 	if from == "" {
@@ -82,7 +82,7 @@ func nextLine(lines *bufio.Reader) (Record, error) {
 	}
 }
 
-// placeOfRecord is how the line of a record begins.
+// placeOfRecord matches the partition and offset at the start of a record's line.
 var placeOfRecord = regexp.MustCompile(`^{"topic":"[^"]*","partition":(\d+),"offset":(\d+),`)
 
 func recordOfLine(line []byte) (Record, error) {
@@ -98,7 +98,7 @@ func recordOfLine(line []byte) (Record, error) {
 		return Record{}, &Problem{*said.Problem}
 	}
 	if place := placeOfRecord.FindSubmatch(line); place != nil {
-		// JSON that is nested more deeply than encoding/json takes, for one.
+		// For example, JSON that is nested too deeply for encoding/json.
 		return Record{}, undecodable(string(place[1]), string(place[2]), err)
 	}
 	return Record{}, &NoAnswer{Detail: "A line of the stream is not a record.", WasSent: true, Cause: err}

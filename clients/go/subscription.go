@@ -8,26 +8,26 @@ import (
 
 var defaultCredit = Credit{Records: 2_000, Bytes: 2 << 20}
 
-// creditRecordsMax is what a session has room for; who gives more credit gets records no slower.
+// creditRecordsMax caps the buffer of a session. More credit would not be faster.
 const creditRecordsMax = 1 << 16
 
 // SubscribeOptions are all optional.
 type SubscribeOptions struct {
 	// From: "earliest" (also if empty), "latest", "-10", "time:2026-01-31T12:00:00Z".
 	From string
-	// Positions are the next offsets of partitions, instead of From: those of an earlier Subscription.
+	// Positions resumes at the next offsets of an earlier Subscription. It takes precedence over From.
 	Positions map[int]int64
 	// Cursor is that of a Batch or Page to resume after. It takes precedence over From and Positions.
 	Cursor string
 	// Partitions are the only ones to read, if given.
 	Partitions []int
-	// Credit bounds what waits for a slow loop; 2,000 records and 2 MiB for what is 0.
+	// Credit limits the buffer for a slow consumer. Zero fields default to 2,000 records and 2 MiB.
 	Credit Credit
 }
 
-// Subscription gives the records of a topic, each exactly once and in order within its partition. When a connection breaks it
-// goes on at another broker, at the very next offsets. It fails with a *Problem when there is nothing to go on with: the topic is
-// not there or was made anew, the next record is trimmed, the request is wrong. It is for one goroutine at a time.
+// Subscription yields each record of a topic exactly once, in order within its partition. After a connection failure it
+// resumes at another broker. It fails with a *Problem if the topic is missing or was recreated, the next record was
+// trimmed, or the request is invalid. It is not safe for concurrent use.
 type Subscription struct {
 	feed      *feed
 	left      []sizedRecord
@@ -35,18 +35,17 @@ type Subscription struct {
 	isGiven   bool
 }
 
-// Subscribe reads a topic for as long as one likes. Nothing is sent before the first record is asked for.
+// Subscribe follows a topic. It connects when the first record is requested.
 func (c *Client) Subscribe(topic string, options SubscribeOptions) *Subscription {
 	return &Subscription{feed: newFeed(c.brokers, topic, options)}
 }
 
-// Positions is the next offset of each partition, after what was given out: keep it, and give it to Subscribe to resume later.
+// Positions returns the next offset of each partition. Subscribe with these positions to resume later.
 func (s *Subscription) Positions() map[int]int64 {
 	return maps.Clone(s.feed.positions)
 }
 
-// Records iterates until the loop is left, the context ends or nothing can be read any more; an error is the last thing that it
-// gives. It closes the subscription.
+// Records iterates until the loop is left, the context ends or an error is yielded. Then it closes the subscription.
 func (s *Subscription) Records(ctx context.Context) iter.Seq2[Record, error] {
 	return func(yield func(Record, error) bool) {
 		defer s.Close()

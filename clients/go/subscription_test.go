@@ -17,7 +17,7 @@ import (
 
 const today = "2026-01-31T12:00:00Z"
 
-// recording gives a broker that answers each subscription with a record for each of the times.
+// recording starts a broker that sends each subscription one record per given time.
 func recording(t *testing.T, timestamps ...string) string {
 	t.Helper()
 	server := httptest.NewServer(http.HandlerFunc(func(writer http.ResponseWriter, request *http.Request) {

@@ -1,5 +1,5 @@
 #!/bin/sh
-# See ../generate.sh. The generator is fetched into .cache, with the version and the checksum that stand here.
+# See ../generate.sh. Downloads the generator into .cache, pinned by the version and checksum below.
 set -eu
 here=$(cd "$(dirname "$0")" && pwd)
 if [ "$1" = --into ]; then

@@ -1,5 +1,5 @@
 #!/bin/sh
-# Linter, formatter, types and the tests that need no brokers, of the part that is written by hand.
+# Runs the linter, formatter, type checker and unit tests on the hand-written code.
 set -eu
 cd "$(dirname "$0")"
 venv=$(sh tools/venv.sh check tools/check.txt) || {

@@ -14,7 +14,7 @@ venv=$(sh "$here/tools/venv.sh" generator "$here/tools/generator.txt") || {
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 "$venv/bin/python" "$here/tools/simplify_document.py" "$2" "$work/openapi.yaml"
-# The generator formats what it made by the ruff that it finds. A call that it would leave out fails it.
+# The generator formats its output with the ruff on the PATH. It fails if it would skip an operation.
 PATH="$venv/bin:$PATH" "$venv/bin/openapi-python-client" generate --path "$work/openapi.yaml" --meta none \
   --config "$here/tools/generator.yaml" --output-path "$work/generated" --fail-on-warning >"$work/said" 2>&1 || {
   cat "$work/said" >&2

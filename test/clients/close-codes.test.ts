@@ -8,7 +8,7 @@ import { subscribe } from '../../clients/typescript/src/client.ts'
 import { CLOSE_CODE } from '../../src/gateway/ws/close-code.ts'
 
 const RECORD = { topic: 't', partition: 0, offset: 0, timestamp: '2026-01-31T12:00:00.000Z' }
-/** What a subscription of a session begins with: each a header, and the values behind it. */
+/** The first frames of a subscription, each as header and values. */
 const FRAMES = [
   [{ type: 'subscribed', id: 'a', sid: 'a', epoch: 0, positions: [{ partition: 0, nextOffset: 0 }], cursor: 'c' }, ''],
   [{ type: 'records', sid: 'a', epoch: 0, records: [{ ...RECORD, form: 'text', size: 5 }], cursor: 'd' }, 'first'],
@@ -21,7 +21,7 @@ function message([header, values]: (typeof FRAMES)[number]): Buffer {
   return Buffer.concat([length, Buffer.from(text), Buffer.from(values)])
 }
 
-/** A broker whose first socket is closed with `code` before any record came, and whose others bring one. */
+/** A broker that closes its first socket with `code`, and sends one record on later ones. */
 async function startClosing(t: TestContext, code: number): Promise<{ readonly url: string; count: number }> {
   const server = createServer((_, response) => {
     response.setHeader('Content-Type', 'application/json')

@@ -107,6 +107,6 @@ function say(language: Language, { name, isPassed, detail, tookMs }: CaseResult)
   console.log(`${language.padEnd(12)}${name.padEnd(15)}${outcome}`)
 }
 
-// Brokers and scripts would outlive a process that is stopped by a signal; at an orderly exit none is left.
+// Run the exit handlers on a signal too, so that no broker or script outlives this process.
 for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => process.exit(130))
 process.exitCode = await main()

@@ -19,7 +19,7 @@ function record(offset: number, text: string): SynodRecord {
   return { topic: 't', partition: 0, offset, timestamp: '2026-01-31T12:00:00.000Z', text }
 }
 
-/** A client whose every answer is these pieces of a body. */
+/** A client that receives these chunks as the body of every response. */
 function answering(pieces: readonly Uint8Array[], breaks = false): ReturnType<typeof createSynodClient> {
   const body = new ReadableStream<Uint8Array>({
     start(controller) {
@@ -49,7 +49,7 @@ test('a stream is cut into records however its bytes arrive', async () => {
   }
 })
 
-test('a stream that ends with a problem or breaks gives what came before and says so', async () => {
+test('a stream that fails yields the earlier records, then the error', async () => {
   const first = `${JSON.stringify(record(0, 'a'))}\n`
   const seen: string[] = []
   const ending = answering([new TextEncoder().encode(`${first}${JSON.stringify({ problem: PROBLEM })}\n`)])
@@ -101,7 +101,7 @@ test('a header beyond ASCII is sent as UTF-8', async () => {
   assert.equal(sent, `who=${Buffer.from('é日本').toString('base64')}`)
 })
 
-test('a call after one that its caller gave up begins at the next broker', async () => {
+test('the call after an aborted one starts at the next broker', async () => {
   const client = createSynodClient([URL_OF_NOBODY, 'http://up'], {
     fetch: (input, init) => {
       if (input !== `${URL_OF_NOBODY}/v1/topics`) return Promise.resolve(new Response('{}'))
@@ -115,7 +115,7 @@ test('a call after one that its caller gave up begins at the next broker', async
   assert.deepEqual(await client.get('/v1/topics', soon()), {})
 })
 
-test('a call that asks a broker to wait gives it that time besides its own', async (t) => {
+test('a long poll extends the timeout of its call', async (t) => {
   t.mock.timers.enable({ apis: ['setTimeout', 'Date'] })
   for (const [wait, tryMs] of [
     ['', 10_000],
@@ -139,7 +139,7 @@ test('a call that asks a broker to wait gives it that time besides its own', asy
   }
 })
 
-test('the bytes of a text or of bytes are what was produced; of JSON and a tombstone there are none to give', () => {
+test('text and binary records have bytes; JSON records and tombstones do not', () => {
   assert.deepEqual(bytesOf(record(0, 'é')), new TextEncoder().encode('é'))
   const { text: _, ...tombstone } = record(0, '')
   assert.deepEqual(bytesOf({ ...tombstone, base64: 'AP8=' }), Uint8Array.of(0, 255))

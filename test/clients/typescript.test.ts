@@ -27,7 +27,7 @@ interface Broker {
 
 const log = { info: () => undefined, warn: () => undefined, error: () => undefined }
 
-/** A broker's public side; several may share one memory, as brokers share what they agreed on. */
+/** A gateway. Several can share one in-memory log, like the brokers of a cluster. */
 async function startBroker(t: TestContext, ports: FakePorts): Promise<Broker> {
   const gateway = createGateway(ports, { version: '0', metrics: () => Promise.resolve(''), log })
   const { port } = await gateway.listen({ host: '127.0.0.1', port: 0 })
@@ -94,7 +94,7 @@ test('produces and reads back, with a receipt for each record', async (t) => {
   await assert.doesNotReject(client.get('/v1/cluster'))
 })
 
-test('gives every record once and in order although its brokers go one after the other', async (t) => {
+test('yields every record once and in order while its brokers fail one after the other', async (t) => {
   const ports = fakePorts()
   const brokers = [await startBroker(t, ports), await startBroker(t, ports), await startBroker(t, ports)]
   const topic = ports.topics.add('t', 3)
@@ -111,7 +111,7 @@ test('gives every record once and in order although its brokers go one after the
   assert.deepEqual(opened, brokers.map(({ url }) => url))
 })
 
-test('finds the broker that is there behind others that cannot be reached', async (t) => {
+test('skips unreachable brokers', async (t) => {
   const ports = fakePorts()
   const { url } = await startBroker(t, ports)
   put(ports, ports.topics.add('t'), 3)
@@ -146,7 +146,7 @@ test('begins at given offsets and in a single partition', async (t) => {
   await eventually(() => assert.deepEqual(single.seen.map(({ partition, offset }) => `${partition}@${offset}`), ['1@8', '1@9']))
 })
 
-test('ends with what the brokers say when there is nothing to go on with', async (t) => {
+test('ends with the problem from the broker if it cannot continue', async (t) => {
   const ports = fakePorts()
   const { url } = await startBroker(t, ports)
   const topic = ports.topics.add('trimmed')
@@ -215,7 +215,7 @@ test('a slow consumer never has more waiting than its credit, and loses nothing'
   let waitingMax = 0
   for await (const record of subscribe({ urls: url, topic: 't', WebSocket: Counting, credit })) {
     assert.equal(record.offset, next++)
-    // Time for what the broker still may send.
+    // Give the broker time to exceed the credit.
     if (next % 1_000 === 1) await eventually(() => assert.ok(receivedCount - next >= 10))
     waitingMax = Math.max(waitingMax, receivedCount - next)
     if (next === 20_000) break
@@ -244,7 +244,7 @@ test('a batch ends at its byte limit without waiting to fill up', async (t) => {
   assert.deepEqual(offsets, [[0, 1, 2], [3, 4, 5]])
 })
 
-test('says so when the records that come next are trimmed before it has them', async (t) => {
+test('fails if the next records are trimmed before it receives them', async (t) => {
   const ports = fakePorts()
   const { url } = await startBroker(t, ports)
   const topic = ports.topics.add('t')
@@ -259,7 +259,7 @@ test('says so when the records that come next are trimmed before it has them', a
   assert.equal(seen.length, 10)
 })
 
-/** Takes everything and never says a word. */
+/** Accepts everything and never responds. */
 class DeadWebSocket implements WebSocketLike {
   binaryType = ''
   onopen: ((event: never) => void) | null = null
@@ -275,7 +275,7 @@ class DeadWebSocket implements WebSocketLike {
   close(): void {}
 }
 
-test('asks a broker that went silent whether it is there, and leaves it when it is not', async (t) => {
+test('pings a silent broker, and leaves it if there is no response', async (t) => {
   const ports = fakePorts()
   const { url } = await startBroker(t, ports)
   put(ports, ports.topics.add('t'), 3)
@@ -315,13 +315,13 @@ test('leaves a connection that never opens', async (t) => {
   await eventually(() => assert.equal(seen.length, 3))
 })
 
-test('sends again under the same key while nobody leads, at the other brokers too', async (t) => {
+test('retries with the same key at other brokers while there is no leader', async (t) => {
   const ports = fakePorts()
   const brokers = [await startBroker(t, ports), await startBroker(t, ports)]
   const topic = ports.topics.add('t')
   let failures = 2
   ports.log.beforeAppend = () => {
-    if (failures-- > 0) throw new SynodError('no-leader', 'nobody', { retryAfterMs: 1 })
+    if (failures-- > 0) throw new SynodError('no-leader', 'No leader.', { retryAfterMs: 1 })
   }
   const client = createSynodClient(['http://127.0.0.1:1', ...brokers.map(({ url }) => url)])
   const [receipt] = await client.produce('t', [{ text: 'x' }])
@@ -332,7 +332,7 @@ test('sends again under the same key while nobody leads, at the other brokers to
   assert.equal(ports.log.partition(topic, 0).highWatermark, 1)
 })
 
-test('stores once what was stored before its answer was lost or not known', async (t) => {
+test('stores records once after a lost response or an unknown outcome', async (t) => {
   const ports = fakePorts()
   const { url } = await startBroker(t, ports)
   const topic = ports.topics.add('t')
@@ -353,7 +353,7 @@ test('stores once what was stored before its answer was lost or not known', asyn
   assert.equal(ports.log.partition(topic, 0).highWatermark, 1)
 })
 
-test('does not send again what will not pass, and gives up after its time', async (t) => {
+test('does not retry permanent errors, and gives up after its timeout', async (t) => {
   const ports = fakePorts()
   const { url } = await startBroker(t, ports)
   ports.topics.add('closed', 1, { closed: true })
@@ -364,13 +364,13 @@ test('does not send again what will not pass, and gives up after its time', asyn
   await assert.rejects(createSynodClient('http://127.0.0.1:1').produce('t', [{ text: 'x' }], { timeoutMs: 300 }), NoAnswer)
 })
 
-test('says that records may be stored when the last try says no but one before it was unclear', async (t) => {
+test('reports possible side effects if an earlier attempt had an unknown outcome', async (t) => {
   const ports = fakePorts()
   const { url } = await startBroker(t, ports)
   ports.topics.add('t')
-  // It is not worth waiting for: the client gives up with this answer, however slow the machine is.
+  // The delay exceeds the timeout, so the client gives up with this response on any machine.
   ports.log.beforeAppend = () => {
-    throw new SynodError('no-leader', 'Nobody leads.', { retryAfterMs: 60_000 })
+    throw new SynodError('no-leader', 'No leader.', { retryAfterMs: 60_000 })
   }
   let calls = 0
   const lostOnce: typeof fetch = (input, init) =>
@@ -415,7 +415,7 @@ test('the next call begins at another broker when one did not answer within the 
   assert.equal(askedCount, 2)
 })
 
-test('says what is missing when it is made wrongly', async () => {
+test('names what is missing in an invalid configuration', async () => {
   assert.throws(() => createSynodClient([]), TypeError)
   assert.throws(() => createSynodClient('localhost:8080'), TypeError)
   const bare = globalThis as { WebSocket?: unknown }

@@ -33,7 +33,7 @@ func resume(ctx context.Context, client *synod.Client) {
 			ask(deed{Event: "kill-leader", Topic: resumedTopic, Partition: &partition})
 		}
 		receipts := must(client.Produce(ctx, resumedTopic, []synod.NewRecord{synod.JSON(index)}, synod.ProduceOptions{}))
-		// A duplicate is a try after one that was stored and whose answer was lost; the offset shows that it is stored once.
+		// A retry after a lost response is reported as a duplicate. The offset shows that it was stored once.
 		same(*receipts[0].Offset, int64(index))
 	}
 	result := <-read

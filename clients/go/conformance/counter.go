@@ -9,7 +9,7 @@ import (
 	"sync"
 )
 
-// recordCounter counts the records in what comes over WebSockets, by reading along at the bytes of the connection.
+// recordCounter counts the records in WebSocket frames by inspecting the bytes of the connection.
 type recordCounter struct {
 	mutex   sync.Mutex
 	records int
@@ -54,7 +54,7 @@ func (c *countedConn) Read(into []byte) (int, error) {
 	return size, err
 }
 
-// takeMessage reads a message of one part that is not masked, which is how brokers send.
+// takeMessage reads one unfragmented, unmasked message, as brokers send them.
 func (c *countedConn) takeMessage() bool {
 	if len(c.unread) < 2 {
 		return false

@@ -8,7 +8,7 @@ import (
 	"synod.dev/client"
 )
 
-// hardJSON: JSON that brokers take and parsers give up on.
+// hardJSON tests JSON that brokers accept but some parsers reject.
 func hardJSON(ctx context.Context, client *synod.Client) {
 	for topic, value := range map[string]string{
 		"deep":   strings.Repeat("[", 32) + strings.Repeat("]", 32),

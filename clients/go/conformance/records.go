@@ -22,7 +22,7 @@ func partitions(count int64) generated.TopicSpec {
 	return generated.TopicSpec{Partitions: &count}
 }
 
-// valueOf has spaces and a character that encoding/json would write in another way: what is JSON is kept byte for byte.
+// valueOf contains spaces and a character that encoding/json would escape, to show that JSON is kept byte for byte.
 func valueOf(index int) (synod.Form, []byte) {
 	switch {
 	case index == 50:
@@ -97,8 +97,7 @@ func (r *recordCases) batch(ctx context.Context) {
 	}
 	r.receipts = must(r.client.Produce(ctx, recordsTopic, records, synod.ProduceOptions{}))
 	same(len(r.receipts), batchCount)
-	// In their order: the offsets of each partition are those that come next, so each record is stored once. A duplicate is one whose
-	// first answer did not come in time.
+	// Consecutive offsets in each partition show that each record is stored once, even if it was retried.
 	following := map[int64]int64{}
 	for _, receipt := range r.receipts {
 		same(receipt.Topic, recordsTopic)
@@ -131,14 +130,14 @@ func (r *recordCases) stream(ctx context.Context) {
 	r.assertBatch(seen)
 }
 
-// subscribe counts what came over the socket apart from the client, so that it cannot flatter itself.
+// subscribe counts records at the socket, independently of the client under test.
 func (r *recordCases) subscribe(ctx context.Context) {
 	var counter recordCounter
 	client := must(synod.New(r.urls, synod.WithHTTPClient(counter.httpClient())))
 	var seen []synod.Record
 	for record, err := range client.Subscribe(recordsTopic, synod.SubscribeOptions{Credit: credit}).Records(ctx) {
 		check(err)
-		// Time for a broker to send more than it may.
+		// Give the broker time to exceed the credit.
 		time.Sleep(3 * time.Millisecond)
 		waiting := counter.count() - len(seen)
 		assert(waiting > 0, "A record was given that never came.")
@@ -151,7 +150,7 @@ func (r *recordCases) subscribe(ctx context.Context) {
 	r.assertBatch(seen)
 }
 
-// assertBatch: each is where its receipt says and as it was sent, in order within its partition, and there is no other one.
+// assertBatch checks that exactly these records are stored, unchanged, in order, and where their receipts say.
 func (r *recordCases) assertBatch(seen []synod.Record) {
 	same(len(seen), batchCount)
 	places := map[[2]int64]int{}

@@ -31,7 +31,7 @@ func say(line any) {
 	}
 }
 
-// ask returns when it is done.
+// ask requests an action from the runner and waits for it.
 func ask(what deed) {
 	say(what)
 	answer, err := answers.ReadString('\n')
@@ -40,7 +40,7 @@ func ask(what deed) {
 	}
 }
 
-// report runs a case and says how it went. What is not as it should be is a panic.
+// report runs a case and prints its result. A failed check panics.
 func report(name string, run func()) {
 	result := outcome{Case: name, OK: true}
 	func() {

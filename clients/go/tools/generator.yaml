@@ -1,5 +1,4 @@
-# What oapi-codegen makes: the types and a client, without the calls that the hand-written part makes over WebSockets and those
-# that only hand out documents.
+# oapi-codegen generates types and a client, without the WebSocket and documentation endpoints.
 package: generated
 generate:
   models: true

@@ -1,5 +1,5 @@
 #!/bin/sh
-# Ends with 69 and a sentence if Go is not here or too old; see ../../CONFORMANCE.md.
+# Exits with 69 and a message if Go is missing or too old; see ../../CONFORMANCE.md.
 set -eu
 if ! command -v go >/dev/null; then
   echo 'Go is not here: install Go 1.25 or later.'

@@ -1,7 +1,7 @@
-# What openapi-generator makes.
+# Settings of openapi-generator.
 generatorName: java
 library: okhttp-gson
-# A record is bytes, and no file on a disk.
+# Map binary bodies to bytes instead of files.
 typeMappings:
   file: byte[]
 additionalProperties:

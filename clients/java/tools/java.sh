@@ -1,5 +1,5 @@
 #!/bin/sh
-# Ends with 69 and a sentence if Java or Maven is not here or too old; see ../../CONFORMANCE.md.
+# Exits with 69 and a message if Java or Maven is missing or too old; see ../../CONFORMANCE.md.
 set -eu
 if ! command -v java >/dev/null || ! command -v javac >/dev/null || ! command -v mvn >/dev/null; then
   echo 'Java or Maven is not here: install a JDK, 17 or later, and Maven.'

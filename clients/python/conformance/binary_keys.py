@@ -12,7 +12,9 @@ async def binary_keys(client: SynodClient) -> None:
     for partitioner in ("crc32", "murmur2"):
         topic = f"_{partitioner}"
         await client.create_topic(topic, partitions=3, config={"partitioner": partitioner})
-        await client.ingest(topic, [NewRecord.tombstone(key=key, headers=HEADERS) for key in KEYS], key="load")
+        await client.ingest(
+            topic, [NewRecord.tombstone(key=key, headers=HEADERS) for key in KEYS], key="load"
+        )
         chosen = {key: await client.produce_bytes(topic, key, key=key, headers=HEADERS) for key in KEYS}
         async with client.subscribe(topic) as records:
             for _ in range(2 * len(KEYS)):

@@ -19,7 +19,8 @@ async def resume(client: SynodClient) -> None:
             if index == KILL_AFTER:
                 await ask("kill-leader", topic=TOPIC, partition=0)
             (receipt,) = await client.produce(TOPIC, [NewRecord.json(index)])
-            # A duplicate is a try after one that was stored and whose answer was lost; the offset shows that it is stored once.
+            # A retry after a lost response is reported as a duplicate. The offset shows that it was stored
+            # once.
             same(receipt.offset, index)
     same(reading.result(), [(index, index) for index in range(COUNT)])
     end = await client.get(f"/v1/topics/{TOPIC}/partitions/0/offsets?linearizable=true")

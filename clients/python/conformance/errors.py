@@ -1,4 +1,4 @@
-"""What brokers refuse, as typed errors."""
+"""Rejected requests become typed errors."""
 
 from collections.abc import Awaitable
 

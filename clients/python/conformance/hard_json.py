@@ -1,4 +1,4 @@
-"""JSON that brokers take and parsers give up on."""
+"""Tests JSON that brokers accept but some parsers reject."""
 
 from collections.abc import AsyncIterator
 from contextlib import suppress

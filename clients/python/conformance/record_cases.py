@@ -1,4 +1,4 @@
-"""Records as they are sent and as they come back, each way."""
+"""Records survive a round trip through each read API."""
 
 import asyncio
 from collections.abc import Sequence
@@ -22,7 +22,7 @@ def _value(index: int) -> tuple[str | None, Any]:
         return None, None
     if index % 3 == 0:
         return "json", {"index": index, "nested": [None, True, "ß"]}
-    # A line separator of Unicode is no end of a line of NDJSON.
+    # A Unicode line separator does not end an NDJSON line.
     return ("text", f"text {index} \u2028 ✓") if index % 3 == 1 else ("bytes", bytes([index, 0, 255]))
 
 
@@ -68,11 +68,11 @@ class RecordCases:
             TOPIC, [_new_record(index) for index in range(BATCH_COUNT)]
         )
         same(len(self._receipts), BATCH_COUNT)
-        # In their order: the offsets of each partition are those that come next.
+        # The offsets of each partition must be consecutive.
         following: dict[int, int] = {}
         for receipt in self._receipts:
             due = following.get(receipt.partition, 0)
-            # A part may be a duplicate: one that was stored when others first had no leader, and all were sent again.
+            # Some may be duplicates: the whole batch is retried if one partition had no leader yet.
             same((receipt.topic, receipt.offset), (TOPIC, due))
             following[receipt.partition] = due + 1
 
@@ -92,7 +92,7 @@ class RecordCases:
         self._assert_batch([record async for record in self._client.stream(TOPIC, read_after=self._receipts)])
 
     async def subscribe(self) -> None:
-        """What came over the socket is counted apart from the client, so that it cannot flatter itself."""
+        """Counts records at the socket, independently of the client under test."""
         received_count = 0
 
         def counting(message: bytes) -> object:
@@ -106,7 +106,7 @@ class RecordCases:
         with patch("synod_client.session.decode_frame", counting):
             async with self._client.subscribe(TOPIC, credit=CREDIT) as records:
                 async for record in records:
-                    # Time for a broker to send more than it may.
+                    # Give the broker time to exceed the credit.
                     await asyncio.sleep(0.003)
                     waiting = received_count - len(seen)
                     assert waiting <= CREDIT.records, f"{waiting} records wait."
@@ -116,7 +116,7 @@ class RecordCases:
         self._assert_batch(seen)
 
     def _assert_batch(self, seen: Sequence[Record]) -> None:
-        """Each is where its receipt says and as it was sent, in order within its partition, and there is no other one."""
+        """Checks that exactly these records are stored, unchanged, in order, and where their receipts say."""
         same(len(seen), BATCH_COUNT)
         places = {(receipt.partition, receipt.offset): index for index, receipt in enumerate(self._receipts)}
         following: dict[int, int] = {}

@@ -1,4 +1,4 @@
-"""What the script says to the runner, and what it asks of it."""
+"""The protocol between this script and the runner."""
 
 import asyncio
 import json
@@ -13,7 +13,7 @@ def _say(line: dict[str, Any]) -> None:
 
 
 async def ask(event: str, **facts: Any) -> None:
-    """Returns when it is done."""
+    """Requests an action from the runner and waits for it."""
     _say({"event": event, **facts})
     answer = (await asyncio.to_thread(sys.stdin.readline)).strip()
     if answer != "done":
@@ -21,7 +21,7 @@ async def ask(event: str, **facts: Any) -> None:
 
 
 async def report(name: str, run: Callable[[], Awaitable[None]]) -> None:
-    """Runs a case and says how it went."""
+    """Runs a case and prints its result."""
     try:
         await run()
     except Exception as error:

@@ -1,4 +1,4 @@
-"""As much of a broker as a subscription needs."""
+"""A minimal fake broker."""
 
 import asyncio
 import json
@@ -17,7 +17,7 @@ async def broker(
     session: Callable[[ServerConnection], Awaitable[None]],
     greet: Callable[[ServerConnection, Request], Awaitable[None]] | None = None,
 ) -> AsyncIterator[str]:
-    """Its URL. `session` is called with each socket, which closes when that returns; `greet` before its handshake is answered."""
+    """Yields its URL. Calls `greet` before each handshake, then `session`, and closes the socket afterwards."""
     protocols: Any = [SUBPROTOCOL]
     async with serve(session, "127.0.0.1", 0, subprotocols=protocols, process_request=greet) as server:
         port = next(iter(server.sockets)).getsockname()[1]
@@ -38,7 +38,7 @@ def frame(header: dict[str, Any]) -> bytes:
 
 @asynccontextmanager
 async def answering() -> AsyncIterator[str]:
-    """Its URL. It answers every request with how many connections it had so far, and in a stream nothing ever comes."""
+    """Yields its URL. Responds with the number of connections so far. Streams stay empty."""
     count = 0
 
     async def handle(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:

@@ -43,7 +43,7 @@ class BrokersTest(IsolatedAsyncioTestCase):
         async def answer(request: httpx.Request) -> httpx.Response:
             if request.url.host == "down":
                 await both.wait()
-                raise httpx.ConnectError("Nobody listens.")
+                raise httpx.ConnectError("Connection failed.")
             return httpx.Response(200)
 
         async with httpx.AsyncClient(transport=httpx.MockTransport(answer)) as http:

@@ -1,4 +1,4 @@
-"""Sessions that break in ways in which those of a real broker do not."""
+"""Session failures that a real broker does not produce."""
 
 import asyncio
 from contextlib import suppress

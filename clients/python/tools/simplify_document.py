@@ -1,6 +1,5 @@
-"""Makes of the document what the generator can read: it leaves out calls with a time in a header, which are texts anyway.
-
-Two arguments: the document, and the file to write.
+"""Adapts the OpenAPI document for the generator, which skips operations with a date-time header.
+Arguments: the input file and the output file.
 """
 
 import sys
@@ -20,7 +19,7 @@ def main(source: str, target: str) -> None:
                     parameter["schema"] = {"type": "string"}
                     simplified_count += 1
     if simplified_count == 0:
-        raise SystemExit("There is no time in a header any more: this step can go.")
+        raise SystemExit("No header has a date-time format: remove this step.")
     with open(target, "w", encoding="utf-8") as file:
         yaml.dump(document, file)
 

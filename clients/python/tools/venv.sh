@@ -1,6 +1,6 @@
 #!/bin/sh
-# `venv.sh NAME REQUIREMENTS` makes the virtual environment NAME in .cache with exactly these packages, unless it is there, and
-# prints its folder. Ends with 69 if there is no Python that is new enough.
+# `venv.sh NAME REQUIREMENTS` creates a virtual environment in .cache if needed, and prints its folder. Exits with 69 if
+# Python is missing or too old.
 set -eu
 python_folder=$(cd "$(dirname "$0")/.." && pwd)
 folder="$python_folder/.cache/$1"

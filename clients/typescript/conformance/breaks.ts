@@ -20,7 +20,7 @@ async function resume(urls: readonly string[]): Promise<void> {
   for (let index = 0; index < COUNT; index++) {
     if (index === KILL_AFTER) await ask({ event: 'kill-leader', topic: TOPIC, partition: 0 })
     const [receipt] = await client.produce(TOPIC, [{ value: index }])
-    // A duplicate is a try again of what was stored before its answer was lost; offsets show that it was stored once.
+    // A retry after a lost response is reported as a duplicate. The offset shows that it was stored once.
     assert.equal(receipt?.offset, index)
   }
   const seen = await reading

@@ -4,7 +4,7 @@ import { createSynodClient, type SynodRecord } from '../src/client.ts'
 
 const VALUES = { deep: '['.repeat(32) + ']'.repeat(32), digits: '1'.repeat(5_000) }
 
-/** JSON that brokers take and parsers give up on; this one takes it, and a number that is too large is Infinity. */
+/** JSON that brokers accept but some parsers reject. JavaScript parses it, with Infinity for the large number. */
 export async function hardJson(urls: readonly string[]): Promise<void> {
   const client = createSynodClient(urls, { WebSocket })
   for (const [topic, value] of Object.entries(VALUES)) {

@@ -86,18 +86,18 @@ async function rawBytes(client: Client): Promise<void> {
   }
 }
 
-/** In their order: the offsets of each partition are those that come next. */
+/** The offsets of each partition must be consecutive. */
 function assertReceipts(receipts: readonly Receipt[]): void {
   assert.equal(receipts.length, BATCH.length)
   const next = new Map<number, number>()
   for (const { topic, partition, offset } of receipts) {
-    // A part may be a duplicate: one that was stored when others first had no leader, and all were sent again.
+    // Some may be duplicates: the whole batch is retried if one partition had no leader yet.
     assert.deepEqual([topic, offset], [TOPIC, next.get(partition) ?? 0])
     next.set(partition, (next.get(partition) ?? 0) + 1)
   }
 }
 
-/** Each record is where its receipt says and as it was sent, in order within each partition, and there is no other one. */
+/** Checks that exactly these records are stored, unchanged, in order, and where their receipts say. */
 function assertBatch(seen: readonly SynodRecord[], receipts: readonly Receipt[]): void {
   assert.equal(seen.length, BATCH.length)
   const next = new Map<number, number>()
@@ -111,7 +111,7 @@ function assertBatch(seen: readonly SynodRecord[], receipts: readonly Receipt[])
   }
 }
 
-/** What came over the socket is counted apart from the client, so that it cannot flatter itself. */
+/** Counts records at the socket, independently of the client under test. */
 async function subscribeSlowly({ urls }: Shared, receipts: readonly Receipt[]): Promise<void> {
   let receivedCount = 0
   class Counting extends WebSocket {
@@ -126,7 +126,7 @@ async function subscribeSlowly({ urls }: Shared, receipts: readonly Receipt[]): 
   const client = createSynodClient(urls, { WebSocket: Counting })
   const seen: SynodRecord[] = []
   for await (const record of client.subscribe(TOPIC, { credit: CREDIT })) {
-    // Time for a broker to send more than it may.
+    // Give the broker time to exceed the credit.
     await new Promise((resolve) => setTimeout(resolve, 3))
     assert.ok(receivedCount - seen.length <= CREDIT.records, `${receivedCount - seen.length} records wait.`)
     seen.push(record)

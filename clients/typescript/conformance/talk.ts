@@ -8,14 +8,14 @@ export type Deed =
   | { readonly event: 'stop-majority' }
   | { readonly event: 'start-all' }
 
-/** Resolves when it is done. */
+/** Requests an action from the runner and waits for it. */
 export async function ask(deed: Deed): Promise<void> {
   process.stdout.write(`${JSON.stringify(deed)}\n`)
   const { value } = await answers.next()
   if (value !== 'done') throw new Error(`The answer to ${deed.event} is '${String(value)}'.`)
 }
 
-/** Runs a case and says how it went. */
+/** Runs a case and prints its result. */
 export async function report(name: string, run: () => Promise<void>): Promise<void> {
   try {
     await run()
@@ -26,7 +26,7 @@ export async function report(name: string, run: () => Promise<void>): Promise<vo
   }
 }
 
-/** No more answers are waited for, so the process may end. */
+/** Stops reading responses, so that the process can exit. */
 export function hangUp(): void {
   process.stdin.destroy()
 }

@@ -13,7 +13,7 @@ export function createApi(baseUrl: string, options: Omit<ClientOptions, 'baseUrl
 type Schemas = components['schemas']
 type Fits<Given extends Wanted, Wanted> = Given
 
-/** Written by hand so that they need nothing generated; where they say anything else than the document, this does not compile. */
+/** The hand-written types do not depend on generated code. This fails to compile if they differ from it. */
 export type HandWritten = [
   Fits<Schemas['Record'], SynodRecord>,
   Fits<Schemas['Receipt'], Receipt>,

@@ -3,34 +3,31 @@ import { reasonOf, type Reachability } from './reachability.ts'
 
 const BACKOFF_FIRST_MS = 100
 const BACKOFF_MS_MAX = 5_000
-/** No broker waits longer for records. */
+/** Limits a long poll. The wait of a call is added to its timeouts. */
 const WAIT_MS_MAX = 60_000
 
 export interface BrokerRequest {
   readonly method: string
-  /** From '/v1/…' on, with its query. */
+  /** Starts with '/v1/' and includes the query. */
   readonly path: string
   readonly headers?: Readonly<Record<string, string>>
   readonly body?: string | Uint8Array<ArrayBuffer>
-  /**
-   * Sending it twice does no harm: it only reads, or carries what lets the brokers recognise it. Only then is it sent
-   * again when its first outcome is not known.
-   */
+  /** Whether the request is idempotent. Only then is it retried after an unknown outcome. */
   readonly isRepeatable: boolean
-  /** 'stream': the body is left to be read, and may have no end; the times below end with its head. */
+  /** With 'stream', the body is not buffered, and the timeouts apply only until the headers arrive. */
   readonly bodyForm?: 'whole' | 'stream'
-  /** All tries together. */
+  /** For all attempts together. */
   readonly timeoutMs: number
-  /** How often it is sent at most; as often as the time allows if left out. */
+  /** The maximum number of attempts. By default, only the timeout limits them. */
   readonly triesMax?: number | undefined
   readonly signal?: AbortSignal | undefined
 }
 
-/** Any broker takes any request, so a client asks one of them and goes on to the next when that does not help. */
+/** Any broker accepts any request, so the client uses one and fails over to the next. */
 export class Brokers {
   readonly #urls: readonly string[]
   readonly #fetch: typeof fetch
-  /** One try, besides what it asks the broker to wait; longer than a broker takes to say that it does not know. */
+  /** Per attempt, plus any long poll. Longer than a broker needs to report outcome-unknown. */
   readonly #tryMs: number
   readonly #reachability: Reachability | undefined
   #at = 0
@@ -51,12 +48,12 @@ export class Brokers {
     this.#reachability = reachability
   }
 
-  /** The one that is asked next. */
+  /** The broker for the next request. */
   get current(): string {
     return this.#urls[this.#at] as string
   }
 
-  /** Goes on from a broker that did not help, unless somebody else did so meanwhile. */
+  /** Switches to the next broker, unless another call has already done so. */
   moveOn(from: string): void {
     if (this.current === from) this.#at = (this.#at + 1) % this.#urls.length
   }
@@ -74,7 +71,7 @@ export class Brokers {
       } catch (error) {
         if (!isUnreachable(error)) this.#reachability?.reached()
         mayHaveHappened ||= isUnclear(error)
-        // Also before giving up, and when the caller does: the next call is not to begin at a broker that did not help this one.
+        // Also when giving up, so that the next call starts at another broker.
         if (isUnclear(error) || (error instanceof SynodProblem && error.problem.retryable)) this.moveOn(url)
         request.signal?.throwIfAborted()
         const pauseMs = Math.max(backoffMs(failures), retryAfterMsOf(error))
@@ -101,7 +98,7 @@ export class Brokers {
       const response = await this.#answer(url, request, abort.signal)
       if (response.status >= 400) throw await problemOf(response)
       if (request.bodyForm === 'stream') return response
-      // The body is read within the same time, so that what comes out is whole.
+      // The timeout also covers reading the body.
       const body = response.status === 204 ? null : await response.arrayBuffer().catch(noAnswer(url))
       return new Response(body, { status: response.status, headers: response.headers })
     } finally {
@@ -122,7 +119,7 @@ export class Brokers {
   }
 }
 
-/** How long the path asks the broker to wait for a first record: `wait=20s`, `wait=500ms`, or a plain number of seconds. */
+/** Parses the long poll time of a request: wait=20s, wait=500ms, or a number of seconds. */
 export function waitMsOf(path: string): number {
   const [, count = '0', unit] = /[?&]wait=(\d{1,9})(ms|s)?(?:&|$)/.exec(path) ?? []
   return Math.min(WAIT_MS_MAX, Number(count) * (unit === 'ms' ? 1 : 1_000))
@@ -138,13 +135,13 @@ function isUnclear(error: unknown): boolean {
   return !(error instanceof SynodProblem) || error.problem.sideEffects === 'possible'
 }
 
-/** What the last try says of itself does not hold for the tries before it. */
+/** Marks side effects as possible, because an earlier attempt may have succeeded. */
 function asUnclear(error: unknown): unknown {
   if (!(error instanceof SynodProblem)) return error
   return new SynodProblem({ ...error.problem, sideEffects: 'possible' })
 }
 
-/** Exactly when the brokers say so, or when nobody said anything and it does no harm. */
+/** Retries if the broker allows it, or if there was no response and the request is idempotent. */
 function mayRepeat(error: unknown, isRepeatable: boolean): boolean {
   if (error instanceof NoAnswer) return isRepeatable
   if (!(error instanceof SynodProblem)) return false
@@ -159,7 +156,7 @@ function retryAfterMsOf(error: unknown): number {
   return Math.min(wantedMs ?? 0, BACKOFF_MS_MAX)
 }
 
-/** The pause after the n-th failure in a row, from 1: doubled each time, half of it by chance. */
+/** Returns the delay after the nth consecutive failure (from 1): exponential, with jitter. */
 export function backoffMs(failures: number): number {
   const fullMs = Math.min(BACKOFF_MS_MAX, BACKOFF_FIRST_MS * 2 ** Math.min(failures - 1, 10))
   return fullMs / 2 + (Math.random() * fullMs) / 2

@@ -20,7 +20,7 @@ export interface ClientOptions {
   readonly fetch?: typeof fetch | undefined
   /** The WebSocket of `ws`, where there is no global one (Node 20). */
   readonly WebSocket?: WebSocketConstructor | undefined
-  /** One try of one broker, besides what the call asks it to wait; 10 s. */
+  /** The timeout per attempt, plus any long poll. Default: 10 s. */
   readonly tryMs?: number | undefined
   /** Receives the reason while no broker can be reached, at most every 30 s. Default: `console.warn`. */
   readonly onWarning?: ((message: string) => void) | undefined
@@ -29,7 +29,7 @@ export interface ClientOptions {
 export interface CallOptions {
   /** For all attempts together. Default: 30 s. Keep it below the lifetime of an idempotency key (10 minutes by default). */
   readonly timeoutMs?: number | undefined
-  /** How often the call is sent at most; 1 sends it once, whatever comes of it. */
+  /** The maximum number of attempts. 1 disables retries. */
   readonly triesMax?: number | undefined
   readonly signal?: AbortSignal | undefined
 }
@@ -41,7 +41,7 @@ export interface ProduceOptions extends CallOptions {
    * `ingest`. Default: a random key.
    */
   readonly idempotencyKey?: string | undefined
-  /** 'all': wait for every replica that is in sync, too. */
+  /** 'all' waits for all in-sync replicas. */
   readonly acks?: 'majority' | 'all' | undefined
   /** Stored only if the next offset is this one, else `offset-mismatch`; the records must name one partition. */
   readonly expectedOffset?: number | undefined
@@ -64,14 +64,14 @@ export interface ProduceBytesOptions extends ProduceOptions {
 }
 
 export interface ReadOptions extends CallOptions {
-  /** Receipts of records that the answer must know of, on whatever broker. */
+  /** Lists receipts of writes that the read must see, at any broker. */
   readonly readAfter?: readonly Receipt[] | undefined
 }
 
 export interface PageOptions extends ReadOptions {
   /** Where to begin; the earliest record if neither this nor a cursor is given. */
   readonly from?: string | undefined
-  /** That of the page before. */
+  /** Continues after the page that returned this cursor. */
   readonly cursor?: string | undefined
   /** At most 1,000; 100 if left out. */
   readonly limit?: number | undefined
@@ -83,7 +83,7 @@ export interface StreamOptions extends ReadOptions {
   /** The earliest record if left out. */
   readonly from?: string | undefined
   readonly partition?: number | undefined
-  /** False, which is the default: it ends at what is readable when it begins. */
+  /** Keeps the stream open for new records. Default: false. */
   readonly follow?: boolean | undefined
 }
 
@@ -93,9 +93,9 @@ export interface TopicSpec {
   readonly config?: Readonly<Record<string, unknown>>
 }
 
-/** Every call rejects with SynodProblem for what a broker answered, and with NoAnswer when none did. */
+/** Calls reject with SynodProblem for an error from a broker, and with NoAnswer if no broker responded. */
 export interface SynodClient {
-  /** Creates the topic, or makes sure that it is as asked for. */
+  /** Creates the topic, or verifies that it exists with these settings. */
   createTopic(topic: string, spec?: TopicSpec, options?: CallOptions): Promise<void>
   /**
    * Stores up to 1,000 records and resolves with one receipt each, in order, once a majority has them on disk. Retries share
@@ -107,7 +107,7 @@ export interface SynodClient {
     records: readonly RecordInput[],
     options?: ProduceOptions,
   ): Promise<readonly Receipt[]>
-  /** The same for one record that is these bytes. */
+  /** Produces one record with a raw value. */
   produceBytes(topic: string, value: Uint8Array, options?: ProduceBytesOptions): Promise<Receipt>
   /**
    * Loads a finite input of any size into an existing topic, reading it once and surviving broker failures. Running it again
@@ -120,14 +120,11 @@ export interface SynodClient {
     records: Iterable<RecordInput> | AsyncIterable<RecordInput>,
     options: IngestOptions,
   ): Promise<IngestResult>
-  /** The value of one record as the bytes that it is. A tombstone has none. */
+  /** Returns the raw value of one record. A tombstone has no value. */
   readBytes(topic: string, partition: number, offset: number, options?: ReadOptions): Promise<Uint8Array>
   /** One page of all partitions. */
   readPage(topic: string, options?: PageOptions): Promise<RecordPage>
-  /**
-   * What is there now, or with `follow` also what comes, over one HTTP connection. It does not go on by itself when that
-   * breaks (NoAnswer): `subscribe` does.
-   */
+  /** Streams the existing records, and with `follow` also new ones. Unlike `subscribe`, it does not reconnect. */
   stream(topic: string, options?: StreamOptions): AsyncGenerator<SynodRecord, void, void>
   /**
    * Yields each record once, in order within its partition, and reconnects for as long as the loop runs. Throws SynodProblem
@@ -142,7 +139,7 @@ export interface SynodClient {
     topic: string,
     options?: Omit<BatchOptions, 'urls' | 'topic'>,
   ): AsyncGenerator<RecordBatch, void, void>
-  /** Any other call that only reads, answered by any broker. The 30 s for all tries are longer by the `wait` of its path. */
+  /** Sends any other read-only request. The default timeout is 30 s plus the `wait` in the path. */
   get(path: string, options?: CallOptions): Promise<unknown>
 }
 
@@ -190,7 +187,7 @@ export function createSynodClient(
       const keyQuery = key instanceof Uint8Array ? { keyBase64: base64Of(key) } : { key }
       const path = `${pathOf(topic)}/records${queryOf({ ...keyQuery, partition, acks })}`
       const headers = { ...recordHeaders(more), ...produceHeaders(more), 'content-type': contentType }
-      // A copy, so that every try sends the same, whatever the caller does with its own.
+      // Copy, so that retries send the same bytes even if the caller changes its buffer.
       const answer = await send({ method: 'POST', path, headers, body: new Uint8Array(value) }, more)
       return (await answer.json()) as Receipt
     },

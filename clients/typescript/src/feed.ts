@@ -5,7 +5,7 @@ import type { Reachability } from './reachability.ts'
 import { RecordSession, type RecordsFrame, type WebSocketConstructor } from './session.ts'
 
 export interface FeedOptions {
-  /** Of any brokers of the cluster; the first is tried first. */
+  /** The URLs of some or all brokers, tried in order. */
   readonly urls: string | readonly string[]
   readonly topic: string
   /**
@@ -22,14 +22,14 @@ export interface FeedOptions {
   /** The WebSocket of `ws`, where there is no global one (Node 20). */
   readonly WebSocket?: WebSocketConstructor | undefined
   readonly fetch?: typeof fetch | undefined
-  /** After so long without a word of the broker it is asked whether it is there; 20 s. */
+  /** Pings the broker after this long without a frame. Default: 20 s. */
   readonly silenceMs?: number | undefined
   /** Called with the URL of its broker whenever a subscription has begun. */
   readonly onOpen?: ((url: string) => void) | undefined
 }
 
 const SILENCE_MS = 20_000
-/** A broker that is there answers what is asked here well within this. */
+/** A live broker responds well within this time. */
 const TRY_MS = 3_000
 
 /** The frames of one subscription, across as many sessions and brokers as it takes. */
@@ -54,7 +54,7 @@ export class Feed {
     this.#brokers = new Brokers(options.urls, { fetch: options.fetch, tryMs: TRY_MS })
     const constructor = options.WebSocket ?? (globalThis as { WebSocket?: WebSocketConstructor }).WebSocket
     if (constructor === undefined)
-      throw new TypeError('There is no WebSocket here: give that of the package `ws` as an option.')
+      throw new TypeError('There is no global WebSocket: pass the one from the package `ws` as an option.')
     this.#WebSocket = constructor
     options.signal?.addEventListener('abort', this.#onAbort)
   }
@@ -123,7 +123,7 @@ export class Feed {
     })
   }
 
-  /** What 'latest' or a time means is settled once, so that it means the same after every break. */
+  /** "latest" or a time is resolved once, so that it means the same after every reconnect. */
   #begin({ cursor, positions }: Extract<ServerFrame, { type: 'subscribed' }>): void {
     if (this.#cursor !== undefined) return
     this.#cursor = cursor
@@ -165,7 +165,7 @@ export class Feed {
   }
 }
 
-/** A subscriber waits as long as it takes for brokers that are away; only what will not pass ends it. */
+/** A subscriber retries transient errors indefinitely. */
 function isWorthAnother(error: unknown): boolean {
   return (
     error instanceof NoAnswer ||

@@ -1,7 +1,7 @@
 import type { Problem } from './problem.ts'
 import { keyBytesOf, type SynodRecord } from './records.ts'
 
-/** The binary form: values come as the bytes that they are, so that credit in bytes adds up exactly. */
+/** Selects binary frames. They carry raw values, so byte credit can be counted exactly. */
 export const SUBPROTOCOL = 'synod.v1.bin'
 
 export interface Credit {
@@ -24,7 +24,7 @@ export type ClientFrame =
   | { readonly type: 'credit'; readonly sid: string; readonly records: number; readonly bytes: number }
   | { readonly type: 'ping' }
 
-/** Those that a subscriber does something about; all others show that the broker is there. */
+/** The frames that a subscriber handles. Others only show that the broker is alive. */
 export type ServerFrame =
   | {
       readonly type: 'subscribed'
@@ -34,7 +34,7 @@ export type ServerFrame =
   | {
       readonly type: 'records'
       readonly records: readonly SynodRecord[]
-      /** What each record costs of the credit. */
+      /** The cost of each record in credit. */
       readonly sizesBytes: readonly number[]
       readonly cursor: string
     }
@@ -59,7 +59,7 @@ export function encodeFrame(frame: ClientFrame): Uint8Array<ArrayBuffer> {
   return message
 }
 
-/** Throws for what is no frame. */
+/** Throws for a malformed frame. */
 export function decodeFrame(data: ArrayBuffer): ServerFrame {
   const headerEnd = LENGTH_BYTES + new DataView(data).getUint32(0)
   const headerBytes = new Uint8Array(data, LENGTH_BYTES, headerEnd - LENGTH_BYTES)

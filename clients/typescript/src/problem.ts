@@ -1,4 +1,4 @@
-/** RFC 9457, as every broker answers errors. */
+/** The error format of brokers (RFC 9457). */
 export interface Problem {
   readonly code: string
   readonly status: number
@@ -28,24 +28,24 @@ export class SynodProblem extends Error {
   }
 }
 
-/** No answer came: the request may or may not have reached a broker, unless `cause` tells. */
+/** There was no response. The request may have reached a broker, unless `cause` shows otherwise. */
 export class NoAnswer extends Error {
   override readonly name = 'NoAnswer'
 }
 
-/** Reads what a broker, or something between, answered with an error status. */
+/** Parses an error response from a broker or a proxy. */
 export async function problemOf(response: Response): Promise<SynodProblem> {
   const body = await response.text().catch(() => '')
   try {
     const parsed = JSON.parse(body) as unknown
     if (isProblem(parsed)) return new SynodProblem(parsed)
   } catch {
-    // A proxy's page is no problem document; its status is all there is to know.
+    // A proxy's error page is not a problem document, so only its status is used.
   }
   return new SynodProblem({
     code: 'unexpected-answer',
     status: response.status,
-    title: 'Something else than a broker answered',
+    title: 'The response is not from a broker',
     detail: `${response.url} answered ${response.status}.`,
     hint: 'Check the address of the broker.',
     retryable: response.status === 502 || response.status === 503 || response.status === 504,

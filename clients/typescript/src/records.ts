@@ -1,4 +1,4 @@
-/** A record as a reader gets it. A tombstone has none of `value`, `text` and `base64`. */
+/** A stored record. A tombstone has none of `value`, `text` and `base64`. */
 export interface SynodRecord {
   readonly topic: string
   readonly partition: number
@@ -31,15 +31,15 @@ export interface RecordInput {
   /** More headers, with values of any bytes. */
   readonly headersBase64?: Readonly<Record<string, string>>
   readonly partition?: number
-  /** RFC 3339; only shown. */
+  /** RFC 3339. Brokers store it but do not use it. */
   readonly timestamp?: string
 }
 
-/** Where a record is stored. It is on the disks of a majority. */
+/** Identifies a stored record, which is durable on a majority. */
 export interface Receipt {
   readonly topic: string
   readonly partition: number
-  /** Not there for a duplicate so old that its place is no longer remembered. */
+  /** Absent for a duplicate so old that the broker no longer knows its offset. */
   readonly offset?: number
   readonly timestamp: string
   readonly duplicate: boolean
@@ -62,7 +62,7 @@ export interface RecordPage {
   readonly upToDate: boolean
 }
 
-/** The value of a record as bytes, if it is no JSON: of that, only its meaning is known here. Undefined for a tombstone, too. */
+/** The bytes of a text or binary value. Undefined for a tombstone and for JSON, which is already parsed. */
 export function bytesOf({ text, base64 }: SynodRecord): Uint8Array<ArrayBuffer> | undefined {
   return decode(text, base64)
 }
@@ -78,7 +78,7 @@ function decode(text: string | undefined, base64: string | undefined): Uint8Arra
   return undefined
 }
 
-/** What `readAfter` names so that a read knows of these records, on any broker. */
+/** Builds the Read-After header, which makes a read at any broker see these writes. */
 export function placesOf(receipts: readonly Receipt[]): string {
   const last = new Map<number, number>()
   for (const { partition, offset = 0 } of receipts)

@@ -1,7 +1,7 @@
 import { decodeFrame, encodeFrame, SUBPROTOCOL, type ClientFrame, type Credit, type ServerFrame } from './frames.ts'
 import { SynodProblem } from './problem.ts'
 
-/** What is used of a WebSocket: browsers', Node's own, and that of `ws` fit. */
+/** The subset of WebSocket that browsers, Node and `ws` all provide. */
 export interface WebSocketLike {
   /** 'arraybuffer' is set. */
   binaryType: string
@@ -17,7 +17,7 @@ export type WebSocketConstructor = new (url: string, protocol: string) => WebSoc
 
 export type RecordsFrame = Extract<ServerFrame, { type: 'records' }>
 
-/** How a session ended, or that its topic was not found or its place was trimmed. */
+/** Why a session ended, including a missing topic or a trimmed position. */
 export type SessionEnd =
   | { readonly kind: 'never-open' }
   | { readonly kind: 'broken' }
@@ -30,26 +30,26 @@ export interface SessionOptions {
   readonly partitions?: readonly number[]
   readonly start: { readonly from: string } | { readonly cursor: string }
   readonly credit: Credit
-  /** The start is fixed. */
+  /** The broker has resolved the start position. */
   readonly onSubscribed: (frame: Extract<ServerFrame, { type: 'subscribed' }>) => void
 }
 
 const SID = 'a'
-/** A broker that is there greets well within this. */
+/** A live broker sends its first frame well within this time. */
 const GREETING_MS = 5_000
 
-/** Codes with which a broker ends a session for good: 4500 to 4599. */
+/** Close codes 4500 to 4599 mean that reconnecting will not help. */
 function isFinal(code: number): boolean {
   return code >= 4_500 && code <= 4_599
 }
 
-/** One WebSocket with one subscription, and the records that came over it and are not taken yet: never more than the credit. */
+/** One WebSocket with one subscription. The credit bounds its buffered records. */
 export class RecordSession {
   readonly #options: SessionOptions
   readonly #socket: WebSocketLike
   readonly #frames: RecordsFrame[] = []
   #isOpen = false
-  /** Something came since `next` last looked. */
+  /** A frame has arrived since `next` last checked. */
   #isAlive = false
   #hasAsked = false
   #takenRecords = 0
@@ -65,14 +65,14 @@ export class RecordSession {
     this.#socket.onmessage = (event: { readonly data: unknown }) => this.#take(event.data)
     this.#socket.onclose = (event: { readonly code: number; readonly reason?: string }) =>
       this.#close(event.code, event.reason ?? '')
-    // A close follows, which tells all that is known.
+    // The close event follows and has the details.
     this.#socket.onerror = () => undefined
   }
 
   /**
-   * The next frame of records, or how the session ended; records that came before the end come first. After `silenceMs`
-   * without any frame the broker is asked whether it is there, since a browser neither sees pings nor learns that the other
-   * side is gone; after as long again the session counts as broken.
+   * Returns the next frame of records, or, after all buffered frames, why the session ended. Browsers expose neither
+   * pings nor dead connections. So this pings the broker after `silenceMs` without a frame, and gives up after twice
+   * that time.
    */
   async next(silenceMs: number): Promise<RecordsFrame | SessionEnd> {
     for (;;) {
@@ -98,7 +98,7 @@ export class RecordSession {
     this.#send({ type: 'credit', sid: SID, ...credit })
   }
 
-  /** The reader is done with a record that cost so much: as much more may come. Told in halves of the credit. */
+  /** Returns the credit of a consumed record. Credit is sent once half of it has been consumed. */
   done(sizeBytes: number): void {
     this.#takenRecords++
     this.#takenBytes += sizeBytes
@@ -109,7 +109,7 @@ export class RecordSession {
     this.#takenBytes = 0
   }
 
-  /** Ends the waiting of `next` and the connection. */
+  /** Closes the connection and wakes `next`. */
   drop(): void {
     this.#finish({ kind: this.#isOpen ? 'broken' : 'never-open' })
     this.#socket.onmessage = null
@@ -154,10 +154,10 @@ export class RecordSession {
     if (this.#end !== undefined) return
     this.#isAlive = true
     try {
-      if (!(data instanceof ArrayBuffer)) throw new TypeError('A text message came.')
+      if (!(data instanceof ArrayBuffer)) throw new TypeError('Unexpected text message.')
       this.#on(decodeFrame(data))
     } catch {
-      // What is no frame comes from something between, or from a broker that is broken.
+      // A malformed frame comes from a proxy or a faulty broker.
       this.drop()
     }
     this.#wake?.()
@@ -166,7 +166,7 @@ export class RecordSession {
   #on(frame: ServerFrame): void {
     if (frame.type === 'records') this.#frames.push(frame)
     else if (frame.type === 'subscribed') this.#options.onSubscribed(frame)
-    // The broker stops: what it sent is good, and another one has the rest.
+    // The broker is shutting down. Keep the records received so far, and continue at another one.
     else if (frame.type === 'goaway') this.drop()
     else if (frame.type === 'error') this.#fail(new SynodProblem(frame.problem))
     else if (frame.type === 'reset') this.#fail(trimmed(this.#options.topic, frame.lost))
@@ -183,7 +183,7 @@ export class RecordSession {
     this.#finish({ kind: this.#isOpen ? 'broken' : 'never-open' })
   }
 
-  /** The first end is the one that counts. */
+  /** Only the first reason counts. */
   #finish(end: SessionEnd): void {
     this.#end ??= end
     this.#wake?.()

@@ -3,20 +3,20 @@ import { isProblem, NoAnswer, SynodProblem } from './problem.ts'
 import type { SynodRecord } from './records.ts'
 
 export interface StreamRequest {
-  /** From '/v1/…' on, with its query. */
+  /** Starts with '/v1/' and includes the query. */
   readonly path: string
   readonly headers: Readonly<Record<string, string>>
   /** The stream has no end, so reaching one is an error. */
   readonly follow: boolean
-  /** Until it begins. */
+  /** Applies until the stream starts. */
   readonly timeoutMs: number
   /** Ends the iteration. */
   readonly signal?: AbortSignal | undefined
 }
 
 /**
- * The records of a stream of NDJSON, one after the other as they arrive; the broker is held back while the loop is busy. Throws
- * SynodProblem for what the broker says, in its last line too, and NoAnswer when the connection breaks.
+ * Yields the records of an NDJSON stream as they arrive, with backpressure. Throws SynodProblem for an error from the
+ * broker, even in the last line, and NoAnswer if the connection breaks.
  */
 export async function* stream(
   brokers: Brokers,

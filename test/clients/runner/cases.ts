@@ -1,4 +1,4 @@
-/** What every client shows, in this order. clients/CONFORMANCE.md says what each means. */
+/** The cases that every client must pass, in order. See clients/CONFORMANCE.md. */
 export const CASES = [
   'create',
   'raw-bytes',

@@ -6,10 +6,10 @@ import type { Deeds } from './deeds.ts'
 const READY_MS = 60_000
 /** A produce that waits for a leader is answered well within this. */
 const PROBE_MS = 10_000
-/** Beyond every log: where it is asked for, nothing is stored, whoever leads. */
+/** An expected offset beyond every log, so that the probe never stores anything. */
 const NO_OFFSET = String(Number.MAX_SAFE_INTEGER)
 
-/** Three brokers as processes of their own, on ports that the system had free. */
+/** Three broker processes on free ports. */
 export class ConformanceCluster implements Deeds {
   readonly #cluster: ChaosCluster
 
@@ -77,7 +77,7 @@ export class ConformanceCluster implements Deeds {
     )
   }
 
-  /** A leader that has just lost its followers may still begin what it then cannot finish; a script is to meet a clear no. */
+  /** A leader that has just lost its followers may still report outcome-unknown. Scripts need a definite rejection. */
   async #knowsThatItIsAlone(url: string): Promise<void> {
     await eventually(
       async () => {

@@ -1,4 +1,4 @@
-/** What a script may ask to be done to its brokers. */
+/** The actions that a script can request. */
 export interface Deeds {
   /** Ends the leader's process at once; it stays down until `startAll`. */
   killLeader(topic: string, partition: number): Promise<void>
@@ -6,7 +6,7 @@ export interface Deeds {
   killFirst(): Promise<void>
   /** Ends all brokers but the first; resolves when the first one knows that it is alone. */
   stopMajority(): Promise<void>
-  /** Resolves when all are there and ready. */
+  /** Resolves when all brokers are ready. */
   startAll(): Promise<void>
 }
 
@@ -16,7 +16,7 @@ export interface DeedRequest {
   readonly partition?: unknown
 }
 
-/** Rejects for a deed that is not known, and as the deed does. */
+/** Rejects if the action is unknown or fails. */
 export function perform(deeds: Deeds, { event, topic, partition }: DeedRequest): Promise<void> {
   switch (event) {
     case 'kill-leader':

@@ -8,7 +8,7 @@ export const LANGUAGES = ['typescript', 'python', 'go', 'java'] as const
 
 export type Language = (typeof LANGUAGES)[number]
 
-/** What prepare.sh ends with when a tool that it cannot install is not on this machine. */
+/** The exit code of prepare.sh if a required tool is missing. */
 const TOOLCHAIN_MISSING_EXIT_CODE = 69
 
 const CLIENTS = fileURLToPath(new URL('../../../../clients', import.meta.url))

@@ -54,7 +54,7 @@ test('a script that reports every case in its order passes', async () => {
   )
 })
 
-test('a case that fails is a failure with its sentence, and those after it still count', async () => {
+test('a failed case keeps its message, and later cases still count', async () => {
   const result = await run(
     `cases.forEach((name) => name === 'page' ? say({ case: name, ok: false, detail: 'One is missing.' }) : pass([name]))`,
   )
@@ -62,8 +62,8 @@ test('a case that fails is a failure with its sentence, and those after it still
   assert.equal(result.cases.find(({ name }) => name === 'page')?.detail, 'One is missing.')
 })
 
-test('a script that hangs is ended with all that it started, and what it did not report has failed', async () => {
-  // What it started holds its output open, so that the run ends only when that has ended, too.
+test('a hanging script is killed with its children, and its unreported cases fail', async () => {
+  // The child keeps the output open, so the run ends only if the child is killed too.
   const result = await run(
     `
       require('node:child_process').spawn(process.execPath, ['-e', 'setInterval(() => 0, 1_000)'], { stdio: 'inherit' })
@@ -100,7 +100,7 @@ test('a script that ends early or with another exit code than 0 fails', async ()
   assert.deepEqual(failed(missing), [...CASES])
 })
 
-test('a line that is none of the contract fails the script', async () => {
+test('a line that violates the protocol fails the script', async () => {
   for (const line of ['hello', '{"case":"create"}', '{"case":"create","ok":false}', 'null']) {
     const result = await run(`console.log(${JSON.stringify(line)}); pass(cases)`)
     assert.deepEqual(result.faults, [`It wrote a line that is none of the contract: ${line}`])
@@ -108,7 +108,7 @@ test('a line that is none of the contract fails the script', async () => {
   }
 })
 
-test('deeds are done in turn and answered, and one that is unknown or fails ends the script', async () => {
+test('actions run in order and are confirmed, and an unknown or failing one ends the script', async () => {
   const deeds = new RecordedDeeds()
   const conversation = `
     const answers = require('node:readline').createInterface({ input: process.stdin })[Symbol.asyncIterator]()

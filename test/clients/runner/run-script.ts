@@ -5,9 +5,9 @@ import { CASES, type CaseName, type CaseResult } from './cases.ts'
 import { perform, type DeedRequest, type Deeds } from './deeds.ts'
 
 export interface ScriptRun {
-  /** One for each case, in the order of CASES, those that were never reported among them. */
+  /** One per case, in the order of CASES, including unreported ones. */
   readonly cases: readonly CaseResult[]
-  /** What is wrong with the script itself; empty when it is right. */
+  /** Protocol violations of the script itself. */
   readonly faults: readonly string[]
 }
 
@@ -17,16 +17,16 @@ export interface ScriptOptions {
   readonly deeds: Deeds
   /** The cases to expect, if not all of them. */
   readonly cases?: readonly CaseName[]
-  /** A script that says nothing for so long hangs, and is ended. */
+  /** A script that is silent for this long is killed. */
   readonly silenceMs: number
   /** Called with each case as it is reported. */
   readonly onCase?: (result: CaseResult) => void
 }
 
-/** Runs one language's script to its end; nothing of it is left running after that. */
+/** Runs one language's script and leaves none of its processes behind. */
 export async function runScript(options: ScriptOptions): Promise<ScriptRun> {
   const [program, ...args] = options.command
-  // A group of its own, so that what the script starts ends with it.
+  // Use a process group, so that the script's children are killed with it.
   const child = spawn(program, args, { stdio: ['pipe', 'pipe', 'inherit'], detached: true })
   const onExit = (): void => endGroup(child)
   process.once('exit', onExit)
@@ -56,7 +56,7 @@ class Conversation {
   async run(): Promise<void> {
     const { stdin, stdout } = this.#child
     if (stdin === null || stdout === null) throw new Error('A script has an input and an output.')
-    // A script that is gone does not read what was done for it; its end says enough.
+    // Ignore write errors: the script's exit is reported separately.
     stdin.on('error', () => undefined)
     const ended = once(this.#child, 'close').catch((error: unknown) => {
       this.#faults.push(`It could not be started: ${String(error)}`)
@@ -146,7 +146,7 @@ function parse(line: string): CaseLine | DeedRequest | undefined {
   if (!('case' in said && typeof said.case === 'string' && 'ok' in said && typeof said.ok === 'boolean'))
     return undefined
   const detail = 'detail' in said ? String(said.detail) : undefined
-  // A failure that says nothing helps nobody.
+  // A failure must have a message.
   if (!said.ok && detail === undefined) return undefined
   return { case: said.case, ok: said.ok, detail }
 }
@@ -155,6 +155,6 @@ function endGroup({ pid }: ChildProcess): void {
   try {
     if (pid !== undefined) process.kill(-pid, 'SIGKILL')
   } catch {
-    // Nothing of it is there any more.
+    // The process group is already gone.
   }
 }

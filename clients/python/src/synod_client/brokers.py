@@ -1,4 +1,4 @@
-"""Any broker takes any request, so a client asks one of them and goes on to the next when that does not help."""
+"""Any broker accepts any request, so the client uses one and fails over to the next."""
 
 import asyncio
 import random
@@ -15,9 +15,9 @@ from .reachability import Reachability, is_unreachable, reason_of
 _BACKOFF_FIRST = 0.1
 _BACKOFF_MAX = 5.0
 _WAIT_MAX = 60.0
-"""No broker waits longer for records."""
+"""Limits a long poll. The wait of a call is added to its timeouts."""
 _CALLS_MAX = 100
-"""That wait for an answer at the same time. A stream has its own when it begins."""
+"""Limits concurrent calls. A stream counts only until its response starts."""
 _WAIT = re.compile(r"[?&]wait=(\d{1,9})(ms|s)?(?:&|$)")
 
 Query = Mapping[str, str | int | None]
@@ -27,7 +27,7 @@ class Brokers:
     """The brokers of a cluster, or some of them."""
 
     def __init__(self, urls: str | Sequence[str], http: httpx.AsyncClient, try_timeout: float) -> None:
-        """`try_timeout`: seconds for one try, besides what it asks the broker to wait; longer than a broker takes to say that it does not know."""
+        """`try_timeout`: seconds per attempt, plus any long poll. Must let a broker report outcome-unknown."""
         self._urls = [url.rstrip("/") for url in ([urls] if isinstance(urls, str) else urls)]
         if not self._urls:
             raise ValueError("A client needs the URL of at least one broker.")
@@ -43,7 +43,7 @@ class Brokers:
 
     @property
     def current(self) -> str:
-        """The one that is asked next."""
+        """The broker for the next request."""
         return self._urls[self._at]
 
     @property
@@ -51,7 +51,7 @@ class Brokers:
         return self._urls
 
     def move_on(self, url: str) -> None:
-        """Goes on from a broker that did not help, unless another call did so meanwhile."""
+        """Switches to the next broker, unless another call has already done so."""
         if url == self.current:
             self._at = (self._at + 1) % len(self._urls)
 
@@ -68,13 +68,12 @@ class Brokers:
         is_stream: bool = False,
     ) -> httpx.Response:
         """
-        The answer of a broker, with a status below 400 and its body read. Every request must be such that sending it twice
-        does no harm: it only reads, or sets, or is deduplicated. `timeout`: seconds for all tries together. `is_stream`:
-        the body is left to be read, and the answer to be closed.
+        Returns a response with a status below 400. The request must be idempotent. `timeout`: seconds for all
+        attempts together. With `is_stream`, the body is not buffered and the caller must close the response.
         """
         given = {name: value for name, value in (query or {}).items() if value is not None}
         try_timeout = self._try_timeout + wait_of(f"{path}&{urlencode(given)}")
-        # httpx takes only ASCII by itself.
+        # httpx encodes strings only as ASCII.
         written = httpx.Headers(headers, encoding="utf-8")
         give_up_at = time.monotonic() + timeout
         may_have_happened = False
@@ -83,7 +82,7 @@ class Brokers:
             url = self.current
             try:
                 left = max(0.001, min(try_timeout, give_up_at - time.monotonic()))
-                # Empty params would take the query of the path away.
+                # Empty params would remove the query from the path.
                 request = self._http.build_request(
                     method,
                     url + path,
@@ -96,7 +95,7 @@ class Brokers:
                 self.reachability.reached()
                 return response
             except asyncio.CancelledError:
-                # Most often the caller's own time is over, and its next call is not to begin at this broker either.
+                # Usually the caller timed out, so its next call should start at another broker.
                 self.move_on(url)
                 raise
             except SynodError as error:
@@ -104,7 +103,7 @@ class Brokers:
                 if not is_unreachable(error):
                     self.reachability.reached()
                 may_have_happened = may_have_happened or _is_unclear(error)
-                # Also before giving up: the next call is not to begin at a broker that did not help this one.
+                # Also when giving up, so that the next call starts at another broker.
                 if _is_worth_another(error):
                     self.move_on(url)
                 wait = max(backoff(failures), _retry_after(error))
@@ -137,24 +136,24 @@ class Brokers:
     async def _send(self, request: httpx.Request, is_stream: bool) -> httpx.Response:
         if is_stream:
             return await self._http.send(request, stream=True)
-        # httpx loses the connection of a call that is cancelled at the wrong moment. So none is: one that nobody waits for any more
-        # ends by itself, at the latest by the timeout of its request.
+        # httpx can leak the connection of a cancelled call. So an abandoned call keeps running until it
+        # finishes or times out.
         sending = asyncio.create_task(self._http.send(request))
         self._sending.add(sending)
         sending.add_done_callback(self._forget)
-        # Unlike asyncio.shield it says nothing of what fails after that.
+        # Unlike asyncio.shield, this does not log later failures.
         await asyncio.wait((sending,))
         return sending.result()
 
     def _forget(self, sent: asyncio.Task[httpx.Response]) -> None:
         self._sending.discard(sent)
         if not sent.cancelled():
-            # Looked at, since asyncio complains of those at which nobody did.
+            # Retrieve the exception, or asyncio logs it.
             sent.exception()
 
 
 def wait_of(path: str) -> float:
-    """Seconds that a broker is asked to wait for a first record: wait=20s, wait=500ms, or a plain number of seconds."""
+    """Parses the long poll time of a request into seconds: wait=20s, wait=500ms, or a plain number."""
     match = _WAIT.search(path)
     if match is None:
         return 0.0
@@ -168,14 +167,14 @@ def _is_unclear(error: SynodError) -> bool:
 
 
 def _is_worth_another(error: SynodError) -> bool:
-    """Exactly when the brokers say so, or when nobody said anything: what is sent here does no harm when it comes twice."""
+    """Retries if the broker allows it or did not respond. All requests of this client are idempotent."""
     if isinstance(error, SynodProblem):
         return error.retryable or error.code == "outcome-unknown"
     return isinstance(error, NoAnswer)
 
 
 def _as_unclear(error: SynodError) -> SynodError:
-    """What the last try says of itself does not hold for the tries before it."""
+    """Marks side effects as possible, because an earlier attempt may have succeeded."""
     if isinstance(error, SynodProblem):
         return SynodProblem({**error.members, "sideEffects": "possible"})
     return NoAnswer(str(error), was_sent=True)
@@ -187,6 +186,6 @@ def _retry_after(error: SynodError) -> float:
 
 
 def backoff(failures: int) -> float:
-    """Seconds to wait after the n-th failure in a row, from 1: doubled each time, half of it by chance."""
+    """The delay in seconds after the nth consecutive failure (from 1): exponential, with jitter."""
     full = min(_BACKOFF_MAX, _BACKOFF_FIRST * 2.0 ** min(failures - 1, 10))
     return full / 2 + random.random() * full / 2

@@ -24,18 +24,18 @@ _TRY_TIMEOUT = 10.0
 
 class SynodClient:
     """
-    A client of the brokers with these URLs, of which any takes any call. `async with` closes its connections at the end.
+    A client for the brokers at these URLs. `async with` closes its connections at the end.
 
-    Every call raises SynodProblem for what a broker answered and NoAnswer when none did, after it has tried again, at other
-    brokers too, as long as that may help and does no harm. `timeout`: seconds for all tries together. `tries_max`: how often
-    a call is sent at most; 1 sends it once, whatever comes of it. What a call that was cancelled asked for may be done.
+    Calls retry and fail over while that is safe and useful. Then they raise SynodProblem (an error from a
+    broker) or NoAnswer. `timeout`: seconds for all attempts together. `tries_max`: the maximum number of
+    attempts; 1 disables retries. A cancelled call may still take effect.
 
     While no broker can be reached, the logger `synod_client` gets a warning with the reason, at most every 30 seconds.
     """
 
     def __init__(self, urls: str | Sequence[str], *, try_timeout: float = _TRY_TIMEOUT) -> None:
-        """`try_timeout`: seconds for one try of one broker."""
-        # Brokers bounds the calls: httpx counts some connections of cancelled ones for ever, and at its bound nothing is sent.
+        """`try_timeout`: seconds per attempt."""
+        # Brokers limits concurrency instead: leaked connections would eventually exhaust a limit in httpx.
         self._http = httpx.AsyncClient(limits=httpx.Limits(max_connections=None))
         self._brokers = Brokers(urls, self._http, try_timeout)
 
@@ -60,7 +60,7 @@ class SynodClient:
         timeout: float = CALL_TIMEOUT,
         tries_max: int | None = None,
     ) -> None:
-        """Creates the topic, or makes sure that it is as asked for."""
+        """Creates the topic, or verifies that it exists with these settings."""
         wanted = {"partitions": partitions, "replicationFactor": replication_factor, "config": config}
         await self._brokers.request(
             "PUT",
@@ -160,7 +160,7 @@ class SynodClient:
         read_after: Sequence[Receipt] = (),
         timeout: float = CALL_TIMEOUT,
     ) -> bytes:
-        """The value of one record as the bytes that it is; a tombstone has none. `read_after`: see `read_page`."""
+        """Returns the raw value of one record; a tombstone has none. For `read_after`, see `read_page`."""
         path = f"{_path(topic)}/partitions/{partition}/records/{offset}"
         answer = await self._brokers.request("GET", path, headers=_read_headers(read_after), timeout=timeout)
         return answer.content
@@ -177,8 +177,8 @@ class SynodClient:
         timeout: float | None = None,
     ) -> Page:
         """
-        Some records of all partitions, from `start` (the earliest) or from the cursor of the page before; 100, or `limit` up
-        to 1,000. `read_after`: receipts of records that the answer must know of, on whatever broker. `wait`: if there is
+        Reads one page from all partitions, from `start` (default: earliest) or `cursor`: 100 records, or `limit` up
+        to 1,000. `read_after`: receipts of writes that the read must see, at any broker. `wait`: if there is
         no record yet, seconds to wait for one, at most 60. `timeout` defaults to 30 seconds plus `wait`.
         """
         timeout = CALL_TIMEOUT + wait if timeout is None else timeout
@@ -202,8 +202,8 @@ class SynodClient:
         timeout: float = CALL_TIMEOUT,
     ) -> AsyncIterator[Record]:
         """
-        What is there now, or with `follow` also what comes, over one HTTP connection; the broker is held back while the loop is
-        busy. It does not go on by itself when the connection breaks (NoAnswer): `subscribe` does. `timeout`: until it begins.
+        Streams the existing records, and with `follow` also new ones, over one HTTP connection with
+        backpressure. Unlike `subscribe`, it does not reconnect (NoAnswer). `timeout` applies until it starts.
         """
         response = await self._brokers.request(
             "GET",
@@ -233,7 +233,7 @@ class SynodClient:
         credit: Credit | None = None,
     ) -> Subscription:
         """
-        The records of the topic, for as long as one likes: see Subscription. `start`: 'earliest', 'latest', '-10',
+        Follows the topic: see Subscription. `start`: 'earliest', 'latest', '-10',
         'time:2026-01-31T12:00:00Z', or the next offset of each partition, {0: 17, 1: 12}. `cursor`: that of a batch or page
         to resume after; takes precedence over `start`.
         """
@@ -258,7 +258,7 @@ class SynodClient:
         return BatchSubscription(Feed(self._brokers, topic, start, cursor, partitions, Credit(limit)), wait)
 
     async def get(self, path: str, *, timeout: float | None = None) -> Any:
-        """Any other call that only reads, answered by any broker. `timeout` if left out: 30 s and the `wait` of the path."""
+        """Sends any other read-only request. The default `timeout` is 30 s plus the `wait` in the path."""
         timeout = CALL_TIMEOUT + wait_of(path) if timeout is None else timeout
         return (await self._brokers.request("GET", path, timeout=timeout)).json()
 

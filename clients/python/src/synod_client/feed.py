@@ -118,7 +118,7 @@ class Feed:
         return Session(url, where, self.credit, self._begin)
 
     def _begin(self, subscribed: Mapping[str, Any]) -> None:
-        """What 'latest' or a time means is settled once, so that it means the same after every break."""
+        """'latest' or a time is resolved once, so that it means the same after every reconnect."""
         self._is_subscribed = True
         self._brokers.reachability.reached()
         if self._cursor is not None:

@@ -1,4 +1,4 @@
-"""The binary frames of `synod.v1.bin`: values come as the bytes that they are, so that credit in bytes adds up exactly."""
+"""The binary frames of `synod.v1.bin`. They carry raw values, so byte credit can be counted exactly."""
 
 import json
 import struct
@@ -16,20 +16,20 @@ _LENGTH = struct.Struct(">I")
 
 @dataclass(frozen=True, slots=True)
 class FrameRecord:
-    """A record that is decoded when the loop takes it, so that one that fails stops none before it."""
+    """A lazily decoded record, so that a decoding error does not block earlier records."""
 
     head: Mapping[str, Any]
-    """What stands beside the value."""
+    """The record's fields other than its value."""
     value: bytes | None
     """None: a tombstone."""
 
     @property
     def size(self) -> int:
-        """What it costs of the credit: the bytes of its key and value."""
+        """The cost in credit is the size of the key and value."""
         return len(as_bytes(key_of(self.head) or b"")) + len(self.value or b"")
 
     def decoded(self) -> Record:
-        """Raises SynodError for what Python does not take."""
+        """Raises SynodError if Python cannot decode the record."""
         form = None if self.value is None else self.head.get("form", "bytes")
         try:
             return Record.of_head(self.head, form, _value_of(form, self.value or b""))
@@ -41,7 +41,7 @@ class FrameRecord:
 class RecordsFrame:
     records: Sequence[FrameRecord]
     cursor: str
-    """The place after the frame."""
+    """The position after the frame."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -56,7 +56,7 @@ def encode_frame(frame: Mapping[str, Any]) -> bytes:
 
 
 def decode_frame(message: bytes) -> RecordsFrame | OtherFrame:
-    """Raises whatever comes of it for what is no frame."""
+    """May raise any exception for a malformed frame."""
     (header_size,) = _LENGTH.unpack_from(message)
     at = _LENGTH.size + header_size
     header = json.loads(message[_LENGTH.size : at])

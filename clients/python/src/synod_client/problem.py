@@ -1,4 +1,4 @@
-"""What goes wrong, as exceptions."""
+"""The client's exceptions."""
 
 import json
 from collections.abc import Mapping
@@ -6,7 +6,7 @@ from typing import Any
 
 
 class SynodError(Exception):
-    """All that this client raises by itself."""
+    """The base class of this client's exceptions."""
 
 
 class SynodProblem(SynodError):
@@ -14,12 +14,12 @@ class SynodProblem(SynodError):
 
     def __init__(self, members: Mapping[str, Any]) -> None:
         self.members = dict(members)
-        """All that the broker said, facts such as `highWatermark` among it."""
+        """The whole problem document, including fields such as `highWatermark`."""
         super().__init__(f"{self.code}: {self.detail} {self.hint}".strip())
 
     @property
     def code(self) -> str:
-        """What went wrong, for programs."""
+        """The machine-readable error code."""
         return str(self.members["code"])
 
     @property
@@ -39,7 +39,7 @@ class SynodProblem(SynodError):
 
     @property
     def retryable(self) -> bool:
-        """Sending the same again may succeed and does no harm."""
+        """Whether a retry is safe and may succeed."""
         return self.members.get("retryable") is True
 
     @property
@@ -49,22 +49,22 @@ class SynodProblem(SynodError):
 
     @property
     def retry_after(self) -> float | None:
-        """Seconds after which trying again may help, if the broker says so."""
+        """The retry delay in seconds that the broker suggests, if any."""
         ms = self.members.get("retryAfterMs")
         return None if ms is None else float(ms) / 1_000
 
 
 class NoAnswer(SynodError):
-    """No broker answered, or the connection broke before it had."""
+    """No broker responded, or the connection broke first."""
 
     def __init__(self, message: str, *, was_sent: bool) -> None:
         self.was_sent = was_sent
-        """The request may have reached a broker, so what it asked for may have been done."""
+        """Reports whether the request may have reached a broker and been executed."""
         super().__init__(message)
 
 
 def problem_of(status: int, body: bytes, url: str) -> SynodProblem:
-    """What a broker, or something between, answered with an error status."""
+    """Parses an error response from a broker or a proxy."""
     try:
         members = json.loads(body)
         if isinstance(members, dict) and isinstance(members.get("code"), str):
@@ -75,7 +75,7 @@ def problem_of(status: int, body: bytes, url: str) -> SynodProblem:
         {
             "code": "unexpected-answer",
             "status": status,
-            "title": "Something else than a broker answered",
+            "title": "The response is not from a broker",
             "detail": f"{url} answered {status}.",
             "hint": "Check the address of the broker.",
             "retryable": status in (502, 503, 504),
@@ -85,14 +85,14 @@ def problem_of(status: int, body: bytes, url: str) -> SynodProblem:
 
 
 def undecodable(partition: int, offset: int, cause: Exception) -> SynodError:
-    """For what is good but more than Python takes: JSON nested too deeply, a number of too many digits, the year 10000."""
+    """For valid data beyond Python's limits: deeply nested JSON, very long numbers, the year 10000."""
     return SynodError(
         f"Record {offset} of partition {partition} cannot be decoded: {cause}. `read_bytes` gives its value as it is."
     )
 
 
 def is_passing(error: SynodError) -> bool:
-    """A reader goes on at another broker after it; any other error will not pass by itself."""
+    """Reports whether the error is transient, so that the reader should try another broker."""
     if isinstance(error, SynodProblem):
         return error.retryable or error.status >= 500
     return isinstance(error, NoAnswer)

@@ -12,7 +12,7 @@ Form = Literal["json", "text", "bytes"]
 
 @dataclass(frozen=True, slots=True)
 class Record:
-    """A record as a reader gets it."""
+    """A stored record."""
 
     topic: str
     partition: int
@@ -22,7 +22,7 @@ class Record:
     form: Form | None
     """None: a tombstone, which has no value."""
     value: Any = None
-    """What the JSON says, a str, or bytes, by its form."""
+    """Parsed JSON, a str, or bytes, depending on the form."""
     key: str | bytes | None = None
     """A str if it is valid UTF-8, else bytes. The same holds for header values."""
     content_type: str | None = None
@@ -38,7 +38,7 @@ class Record:
 
     @classmethod
     def of_head(cls, head: Mapping[str, Any], form: Form | None, value: Any) -> Self:
-        """Of what stands beside the value."""
+        """Combines a value with the record's other fields."""
         return cls(
             topic=head["topic"],
             partition=head["partition"],
@@ -54,7 +54,7 @@ class Record:
 
     @classmethod
     def of_json(cls, said: Mapping[str, Any]) -> Self:
-        """Of a record as it comes over HTTP."""
+        """Decodes the HTTP form of a record."""
         if "value" in said:
             return cls.of_head(said, "json", said["value"])
         if "text" in said:
@@ -69,11 +69,11 @@ class NewRecord:
     """A record to produce: made by `json`, `text`, `data` or `tombstone`."""
 
     members: Mapping[str, Any]
-    """As it goes over HTTP."""
+    """The HTTP form of the record."""
 
     @classmethod
     def json(cls, value: Any, **more: Any) -> Self:
-        """Any JSON. `more`, here and below: `key`, `headers`, `partition`, and `timestamp`, which is only shown."""
+        """Any JSON. Here and below, `more` takes `key`, `headers`, `partition` and `timestamp`."""
         return cls({"value": value, **_common(**more)})
 
     @classmethod
@@ -87,7 +87,7 @@ class NewRecord:
 
     @classmethod
     def tombstone(cls, **more: Any) -> Self:
-        """No value: what the key stood for is gone."""
+        """Creates a record without a value, which marks its key as deleted."""
         return cls(_common(**more))
 
 
@@ -101,7 +101,9 @@ def _common(
     given = (headers or {}).items()
     common = {
         **key_member(key),
-        "headers": None if headers is None else {name: each for name, each in given if not isinstance(each, bytes)},
+        "headers": None
+        if headers is None
+        else {name: each for name, each in given if not isinstance(each, bytes)},
         "headersBase64": {name: base64_of(each) for name, each in given if isinstance(each, bytes)} or None,
         "partition": partition,
         "timestamp": None if timestamp is None else timestamp.isoformat(),
@@ -131,15 +133,15 @@ def batch_body(records: Sequence[NewRecord]) -> bytes:
 
 @dataclass(frozen=True, slots=True)
 class Receipt:
-    """Where a record is stored. It is on the disks of a majority."""
+    """Identifies a stored record, which is durable on a majority."""
 
     topic: str
     partition: int
     offset: int | None
-    """None for a duplicate so old that its place is no longer remembered."""
+    """None for a duplicate so old that the broker no longer knows its offset."""
     timestamp: datetime
     duplicate: bool
-    """It was stored before, by an earlier try."""
+    """An earlier attempt already stored the record."""
 
     @classmethod
     def of_json(cls, said: Mapping[str, Any]) -> Self:
@@ -154,7 +156,7 @@ class Receipt:
 
 @dataclass(frozen=True, slots=True)
 class Page:
-    """Some records of all partitions."""
+    """Holds one page of records from all partitions."""
 
     records: Sequence[Record]
     cursor: str
@@ -179,7 +181,7 @@ class Batch:
 
 
 def places_of(receipts: Sequence[Receipt]) -> str:
-    """What `Read-After` names, so that a read knows of these records on any broker."""
+    """Builds the Read-After header, which makes a read at any broker see these writes."""
     last: dict[int, int] = {}
     for receipt in receipts:
         last[receipt.partition] = max(receipt.offset or 0, last.get(receipt.partition, 0))

@@ -21,17 +21,17 @@ _MESSAGE_BYTES_MAX = 64 * 1024 * 1024
 
 @dataclass(frozen=True, slots=True)
 class Credit:
-    """What the brokers may send before the loop has taken it: all that ever waits in the client."""
+    """Limits how much brokers may send ahead of the consumer, and thus what the client buffers."""
 
     records: int = 2_000
     bytes: int = 2 * 1024 * 1024
-    """Of keys and values. A single record that is larger comes alone."""
+    """Counts keys and values. A larger record is sent alone."""
 
 
 class Session:
     """
-    The socket, and the records that came over it and are not taken yet: never more than the credit. A task opens it and reads
-    it all the time, so that pings are answered however slow the consumer is, and one that never waits for long gets there too.
+    One socket and its buffered records, bounded by the credit. A task opens it and reads continuously. So
+    pings are answered even for a slow consumer, and a consumer with short timeouts still gets connected.
     """
 
     def __init__(
@@ -41,7 +41,7 @@ class Session:
         credit: Credit,
         on_subscribed: Callable[[Mapping[str, Any]], None],
     ) -> None:
-        """Opens it; `next` tells how that went."""
+        """Starts to connect. Errors are reported by `next`."""
         granted = {"records": credit.records, "bytes": credit.bytes}
         self._url = url
         self._subscribe = encode_frame(
@@ -57,7 +57,7 @@ class Session:
         self._reader = asyncio.create_task(self._read())
 
     async def next(self) -> RecordsFrame:
-        """The next frame of records. Raises how the session ended, after the records that came before that."""
+        """Returns the next frame of records. Buffered frames come before the error that ended the session."""
         frame = await self._waiting.get()
         if isinstance(frame, SynodError):
             self._waiting.put_nowait(frame)
@@ -69,7 +69,7 @@ class Session:
         await self._send({"type": "credit", "sid": _SID, "records": records, "bytes": size})
 
     async def done(self, size: int) -> None:
-        """The reader is done with a record that cost so much: as much more may come. Told in halves of the credit."""
+        """Returns the credit of a consumed record. Credit is sent once half of it has been consumed."""
         self._taken_records += 1
         self._taken_bytes += size
         if self._taken_records * 2 < self._credit.records and self._taken_bytes * 2 < self._credit.bytes:
@@ -85,21 +85,21 @@ class Session:
             await self._socket.close()
 
     async def _send(self, frame: Mapping[str, Any]) -> None:
-        # That it is closed is said by the reader, after all that came before.
+        # A closed connection is reported by `next`, after the buffered frames.
         if self._socket is not None:
             with suppress(ConnectionClosed):
                 await self._socket.send(encode_frame(frame))
 
     async def _read(self) -> None:
-        """Whatever ends it, that is the last that waits: without an end the consumer would wait for ever."""
+        """Always queues the error that ended the session, or the consumer would wait forever."""
         try:
             self._socket = await _connect(self._url)
             end = await self._take_frames(self._socket)
         except SynodError as error:
             end = error
         except Exception as error:
-            # What is no frame comes from something between, or from a broker that is broken.
-            end = NoAnswer(f"What came is no frame: {error!r}", was_sent=True)
+            # A malformed frame comes from a proxy or a faulty broker.
+            end = NoAnswer(f"Malformed frame: {error!r}", was_sent=True)
         self._waiting.put_nowait(end)
 
     async def _take_frames(self, socket: ClientConnection) -> SynodError:
@@ -108,7 +108,7 @@ class Session:
             await socket.send(self._subscribe)
             async for message in socket:
                 if isinstance(message, str):
-                    raise TypeError("A text message came.")
+                    raise TypeError("Unexpected text message.")
                 frame = decode_frame(message)
                 if isinstance(frame, RecordsFrame):
                     self._waiting.put_nowait(frame)
@@ -117,7 +117,7 @@ class Session:
         return _end_of(socket)
 
     def _on(self, frame: OtherFrame) -> SynodError | None:
-        """What ends the session, if the frame does."""
+        """Returns the error with which this frame ends the session, if any."""
         match frame.type:
             case "subscribed":
                 self._on_subscribed(frame.members)
@@ -131,7 +131,7 @@ class Session:
 
 
 async def _connect(url: str) -> ClientConnection:
-    """Raises SynodProblem for a handshake that was refused, NoAnswer if there was none."""
+    """Raises SynodProblem if the handshake is rejected, and NoAnswer if there is no response."""
     try:
         return await connect(
             url.replace("http", "ws", 1) + "/v1/ws",
@@ -148,14 +148,14 @@ async def _connect(url: str) -> ClientConnection:
     except (OSError, InvalidHandshake, WebSocketException, TimeoutError) as cause:
         raise NoAnswer(f"{url} cannot be reached: {reason_of(cause)}.", was_sent=False) from cause
     except Exception as cause:
-        # Nothing that passes: a proxy for which a library is missing, for one.
+        # Not transient: for example, a proxy that needs a missing library.
         raise SynodError(f"{url} cannot be reached: {cause!r}") from cause
 
 
 def _end_of(socket: ClientConnection) -> SynodError:
     code, reason = socket.close_code, socket.close_reason
     sentence = f"The session ended with {code} {reason}".strip() + "."
-    # With these a broker says that it makes no sense to come again.
+    # These close codes mean that reconnecting will not help.
     if code is not None and 4500 <= code <= 4599:
         return SynodError(sentence)
     return NoAnswer(sentence, was_sent=True)

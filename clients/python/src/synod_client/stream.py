@@ -10,7 +10,7 @@ from .problem import NoAnswer, SynodError, SynodProblem, undecodable
 from .records import Record
 
 _PLACE = re.compile(rb'{"topic":"[^"]*","partition":(\d+),"offset":(\d+),')
-"""How the line of a record begins."""
+"""Matches the partition and offset at the start of a record's line."""
 
 
 def record_of(line: bytes) -> Record:

@@ -30,7 +30,7 @@ final class BreakCases {
           Talk.askToKillLeader(TOPIC, 0);
         }
         Receipt receipt = client.produce(TOPIC, List.of(NewRecord.json(new JsonPrimitive(index)))).get(0);
-        // A duplicate is a try after one that was stored and whose answer was lost; the offset shows that it is stored once.
+        // A retry after a lost response is reported as a duplicate. The offset shows that it was stored once.
         same(receipt.offset(), (long) index);
       }
       List<SynodRecord> seen = reading.get();

@@ -16,7 +16,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 
-/** What brokers refuse, as typed errors. */
+/** Rejected requests become typed errors. */
 final class ErrorCases {
   private static final String TOPIC = "errors";
   private static final int RECORD_BYTES_MAX = 1_048_576;

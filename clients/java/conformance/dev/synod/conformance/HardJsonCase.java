@@ -14,7 +14,7 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 
-/** JSON that brokers take and parsers give up on. */
+/** Tests JSON that brokers accept but some parsers reject. */
 final class HardJsonCase {
   private static final Map<String, String> VALUES =
       Map.of("deep", "[".repeat(32) + "]".repeat(32), "digits", "1".repeat(5_000));

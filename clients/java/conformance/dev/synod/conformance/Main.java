@@ -34,7 +34,7 @@ public final class Main {
       Talk.report("broken-stream", () -> ConnectionCases.brokenStream(stub));
       Talk.report("large-frame", () -> ConnectionCases.largeFrame(stub));
     }
-    // Threads that okhttp keeps for a while are not waited for.
+    // Do not wait for OkHttp's idle threads.
     System.exit(0);
   }
 }

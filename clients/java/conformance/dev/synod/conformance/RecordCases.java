@@ -24,7 +24,7 @@ import java.util.Map;
 import java.util.stream.IntStream;
 import okhttp3.OkHttpClient;
 
-/** Records as they are sent and as they come back, each way. */
+/** Records survive a round trip through each read API. */
 final class RecordCases {
   private static final String TOPIC = "records";
   private static final int PARTITIONS = 3;
@@ -68,8 +68,7 @@ final class RecordCases {
     client.createTopic(TOPIC, PARTITIONS);
     receipts = client.produce(TOPIC, IntStream.range(0, BATCH_COUNT).mapToObj(RecordCases::newRecord).toList());
     same(receipts.size(), BATCH_COUNT);
-    // In their order: the offsets of each partition are those that come next, so each record is stored once. A duplicate is one
-    // whose first answer did not come in time.
+    // Consecutive offsets in each partition show that each record is stored once, even if it was retried.
     Map<Integer, Long> following = new HashMap<>();
     for (Receipt receipt : receipts) {
       same(receipt.topic(), TOPIC);
@@ -99,7 +98,7 @@ final class RecordCases {
     assertBatch(seen, false);
   }
 
-  /** What came over the socket is counted apart from the client, so that it cannot flatter itself. */
+  /** Counts records at the socket, independently of the client under test. */
   void subscribe() throws InterruptedException {
     RecordCounter counter = new RecordCounter();
     List<SynodRecord> seen = new ArrayList<>();
@@ -107,7 +106,7 @@ final class RecordCases {
     try (SynodClient reader = new SynodClient(urls, counted);
         Subscription records = reader.subscribe(TOPIC, "earliest", CREDIT)) {
       for (SynodRecord record : records) {
-        // Time for a broker to send more than it may.
+        // Give the broker time to exceed the credit.
         Thread.sleep(3);
         int waiting = counter.count() - seen.size();
         check(waiting > 0, "A record was given that never came.");
@@ -122,8 +121,8 @@ final class RecordCases {
   }
 
   /**
-   * Each is where its receipt says and as it was sent, in order within its partition, and there is no other one. Over a subscription
-   * JSON is what it was, byte for byte.
+   * Checks that exactly these records are stored, unchanged, in order, and where their receipts say. A subscription
+   * must return JSON byte for byte.
    */
   private void assertBatch(List<SynodRecord> seen, boolean isJsonExact) {
     same(seen.size(), BATCH_COUNT);
@@ -155,7 +154,7 @@ final class RecordCases {
     return index % 3 == 0 ? Form.JSON : index % 3 == 1 ? Form.TEXT : Form.BYTES;
   }
 
-  /** With spaces, a line separator of Unicode and a null that is a value. */
+  /** Contains spaces, a Unicode line separator, and null as a value. */
   private static byte[] valueOf(int index) {
     return switch (formOf(index)) {
       case JSON -> utf8(index == 51 ? "null" : "{\"index\": %d, \"nested\": [null, true, \"<ß>\"]}".formatted(index));

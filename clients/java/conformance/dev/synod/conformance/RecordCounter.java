@@ -14,7 +14,7 @@ import java.util.Arrays;
 import java.util.concurrent.atomic.AtomicInteger;
 import javax.net.SocketFactory;
 
-/** Counts the records in what comes over WebSockets, by reading along at the bytes of the connection. */
+/** Counts the records in WebSocket frames by inspecting the bytes of the connection. */
 final class RecordCounter extends SocketFactory {
   private static final int OPCODE_BINARY = 2;
 
@@ -101,7 +101,7 @@ final class RecordCounter extends SocketFactory {
       return end < 0 ? -1 : end + 4;
     }
 
-    /** Of a message of one part that is not masked, which is how brokers send; -1 if it is not whole. */
+    /** The length of an unfragmented, unmasked message, or -1 if it is incomplete. */
     private int endOfMessage(byte[] bytes, int start) {
       int available = bytes.length - start;
       int sizeOrMark = available < 2 ? 0 : bytes[start + 1] & 127;

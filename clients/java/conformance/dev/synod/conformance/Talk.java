@@ -7,7 +7,7 @@ import java.io.InputStreamReader;
 import java.nio.charset.StandardCharsets;
 import java.util.Objects;
 
-/** What the script says to the runner, and what it asks of it. */
+/** The protocol between this script and the runner. */
 final class Talk {
   private static final BufferedReader ANSWERS =
       new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
@@ -18,7 +18,7 @@ final class Talk {
     void run() throws Exception;
   }
 
-  /** Runs a case and says how it went. */
+  /** Runs a case and prints its result. */
   static void report(String name, Case run) {
     JsonObject line = new JsonObject();
     line.addProperty("case", name);
@@ -57,7 +57,7 @@ final class Talk {
     }
   }
 
-  /** Returns when it is done. */
+  /** Requests an action from the runner and waits for it. */
   private static void ask(JsonObject line) {
     say(line);
     try {

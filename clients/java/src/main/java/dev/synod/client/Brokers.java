@@ -22,20 +22,19 @@ import okhttp3.Response;
 import okhttp3.ResponseBody;
 
 /**
- * The brokers of a cluster. Any broker takes any request, so a client asks one of them and goes on to the next when that does not
- * help. As an interceptor it does so for the generated calls too.
+ * Any broker accepts any request, so this interceptor uses one and fails over to the next, also for generated calls.
  */
 final class Brokers implements Interceptor {
-  /** For one try of one broker; longer than a broker takes to say that it does not know. */
+  /** Covers one attempt. It is longer than a broker needs to report outcome-unknown. */
   private static final long TRY_TIMEOUT_MS = 10_000;
 
-  /** No broker waits longer for records. What a call asks for is added to its times. */
+  /** Limits a long poll. The wait of a call is added to its timeouts. */
   private static final long WAIT_MAX_MS = 60_000;
 
-  /** Well below the 65 s after which a broker closes a connection: okhttp sends reads over one that is closed. */
+  /** Well below a broker's idle timeout of 65 s, because OkHttp may send a read over a closed connection. */
   private static final long IDLE_MAX_S = 30;
 
-  /** As many as okhttp keeps by itself. */
+  /** OkHttp's default. */
   private static final int IDLE_CONNECTIONS_MAX = 5;
 
   private static final Pattern WAIT = Pattern.compile("(\\d{1,9})(ms|s)?");
@@ -60,19 +59,19 @@ final class Brokers implements Interceptor {
     return addresses.stream().map(HttpUrl::get).toList();
   }
 
-  /** A client whose connections say of each request that it went out. */
+  /** An HTTP client that records whether each request was sent. */
   static OkHttpClient connectionsOf(OkHttpClient given) {
-    // Threads that end by themselves soon after what they did: nobody else would know when all clients that use them are done.
+    // Idle threads exit by themselves, because clients share them and none can shut them down.
     Dispatcher dispatcher =
         new Dispatcher(new ThreadPoolExecutor(0, Integer.MAX_VALUE, 1, TimeUnit.SECONDS, new SynchronousQueue<>()));
-    // A subscription is a request that lasts as long as its session, and okhttp lets only 64 last at the same time by itself.
+    // A subscription is a long-running request, and OkHttp allows only 64 concurrent requests by default.
     dispatcher.setMaxRequests(Integer.MAX_VALUE);
     dispatcher.setMaxRequestsPerHost(Integer.MAX_VALUE);
     return given
         .newBuilder()
         .dispatcher(dispatcher)
         .connectionPool(new ConnectionPool(IDLE_CONNECTIONS_MAX, IDLE_MAX_S, TimeUnit.SECONDS))
-        // It would send what must not be sent twice again by itself.
+        // OkHttp would also retry requests that are not idempotent.
         .retryOnConnectionFailure(false)
         .addNetworkInterceptor(
             chain -> {
@@ -87,22 +86,21 @@ final class Brokers implements Interceptor {
 
   private record Attempt(AtomicBoolean wasSent) {}
 
-  /** Goes on from a broker that did not help, unless another call did so meanwhile. */
+  /** Switches to the next broker, unless another call has already done so. */
   private void moveOn(int from) {
     at.compareAndSet(from, (from + 1) % urls.size());
   }
 
   /**
-   * An answer with a status below 400. What failed is sent again exactly when the brokers say that this may help and does no harm,
-   * or when nobody said anything and sending it twice does none.
-   *
-   * @throws IOException whose cause is a SynodException, since an interceptor may throw no other
+   * Returns a response with a status below 400. Retries if the broker marks the error as retryable, or if there was no
+   * response and the request is idempotent.
+   * @throws IOException with a SynodException as its cause, since an interceptor may throw nothing else
    */
   @Override
   public Response intercept(Chain chain) throws IOException {
     CallOptions given = chain.request().tag(CallOptions.class);
     CallOptions options = given == null ? CallOptions.DEFAULT : given;
-    // What was given holds for all tries, whatever the call asks for.
+    // An explicit timeout covers all attempts and is not extended by a long poll.
     long askedMs = options == CallOptions.DEFAULT ? waitMs(chain.request().url()) : 0;
     long giveUpAt = System.nanoTime() + options.timeout().toNanos() + TimeUnit.MILLISECONDS.toNanos(askedMs);
     boolean mayHaveHappened = false;
@@ -118,7 +116,7 @@ final class Brokers implements Interceptor {
         }
         mayHaveHappened |= isUnclear(failure);
         boolean isWorthAnother = canBeSentAgain(chain.request(), failure) && !chain.call().isCanceled();
-        // Also before giving up: the next call is not to begin at a broker that did not help this one.
+        // Also when giving up, so that the next call starts at another broker.
         if (isWorthAnother || isUnclear(failure)) {
           moveOn(place);
         }
@@ -165,7 +163,7 @@ final class Brokers implements Interceptor {
     }
   }
 
-  /** How long the broker is asked to wait for a first record: wait=20s, wait=500ms, or a plain number of seconds. */
+  /** Parses the long poll time of a request: wait=20s, wait=500ms, or a number of seconds. */
   static long waitMs(HttpUrl asked) {
     String text = asked.queryParameter("wait");
     Matcher wait = WAIT.matcher(text == null ? "" : text);
@@ -180,7 +178,7 @@ final class Brokers implements Interceptor {
     return contentType.startsWith("application/x-ndjson") || contentType.startsWith("text/event-stream");
   }
 
-  /** With its body read, so that a connection that breaks meanwhile is a try that failed. */
+  /** Buffers the body, so that a connection failure while reading it counts as a failed attempt. */
   private static Response whole(Response response) throws IOException {
     try (ResponseBody body = response.body()) {
       return response.newBuilder().body(ResponseBody.create(body.bytes(), body.contentType())).build();
@@ -205,7 +203,7 @@ final class Brokers implements Interceptor {
     return failure instanceof NoAnswer noAnswer && (!noAnswer.wasSent() || isHarmlessTwice(request));
   }
 
-  /** It only reads, or sets, or has what makes a produce idempotent. */
+  /** Reports whether the request is idempotent. */
   private static boolean isHarmlessTwice(Request request) {
     return HARMLESS_TWICE.contains(request.method())
         || request.header("Idempotency-Key") != null
@@ -224,7 +222,7 @@ final class Brokers implements Interceptor {
     return wanted == null ? 0 : Math.min(wanted.toMillis(), BACKOFF_MAX_MS);
   }
 
-  /** How long to wait after the n-th failure in a row, from 1: doubled each time, half of it by chance. */
+  /** Returns the delay after the nth consecutive failure (from 1): exponential, with jitter. */
   static long backoffMs(int failures) {
     long full = Math.min(BACKOFF_MAX_MS, BACKOFF_FIRST_MS << Math.min(failures - 1, 10));
     return full / 2 + ThreadLocalRandom.current().nextLong(full / 2);

@@ -165,7 +165,7 @@ final class Feed {
     isSubscribed = true;
     brokers.reachability.reached();
     if (cursor == null) {
-      // What "latest" or a time means is settled once, so that it means the same after every break.
+      // "latest" or a time is resolved once, so that it means the same after every reconnect.
       cursor = frame.header().get("cursor").getAsString();
       for (JsonElement each : frame.header().getAsJsonArray("positions")) {
         JsonObject start = each.getAsJsonObject();
@@ -175,7 +175,7 @@ final class Feed {
     return List.of();
   }
 
-  /** A reader goes on at another broker after it; any other error will not pass by itself. */
+  /** Reports whether the error is transient, so that the reader should try another broker. */
   private static boolean isPassing(SynodException failure) {
     if (failure instanceof SynodProblem problem) {
       return problem.isRetryable() || problem.status() >= 500;

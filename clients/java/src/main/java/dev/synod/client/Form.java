@@ -1,11 +1,11 @@
 package dev.synod.client;
 
-/** How a value is to be understood. */
+/** Describes how a value is encoded. */
 public enum Form {
   JSON,
   TEXT,
   BYTES,
-  /** There is no value: what the key stood for is gone. */
+  /** No value. It marks the key as deleted. */
   TOMBSTONE;
 
   /** By its name in frames. */

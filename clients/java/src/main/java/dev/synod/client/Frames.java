@@ -10,13 +10,13 @@ import java.util.Arrays;
 import java.util.List;
 import okio.ByteString;
 
-/** The binary frames of {@code synod.v1.bin}: values come as the bytes that they are, so that credit in bytes adds up exactly. */
+/** The binary frames of {@code synod.v1.bin}. They carry raw values, so byte credit can be counted exactly. */
 final class Frames {
   static final String SUBPROTOCOL = "synod.v1.bin";
 
   private Frames() {}
 
-  /** The size is what the record costs of the credit: the bytes of its key and value. */
+  /** The cost in credit is the size of the key and value. */
   record Sized(SynodRecord record, int size) {}
 
   record Frame(String type, JsonObject header, List<Sized> records) {}
@@ -26,7 +26,7 @@ final class Frames {
     return ByteString.of(ByteBuffer.allocate(Integer.BYTES + header.length).putInt(header.length).put(header).flip());
   }
 
-  /** Throws a RuntimeException for what is no frame. */
+  /** Throws a RuntimeException for a malformed frame. */
   static Frame decode(ByteString message) {
     byte[] bytes = message.toByteArray();
     int headerSize = ByteBuffer.wrap(bytes).getInt();
@@ -39,7 +39,7 @@ final class Frames {
         JsonObject head = each.getAsJsonObject();
         int size = head.has("size") ? head.get("size").getAsInt() : 0;
         if (size < 0 || size > bytes.length - at) {
-          throw new IllegalArgumentException("A frame is shorter than it says.");
+          throw new IllegalArgumentException("A frame is truncated.");
         }
         byte[] value = Arrays.copyOfRange(bytes, at, at + size);
         at += size;

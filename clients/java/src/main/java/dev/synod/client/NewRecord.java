@@ -23,7 +23,7 @@ public final class NewRecord {
 
   private final JsonObject head;
 
-  /** The member of the value, written already: JSON is sent as it was given, byte for byte. */
+  /** The value's JSON member, already encoded, so that JSON is sent byte for byte. */
   private final String value;
 
   private NewRecord(JsonObject head, String value) {
@@ -49,7 +49,7 @@ public final class NewRecord {
     return new NewRecord(new JsonObject(), "\"base64\":\"" + Base64.getEncoder().encodeToString(value) + "\"");
   }
 
-  /** No value: what the key stood for is gone. */
+  /** Creates a record without a value, which marks its key as deleted. */
   public static NewRecord tombstone() {
     return new NewRecord(new JsonObject(), "");
   }
@@ -81,14 +81,14 @@ public final class NewRecord {
     return with("headers", GSON.toJsonTree(new TreeMap<>(headers)));
   }
 
-  /** Where it goes, instead of where its key leads. */
+  /** Selects the partition, regardless of the key. */
   public NewRecord onPartition(int partition) {
     return with("partition", GSON.toJsonTree(partition));
   }
 
-  /** A time of its own, which is only shown. */
+  /** Sets the record's own timestamp, which brokers store but do not use. */
   public NewRecord at(OffsetDateTime timestamp) {
-    // Its own toString leaves out seconds that are 0, which RFC 3339 does not.
+    // toString omits zero seconds, but RFC 3339 requires them.
     return with("timestamp", GSON.toJsonTree(DateTimeFormatter.ISO_OFFSET_DATE_TIME.format(timestamp)));
   }
 
@@ -101,10 +101,10 @@ public final class NewRecord {
   static ByteString batchOf(List<NewRecord> records) {
     String batch = records.stream().map(NewRecord::written).collect(Collectors.joining(",", "{\"records\":[", "]}"));
     try {
-      // Not getBytes, which writes a question mark for what has no UTF-8.
+      // getBytes would replace a lone surrogate with a question mark.
       return ByteString.of(StandardCharsets.UTF_8.newEncoder().encode(CharBuffer.wrap(batch)));
     } catch (CharacterCodingException cause) {
-      throw new IllegalArgumentException("A lone surrogate is no text: produce it as bytes.", cause);
+      throw new IllegalArgumentException("A lone surrogate is not text: produce it as bytes.", cause);
     }
   }
 

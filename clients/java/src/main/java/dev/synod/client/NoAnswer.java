@@ -1,6 +1,6 @@
 package dev.synod.client;
 
-/** No broker answered, or the connection broke before it had. */
+/** No broker responded, or the connection broke first. */
 public final class NoAnswer extends SynodException {
   private final boolean wasSent;
 
@@ -9,7 +9,7 @@ public final class NoAnswer extends SynodException {
     this.wasSent = wasSent;
   }
 
-  /** The request may have reached a broker, so what it asked for may have been done. */
+  /** Reports whether the request may have reached a broker and been executed. */
   public boolean wasSent() {
     return wasSent;
   }

@@ -8,10 +8,9 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
- * Where a record is stored. It is on the disks of a majority.
- *
- * @param offset null for a duplicate so old that its place is no longer remembered
- * @param duplicate it was stored before, by an earlier try
+ * Identifies a stored record, which is durable on a majority.
+ * @param offset null for a duplicate so old that the broker no longer knows its offset
+ * @param duplicate whether an earlier attempt already stored it
  */
 public record Receipt(String topic, int partition, Long offset, OffsetDateTime timestamp, boolean duplicate) {
   static Receipt of(JsonObject said) {
@@ -23,7 +22,7 @@ public record Receipt(String topic, int partition, Long offset, OffsetDateTime t
         said.get("duplicate").getAsBoolean());
   }
 
-  /** What Read-After names, so that a read knows of these records on any broker; null if there are none. */
+  /** Builds the Read-After header, which makes a read at any broker see these writes. Null without receipts. */
   static String placesOf(List<Receipt> receipts) {
     Map<Integer, Long> last = new TreeMap<>();
     for (Receipt receipt : receipts) {

@@ -10,8 +10,8 @@ import okhttp3.Response;
 import okio.BufferedSource;
 
 /**
- * The records of a stream of NDJSON, as they arrive; the broker is held back while the loop is busy. Throws SynodProblem for what
- * the broker says, in its last line too, and NoAnswer when the connection breaks.
+ * Yields the records of an NDJSON stream as they arrive, with backpressure. Throws SynodProblem for an error from the
+ * broker, even in the last line, and NoAnswer if the connection breaks.
  */
 public final class RecordStream implements Iterator<SynodRecord>, Iterable<SynodRecord>, AutoCloseable {
   private final Response response;
@@ -22,7 +22,7 @@ public final class RecordStream implements Iterator<SynodRecord>, Iterable<Synod
     this.response = response;
   }
 
-  /** Itself: it can be read once. */
+  /** Returns itself, so it can be read only once. */
   @Override
   public Iterator<SynodRecord> iterator() {
     return this;

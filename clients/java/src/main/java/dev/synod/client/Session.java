@@ -16,8 +16,8 @@ import okhttp3.WebSocketListener;
 import okio.ByteString;
 
 /**
- * One WebSocket with one subscription, and the frames that came over it and are not taken yet. A thread of okhttp reads the socket
- * all the time, so that pings are answered however slow the consumer is.
+ * One WebSocket with one subscription and its buffered frames. An OkHttp thread reads continuously, so pings are
+ * answered even for a slow consumer.
  */
 final class Session extends WebSocketListener {
   static final String SID = "a";
@@ -33,13 +33,13 @@ final class Session extends WebSocketListener {
   private final JsonObject subscribe;
   private final WebSocket socket;
 
-  /** A Frame of records or of subscribed, or the SynodException that is the end. Bounded by the credit. */
+  /** Frames, followed by the SynodException that ended the session. Bounded by the credit. */
   private final BlockingDeque<Object> waiting = new LinkedBlockingDeque<>();
 
   private long takenRecords;
   private long takenBytes;
 
-  /** Opens it; {@code next} tells how that went. */
+  /** Starts to connect. Errors are reported by {@code next}. */
   Session(OkHttpClient connections, HttpUrl url, JsonObject subscribe, Credit credit) {
     this.url = url;
     this.credit = credit;
@@ -56,7 +56,7 @@ final class Session extends WebSocketListener {
     socket = client.newWebSocket(request, this);
   }
 
-  /** The next frame of records or of subscribed. Throws how the session ended, after all that came before that. */
+  /** Returns the next records or subscribed frame. Buffered frames come before the error that ended the session. */
   Frame next() {
     return next(null);
   }
@@ -76,7 +76,7 @@ final class Session extends WebSocketListener {
     }
   }
 
-  /** The reader is done with a record that cost so much, and as much more may come. Told in halves of the credit. */
+  /** Returns the credit of a consumed record. Credit is sent once half of it has been consumed. */
   void done(int size) {
     takenRecords++;
     takenBytes += size;
@@ -95,11 +95,11 @@ final class Session extends WebSocketListener {
     grant.addProperty("sid", SID);
     grant.addProperty("records", records);
     grant.addProperty("bytes", bytes);
-    // That it is closed is said by next, after all that came before.
+    // A closed connection is reported by {@code next}, after the buffered frames.
     socket.send(Frames.encode(grant));
   }
 
-  /** Wakes who waits in {@code next}, too. */
+  /** Also wakes a thread that waits in {@code next}. */
   void close() {
     socket.cancel();
     waiting.add(new NoAnswer("The session was closed.", true, null));
@@ -121,28 +121,28 @@ final class Session extends WebSocketListener {
         case "error" -> end(from, new SynodProblem(frame.header().getAsJsonObject("problem")));
         case "reset" -> end(from, SynodProblem.trimmed(frame.header().get("lost").getAsLong()));
         default -> {
-          // Heartbeats, and what a later version may say.
+          // Ignore heartbeats and unknown frame types.
         }
       }
     } catch (RuntimeException noFrame) {
-      // It comes from something between, or from a broker that is broken.
-      end(from, new NoAnswer("What came is no frame.", true, noFrame));
+      // A malformed frame comes from a proxy or a faulty broker.
+      end(from, new NoAnswer("Malformed frame.", true, noFrame));
     } catch (Error fault) {
-      // It ends this thread, and the consumer would wait for ever.
-      end(from, new SynodException("What came cannot be read here.", fault));
+      // This kills the thread, so the consumer would otherwise wait forever.
+      end(from, new SynodException("The frame cannot be decoded.", fault));
       throw fault;
     }
   }
 
   @Override
   public void onMessage(WebSocket from, String message) {
-    end(from, new NoAnswer("A text message came.", true, null));
+    end(from, new NoAnswer("Unexpected text message.", true, null));
   }
 
   @Override
   public void onClosing(WebSocket closing, int code, String reason) {
     String sentence = "The session ended with " + code + " " + reason;
-    // With these a broker says that it makes no sense to come again.
+    // These close codes mean that reconnecting will not help.
     boolean isForGood = code >= NEVER_AGAIN_FROM && code <= NEVER_AGAIN_TO;
     end(closing, isForGood ? new SynodException(sentence, null) : new NoAnswer(sentence, true, null));
   }

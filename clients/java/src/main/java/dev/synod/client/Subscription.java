@@ -7,11 +7,10 @@ import java.util.Map;
 import java.util.Queue;
 
 /**
- * The records of a topic, each exactly once and in order within its partition: a loop over it, or {@code next}, waits for the next
- * one. When a connection breaks it goes on at another broker, at the very next offsets. Throws SynodProblem when there is nothing to
- * go on with: the topic is not there or was made anew, the next record is trimmed, the request is wrong.
- *
- * <p>One thread reads; any thread may close it, and then {@code next} throws IllegalStateException and a loop ends.
+ * Yields each record of a topic exactly once, in order within its partition. After a connection failure it resumes at
+ * another broker. Throws SynodProblem if the topic is missing or was recreated, the next record was trimmed, or the
+ * request is invalid.
+ * <p>One thread reads. Any thread may close it; then a loop ends and {@code next} throws IllegalStateException.
  */
 public final class Subscription implements Iterable<SynodRecord>, Iterator<SynodRecord>, AutoCloseable {
   final Feed feed;
@@ -22,12 +21,12 @@ public final class Subscription implements Iterable<SynodRecord>, Iterator<Synod
     this.feed = feed;
   }
 
-  /** The next offset of each partition, after what was given out: keep it, and subscribe with it, to resume later. */
+  /** Returns the next offset of each partition. Subscribe with these positions to resume later. */
   public Map<Integer, Long> positions() {
     return Map.copyOf(feed.positions);
   }
 
-  /** Itself: a second loop goes on where the first one ended. */
+  /** Returns itself: a second loop continues where the first one ended. */
   @Override
   public Iterator<SynodRecord> iterator() {
     return this;

@@ -22,16 +22,14 @@ import okhttp3.Response;
 import okio.ByteString;
 
 /**
- * A client of the brokers with these URLs, of which any takes any call. It may be used by many threads.
- *
- * <p>Every call throws SynodProblem for what a broker answered and NoAnswer when none did, after it has tried again, at other
- * brokers too, as long as that may help and does no harm.
- *
- * <p>While no broker can be reached, the {@link System.Logger} {@code dev.synod.client} gets a warning with the reason, at most
- * every 30 seconds.
+ * A thread-safe client for the brokers at these URLs.
+ * <p>Calls retry and fail over while that is safe and useful. Then they throw SynodProblem (an error from a broker) or
+ * NoAnswer.
+ * <p>While no broker can be reached, the {@link System.Logger} {@code dev.synod.client} gets a warning with the reason,
+ * at most every 30 seconds.
  */
 public final class SynodClient implements AutoCloseable {
-  /** Stands for the broker that is asked. */
+  /** A placeholder for the URL of the current broker. */
   private static final String PLACEHOLDER = "http://broker";
 
   private static final MediaType JSON = MediaType.get("application/json");
@@ -46,7 +44,7 @@ public final class SynodClient implements AutoCloseable {
     this(urls, new OkHttpClient());
   }
 
-  /** Over connections as this one makes them, for its certificates or proxies. */
+  /** Uses the settings of the given HTTP client, such as certificates and proxies. */
   public SynodClient(List<String> urls, OkHttpClient given) {
     this(new Brokers(Brokers.parse(urls)), Brokers.connectionsOf(given), CallOptions.DEFAULT);
   }
@@ -63,26 +61,28 @@ public final class SynodClient implements AutoCloseable {
     this.api = new ApiClient(http).setBasePath(PLACEHOLDER);
   }
 
-  /** The same client, whose calls are tried so long and so often. The generated calls are not concerned. */
+  /** Returns this client with other retry limits. They do not apply to generated calls. */
   public SynodClient with(CallOptions options) {
     return new SynodClient(brokers, connections, http, options);
   }
 
   /**
-   * For the generated classes, {@code new TopicsApi(client.api())}. They are sent in the same way, and {@code
-   * SynodException.reasonOf} tells what an ApiException is about.
+   * For the generated classes: {@code new TopicsApi(client.api())}. They get the same failover, and {@code
+   * SynodException.reasonOf} unwraps their ApiException.
    */
   public ApiClient api() {
     return api;
   }
 
-  /** Closes connections that nobody uses. Subscriptions, streams and what {@code with} made go on, and are closed by themselves. */
+  /**
+   * Closes idle connections. Subscriptions, streams and clients from {@code with} keep working; close them separately.
+   */
   @Override
   public void close() {
     connections.connectionPool().evictAll();
   }
 
-  /** Creates the topic, or makes sure that it is as asked for. */
+  /** Creates the topic, or verifies that it exists with these settings. */
   public void createTopic(String topic, int partitions) {
     JsonObject spec = new JsonObject();
     spec.addProperty("partitions", partitions);
@@ -131,7 +131,7 @@ public final class SynodClient implements AutoCloseable {
     return produceBytes(topic, value, contentType, null, Map.of(), ProduceOptions.DEFAULT);
   }
 
-  /** The same for one record that is these bytes. The key may be null. */
+  /** Produces one record with a raw value. The key may be null. */
   public Receipt produceBytes(
       String topic, byte[] value, String contentType, String key, Map<String, String> headers, ProduceOptions options) {
     HttpUrl.Builder url = path(topic, "records");
@@ -147,7 +147,7 @@ public final class SynodClient implements AutoCloseable {
     return Receipt.of(json(request.newBuilder().headers(all.build()).post(body)));
   }
 
-  /** The value of one record as the bytes that it is; a tombstone has none. Read after these receipts, on whatever broker. */
+  /** Returns the raw value of one record; a tombstone has none. The read sees the writes of the given receipts. */
   public byte[] readBytes(String topic, int partition, long offset, List<Receipt> readAfter) {
     HttpUrl.Builder url = path(topic, "partitions", Integer.toString(partition), "records", Long.toString(offset));
     try (Response response = call(reading(url, readAfter))) {
@@ -158,10 +158,9 @@ public final class SynodClient implements AutoCloseable {
   }
 
   /**
-   * Some records of all partitions, from the cursor of the page before, or the earliest if it is null.
-   *
+   * Reads one page from all partitions, after the cursor, or from the earliest record if that is null.
    * @param limit up to 1,000
-   * @param readAfter receipts of records that the answer must know of, on whatever broker
+   * @param readAfter receipts of writes that the read must see, at any broker
    */
   public Page readPage(String topic, String cursor, int limit, List<Receipt> readAfter) {
     return readPage(topic, cursor, limit, readAfter, Duration.ZERO);
@@ -180,9 +179,8 @@ public final class SynodClient implements AutoCloseable {
   }
 
   /**
-   * What is there now, from such a place on, over one connection. It does not go on by itself when that breaks (NoAnswer): a
-   * subscription does. Close it, or read it to its end.
-   *
+   * Streams the existing records over one connection. Unlike a subscription, it does not reconnect (NoAnswer). Close
+   * it, or read it to its end.
    * @param from "earliest", "-10", "time:2026-01-31T12:00:00Z", "0@17,1@12"
    */
   public RecordStream stream(String topic, String from, List<Receipt> readAfter) {
@@ -190,24 +188,24 @@ public final class SynodClient implements AutoCloseable {
     return new RecordStream(call(reading(url, readAfter)));
   }
 
-  /** All records of the topic, from the earliest on, for as long as one likes. */
+  /** Follows the topic from its earliest record. */
   public Subscription subscribe(String topic) {
     return subscribe(topic, "earliest", Credit.DEFAULT);
   }
 
   /**
-   * The records of the topic, for as long as one likes.
-   *
-   * @param from "earliest", "latest", "-10", "time:2026-01-31T12:00:00Z", or "cursor:" and the cursor of a batch or page
+   * Follows the topic.
+   * @param from "earliest", "latest", "-10", "time:2026-01-31T12:00:00Z", or "cursor:" and the cursor of a batch or
+   * page
    */
   public Subscription subscribe(String topic, String from, Credit credit) {
     return new Subscription(new Feed(brokers, connections, topic, from, credit));
   }
 
-  /** From the next offset of each partition on: the positions of an earlier subscription. */
+  /** Resumes at the positions of an earlier subscription. */
   public Subscription subscribe(String topic, Map<Integer, Long> positions, Credit credit) {
     Subscription subscription = subscribe(topic, positions.isEmpty() ? "earliest" : Receipt.places(positions), credit);
-    // They count until the broker has said where it begins: who never got that far has to begin there again.
+    // These positions apply until the broker confirms the start, so a caller can still resume from them.
     subscription.feed.positions.putAll(positions);
     return subscription;
   }

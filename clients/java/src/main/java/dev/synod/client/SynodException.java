@@ -1,14 +1,13 @@
 package dev.synod.client;
 
-/** All that this client throws by itself. */
+/** The base class of this client's exceptions. */
 public class SynodException extends RuntimeException {
   SynodException(String message, Throwable cause) {
     super(message, cause);
   }
 
   /**
-   * What this client found wrong, if that is the reason for the given exception, else null. The generated calls wrap it into an
-   * ApiException.
+   * Returns the SynodException that caused the given exception, or null. Generated calls wrap it in an ApiException.
    */
   public static SynodException reasonOf(Throwable thrown) {
     for (Throwable each = thrown; each != null; each = each.getCause()) {

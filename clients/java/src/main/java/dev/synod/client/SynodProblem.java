@@ -17,12 +17,12 @@ public final class SynodProblem extends SynodException {
     this.members = members;
   }
 
-  /** All that the broker said, facts such as {@code highWatermark} among it. */
+  /** The whole problem document, including fields such as {@code highWatermark}. */
   public JsonObject members() {
     return members.deepCopy();
   }
 
-  /** What went wrong, for programs. */
+  /** The machine-readable error code. */
   public String code() {
     return text(members, "code");
   }
@@ -43,7 +43,7 @@ public final class SynodProblem extends SynodException {
     return text(members, "hint");
   }
 
-  /** Sending the same again may succeed and does no harm. */
+  /** Whether a retry is safe and may succeed. */
   public boolean isRetryable() {
     JsonElement retryable = members.get("retryable");
     return retryable != null && retryable.getAsBoolean();
@@ -54,32 +54,32 @@ public final class SynodProblem extends SynodException {
     return !text(members, "sideEffects").equals("none");
   }
 
-  /** After which trying again may help; null if the broker does not say. */
+  /** The retry delay that the broker suggests, or null. */
   public Duration retryAfter() {
     JsonElement ms = members.get("retryAfterMs");
     return ms == null ? null : Duration.ofMillis(ms.getAsLong());
   }
 
-  /** What the last try says of itself does not hold for the tries before it. */
+  /** Marks side effects as possible, because an earlier attempt may have succeeded. */
   SynodProblem withSideEffectsPossible() {
     JsonObject changed = members();
     changed.addProperty("sideEffects", "possible");
     return new SynodProblem(changed);
   }
 
-  /** What a broker, or something between, answered with an error status. */
+  /** Parses an error response from a broker or a proxy. */
   static SynodProblem of(int status, String body, String address) {
     try {
       if (JsonParser.parseString(body) instanceof JsonObject said && said.has("code")) {
         return new SynodProblem(said);
       }
     } catch (JsonParseException noProblem) {
-      // A proxy's page is no problem document; its status is all there is to know.
+      // A proxy's error page is not a problem document, so only its status is used.
     }
     JsonObject made = new JsonObject();
     made.addProperty("code", "unexpected-answer");
     made.addProperty("status", status);
-    made.addProperty("title", "Something else than a broker answered");
+    made.addProperty("title", "The response is not from a broker");
     made.addProperty("detail", address + " answered " + status + ".");
     made.addProperty("hint", "Check the address of the broker.");
     made.addProperty("retryable", status == 502 || status == 503 || status == 504);

@@ -11,16 +11,15 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
- * A record as a reader gets it.
- *
- * @param offset dense within the partition, from 0
+ * A stored record.
+ * @param offset consecutive within the partition, from 0
  * @param key null if there is none, or if it is not UTF-8
  * @param keyBytes null if there is no key
  * @param headers the headers whose values are UTF-8
  * @param headerBytes all headers
- * @param contentType null if none was named
- * @param value as bytes: those of a JSON value's text, of UTF-8, or as they are, as the form tells; of a tombstone, none. They are
- *     what was produced; only JSON that came in a page or a stream is written anew.
+ * @param contentType null if none was given
+ * @param value the produced bytes: JSON, UTF-8 text or binary data, depending on the form; a tombstone has none. JSON
+ * from a page or a stream is reformatted.
  */
 public record SynodRecord(
     String topic,
@@ -35,7 +34,7 @@ public record SynodRecord(
     Form form,
     byte[] value) {
 
-  /** The value as a text: JSON, or a text. */
+  /** The value of a JSON or text record, as a string. */
   public String text() {
     return new String(value, StandardCharsets.UTF_8);
   }
@@ -52,7 +51,7 @@ public record SynodRecord(
     return form == Form.TOMBSTONE;
   }
 
-  /** As it comes over HTTP. */
+  /** Decodes the HTTP form of a record. */
   static SynodRecord of(JsonObject said) {
     if (said.has("value")) {
       return of(said, Form.JSON, jsonOf(said).getBytes(StandardCharsets.UTF_8));
@@ -75,7 +74,7 @@ public record SynodRecord(
     }
   }
 
-  /** Of what stands beside the value. */
+  /** Combines a value with the record's other fields. */
   static SynodRecord of(JsonObject head, Form form, byte[] value) {
     Map<String, String> headers = new LinkedHashMap<>();
     if (head.has("headers")) {

@@ -32,7 +32,7 @@ public class BrokersTest {
       OperationsApi api = new OperationsApi(client.api());
       assertThrows(ApiException.class, () -> api.drainBroker("a"));
       assertEquals(0, second.getRequestCount());
-      // The next one does not begin at the broker that did not help.
+      // The next call must not start at the broker that failed.
       assertThrows(ApiException.class, () -> api.drainBroker("a"));
       assertEquals(1, first.getRequestCount());
       assertEquals(1, second.getRequestCount());

@@ -17,7 +17,7 @@ import okio.ByteString;
 import org.junit.Test;
 
 public class SubscriptionsTest {
-  /** More than okhttp sends at the same time by itself. */
+  /** More than OkHttp's default limit of concurrent requests. */
   private static final int MANY = 70;
 
   private static final int SOON_MS = 10_000;
