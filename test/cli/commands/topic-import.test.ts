@@ -24,7 +24,12 @@ async function startTopic(
   const cluster = await startFakeCluster(t, ({ url, headers, body }, response) => {
     if (!/\/(batches|records)/.test(url)) {
       const partitions = Array.from({ length: topic.partitionCount }, (_, partition) => ({ partition }))
-      return sendJson(response, 200, { name: 'orders', id: 't1', partitions })
+      return sendJson(response, 200, {
+        name: 'orders',
+        id: 't1',
+        partitions,
+        config: { partitioner: 'crc32' },
+      })
     }
     const failure = failures.shift()
     if (failure !== undefined)
