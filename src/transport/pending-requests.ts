@@ -2,7 +2,7 @@ import { SynodError } from '../errors.ts'
 import { encodeFrame, FRAME_HEADER_BYTES, FRAME_TYPE } from './codec/frames.ts'
 import { encodeCancel, encodeRequest, REQUEST_DEADLINE_OFFSET } from './codec/request-codec.ts'
 import type { OutgoingFrame, QueueHandle } from './lanes/lane-queue.ts'
-import { OutgoingLane } from './lanes/outgoing-lane.ts'
+import type { OutgoingLane } from './lanes/outgoing-lane.ts'
 import { OPENING_WAIT_MS_MAX, OUTSTANDING_REQUESTS_MAX } from './limits.ts'
 import { PeerLost, PeerUnreachable, type PeerRequest } from './transport.ts'
 

@@ -1,4 +1,5 @@
 import type { ZodType } from 'zod'
+import { asBuffer } from '../../codec/bytes.ts'
 import { SynodError } from '../../errors.ts'
 import type { GroupId } from '../../types/ids.ts'
 
@@ -53,7 +54,7 @@ export function decodeBody<Value>(
   body: Uint8Array,
 ): { readonly value: Value; readonly topic: string | undefined } {
   try {
-    const view = Buffer.from(body.buffer, body.byteOffset, body.length)
+    const view = asBuffer(body)
     const end = 4 + view.readUInt32BE(0)
     const { value, topic } = JSON.parse(view.toString('utf8', 4, end)) as { value: unknown; topic?: string }
     return { value: codec.decode(value, view.subarray(end)), topic }

@@ -1,7 +1,7 @@
 import type { GroupId } from '../../types/ids.ts'
 import type { LogIndex } from '../index/log-index.ts'
 import { encodeFloor, readGarbage, type Floor } from '../index/rows.ts'
-import { JournalWriter } from '../journal/journal-writer.ts'
+import type { JournalWriter } from '../journal/journal-writer.ts'
 import type { KeyValue } from '../key-value.ts'
 import { FLOOR_KEY, garbageKey, groupRange, INDEX_TAG, numberOf, recordKey } from '../keys.ts'
 import type { StoreTuning } from '../options.ts'

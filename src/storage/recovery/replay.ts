@@ -1,6 +1,6 @@
 import type { GroupId, Slot } from '../../types/ids.ts'
 import { emptyThrough, type GroupLog } from '../index/group-log.ts'
-import { LogIndex } from '../index/log-index.ts'
+import type { LogIndex } from '../index/log-index.ts'
 import { indexedPersist, indexedRows, type DeletedRow, type Floor } from '../index/rows.ts'
 import {
   decodeRecord,

@@ -13,7 +13,7 @@ export class ForgedFlushError extends Error {
 
 const LENGTH_BYTES = 4
 /** Size of the authentication tag at the end of a flush. */
-export const TAG_BYTES = 16
+const TAG_BYTES = 16
 const NONCE_BYTES = 12
 
 /**
