@@ -53,6 +53,8 @@ export interface BrokersSwarm extends SharedSwarm {
   readonly readEveryMs: number
   readonly administratorCount: number
   readonly administerEveryMs: number
+  /** Gives each create request a unique `maxLagMs`, so that a topic shows which request created it. */
+  readonly tagsCreates: boolean
   readonly partitionsMax: number
   readonly maxLagSlots: number
   readonly maxLagMs: number
@@ -174,6 +176,7 @@ function drawClients(random: Random) {
     readEveryMs: random.pick([30, 150, 1_000]),
     administratorCount: random.integer(3),
     administerEveryMs: random.pick([100, 500]),
+    tagsCreates: random.fork('tags').chance(0.3),
     partitionsMax: random.pick([1, 2, 4]),
     maxLagSlots: random.pick([2, 1_000]),
     maxLagMs: random.pick([500, 10_000]),

@@ -44,7 +44,7 @@ export class Administrator {
       partitions: 1 + this.#random.integer(swarm.partitionsMax),
       replicationFactor: this.#replicationFactor(),
       config: {
-        maxLagMs: swarm.maxLagMs,
+        maxLagMs: swarm.maxLagMs + (swarm.tagsCreates ? ++this.#clients.createCount : 0),
         maxLagSlots: swarm.maxLagSlots,
         ...(this.#clients.mayBeTrimmed(name) ? { retentionMs: swarm.retentionMs } : {}),
       },

@@ -28,6 +28,7 @@ export class Clients {
   readonly operator: Operator | undefined
   /** When set, clients finish their current request and stop. */
   isOver = false
+  createCount = 0
   /** The names of the clients that are still running. */
   readonly busy = new Set<string>()
   readonly #random: Random
@@ -98,6 +99,7 @@ export class Clients {
     try {
       const topic = await broker.ask(({ topics }) => topics.find(name, { linearizable }))
       this.topicOracle.found(name, topic, { startMs, endMs: queue.nowMs }, by)
+      if (topic !== undefined && this.context.swarm.tagsCreates) this.topicOracle.createdBy(topic.config.maxLagMs, topic.id)
       return topic
     } catch (error) {
       rejectionOf(error)

@@ -15,3 +15,6 @@ export const LEADER_CHURN: Partial<BrokersSwarm> = {
   produceEveryMs: 20,
   retryAfterMs: 30,
 }
+
+/** Fast disks and a reliable network, so that many requests complete between two faults. */
+export const FAST_IO: Partial<BrokersSwarm> = { lossRate: 0, diskMeanMs: 1, delayMeanMs: 2 }

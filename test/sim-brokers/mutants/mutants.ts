@@ -18,7 +18,7 @@ import { indexBeforeJournal } from '../../sim/mutants/store-mutants.ts'
 import { replaced } from '../../support/simulation/mutant.ts'
 import type { BrokersSwarm } from '../swarm.ts'
 import { DAMAGE_MUTANTS } from './damage-mutants.ts'
-import { LEADER_CHURN, type BrokersMutant } from './mutant.ts'
+import { FAST_IO, LEADER_CHURN, type BrokersMutant } from './mutant.ts'
 import { OPERATION_MUTANTS } from './operation-mutants.ts'
 import { TRIM_MUTANTS } from './trim-mutants.ts'
 
@@ -54,7 +54,14 @@ export const MUTANTS: readonly BrokersMutant[] = [
   {
     name: 'position-ahead',
     about: 'A restarted replica reports a position that it has not applied yet.',
-    swarm: { ...BLACKOUTS, turnDelayMsMax: 50, exchangeMs: 100 },
+    swarm: {
+      ...BLACKOUTS,
+      ...FAST_IO,
+      turnDelayMsMax: 50,
+      exchangeMs: 10,
+      togetherRate: 0,
+      indexLossWeights: [0, 0, 0, 1, 1],
+    },
     install: () => {
       const { prototype } = Replica<unknown>
       const original = Object.getOwnPropertyDescriptor(prototype, 'position')!
@@ -235,12 +242,12 @@ export const MUTANTS: readonly BrokersMutant[] = [
     name: 'forgets-requests',
     about: 'A retried create or alter is recognized only if the topic has not changed since.',
     swarm: {
+      ...FAST_IO,
       brokerCount: 3,
       administratorCount: 5,
-      administerEveryMs: 50,
-      crashEveryMs: 500,
-      resignEveryMs: 300,
-      laneBreakEveryMs: 20,
+      administerEveryMs: 30,
+      laneBreakEveryMs: 10,
+      tagsCreates: true,
     },
     install: () => replaced(FormerRequests.prototype, 'get', () => () => undefined),
   },

@@ -5,7 +5,7 @@ import { ENTRY_KIND } from '../../../src/paxos/state.ts'
 import { decodeTrim, encodeTrim } from '../../../src/paxos/trim/trim-body.ts'
 import { replaced } from '../../support/simulation/mutant.ts'
 import type { BrokersSwarm } from '../swarm.ts'
-import { LEADER_CHURN, type BrokersMutant } from './mutant.ts'
+import { FAST_IO, LEADER_CHURN, type BrokersMutant } from './mutant.ts'
 
 /** Operators trim often. */
 const TRIMS: Partial<BrokersSwarm> = { trimEveryMs: 40, produceEveryMs: 20, retentionMs: 1_000 }
@@ -89,7 +89,16 @@ export const TRIM_MUTANTS: readonly BrokersMutant[] = [
   {
     name: 'forgets-trim',
     about: 'A restart exposes trimmed records that are still in the log.',
-    swarm: { ...LEADER_CHURN, ...TRIMS },
+    swarm: {
+      ...LEADER_CHURN,
+      ...TRIMS,
+      ...FAST_IO,
+      retentionMs: null,
+      crashEveryMs: 300,
+      togetherRate: 0.8,
+      trimEveryMs: 150,
+      indexLossWeights: [1, 0, 0, 0, 0],
+    },
     install: () =>
       replaced(
         RecordMachine.prototype,

@@ -40,6 +40,7 @@ export class TopicOracle {
   readonly #creationCounts = new Map<string, number>()
   /** The number of alter requests that may have succeeded, by name. */
   readonly #alterationCounts = new Map<string, number>()
+  readonly #idsByRequest = new Map<number, TopicId>()
   readonly #createdIds = new Set<TopicId>()
 
   constructor(judge: Judge) {
@@ -55,6 +56,13 @@ export class TopicOracle {
       this.#mayHaveCreated(name)
     }
     this.#note(topic, endMs, isNew ? startMs : 0)
+  }
+
+  /** One request creates at most one topic, however often brokers retry it. */
+  createdBy(request: number, id: TopicId): void {
+    const first = this.#idsByRequest.get(request) ?? id
+    this.#idsByRequest.set(request, first)
+    this.#judge.demand(first === id, 'metadata', () => `one request created the topics ${first} and ${id}`)
   }
 
   /** Records a create request with an unknown outcome. */

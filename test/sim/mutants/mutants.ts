@@ -5,24 +5,26 @@ import { majority } from '../../../src/types/majority.ts'
 import type { Rule } from '../../support/simulation/judge.ts'
 import { aroundStep, both, confirmsEarly, rule, sendsEarly, skipsLossCheck, type Mutant } from './mutant.ts'
 import {
-  hideIndexGaps,
   collectNewestStates,
   forgetRows,
+  hideIndexGaps,
   indexBeforeJournal,
   skipTruncation,
   withoutFloor,
 } from './store-mutants.ts'
 import {
   BLACKOUTS,
-  RECONFIGURING,
+  CORRUPTING,
+  CRASH_LOOP,
+  DIVERGING_LOGS,
   EARLY_RULES,
   INDEX_LOSS,
-  RAPID_RECONFIGURATION,
-  CRASH_LOOP,
-  CORRUPTING,
   LEADER_CHURN,
-  TRIMMING,
   NO_CROSS_CHECKS,
+  QUICK_RESTARTS,
+  RAPID_RECONFIGURATION,
+  RECONFIGURING,
+  TRIMMING,
 } from './swarms.ts'
 
 const BUGS: readonly Mutant[] = [
@@ -62,7 +64,7 @@ const BUGS: readonly Mutant[] = [
     name: 'longest-log-wins',
     about: 'A candidate adopts the longest log instead of the one with the highest accepted ballot.',
     install: rule('holdsMore', (a, b) => a.lastSlot > b.lastSlot),
-    swarm: LEADER_CHURN,
+    swarm: DIVERGING_LOGS,
   },
   {
     name: 'learn-truncates',
@@ -74,7 +76,7 @@ const BUGS: readonly Mutant[] = [
     name: 'keeps-unlinked-tail',
     about: 'A replica keeps a tail that does not continue the learned entries.',
     install: rule('keptAboveLearned', (above) => above),
-    swarm: LEADER_CHURN,
+    swarm: DIVERGING_LOGS,
   },
   {
     name: 'overwrites-chosen',
@@ -83,7 +85,7 @@ const BUGS: readonly Mutant[] = [
       rule('contradictsChosen', () => false),
       rule('adoptionStart', (_log, base) => base),
     ),
-    swarm: LEADER_CHURN,
+    swarm: DIVERGING_LOGS,
   },
   {
     name: 'half-quorum',
@@ -173,6 +175,7 @@ const BUGS: readonly Mutant[] = [
     name: 'state-keeps-tail',
     about: 'A state record does not truncate the log.',
     altersWrites: skipTruncation,
+    swarm: { ...DIVERGING_LOGS, crashEveryMs: 100, downMeanMs: 20, producerCount: 2 },
   },
   {
     name: 'early-lsn',
@@ -259,14 +262,15 @@ function downstream(name: string, ignored: Iterable<Rule>, overrides: Partial<Mu
   }
 }
 
-const LOSS_RULES: readonly Rule[] = [...EARLY_RULES, 'fenced', 'exception']
+/** The oracles do not count votes of a store that lost writes, so their view of progress is wrong for these mutants. */
+const LOSS_RULES: readonly Rule[] = [...EARLY_RULES, 'fenced', 'exception', 'progress', 'idle']
 
 export const MUTANTS: readonly Mutant[] = [
   ...BUGS,
   downstream('promise-omits-damaged', ['durable']),
   downstream('late-checkpoint-rows', ['agreement', 'deterministic-apply', 'recovery']),
   downstream('early-accepted', EARLY_RULES, { swarm: { ...BLACKOUTS, ...NO_CROSS_CHECKS } }),
-  downstream('early-promise', ['durable'], { swarm: { ...BLACKOUTS, ...NO_CROSS_CHECKS } }),
+  downstream('early-promise', ['durable'], { swarm: { ...QUICK_RESTARTS, ...NO_CROSS_CHECKS } }),
   downstream(
     'early-prepare',
     [
@@ -286,11 +290,25 @@ export const MUTANTS: readonly Mutant[] = [
     },
   ),
   downstream('skips-loss-check', LOSS_RULES, {
-    swarm: { ...LEADER_CHURN, ...NO_CROSS_CHECKS, dataLoss: 'truncate' },
+    swarm: {
+      ...DIVERGING_LOGS,
+      ...NO_CROSS_CHECKS,
+      groupCount: 2,
+      lossRate: 0,
+      produceEveryMs: 5,
+      partitionEveryMs: 100,
+      partitionMeanMs: 2_000,
+      heldRate: 0,
+      resignEveryMs: Infinity,
+      faultPhaseMs: 1_000,
+      crashEveryMs: 300,
+      downMeanMs: 300,
+      dataLoss: 'truncate',
+    },
   }),
   downstream('wiped-store-votes', LOSS_RULES, {
     swarm: { ...LEADER_CHURN, ...NO_CROSS_CHECKS, dataLoss: 'wipe' },
   }),
   downstream('half-quorum', EARLY_RULES, { swarm: NO_CROSS_CHECKS }),
-  downstream('early-own-vote', EARLY_RULES, { swarm: NO_CROSS_CHECKS }),
+  downstream('early-own-vote', EARLY_RULES, { swarm: { ...BLACKOUTS, ...NO_CROSS_CHECKS } }),
 ]

@@ -1,3 +1,4 @@
+import { DEFAULT_TUNING } from '../../../src/paxos/options.ts'
 import type { Rule } from '../../support/simulation/judge.ts'
 import type { Swarm } from '../swarm.ts'
 
@@ -116,4 +117,59 @@ export const CRASH_LOOP: Partial<Swarm> = {
   pauseMaxMs: 1_000,
   partitionEveryMs: 80,
   partitionMeanMs: 300,
+}
+
+/** Very fast elections on healthy disks, so that one run has dozens of ballots. */
+const FAST_ELECTIONS: Partial<Swarm> = {
+  ...LEADER_CHURN,
+  dataLoss: 'none',
+  offlineCorruptionsMax: 0,
+  spareCount: 0,
+  reconfigureEveryMs: Infinity,
+  trimEveryMs: Infinity,
+  pauseEveryMs: Infinity,
+  clogEveryMs: Infinity,
+  stallEveryMs: Infinity,
+  faultPhaseMs: 4_000,
+  delayMeanMs: 2,
+  diskMeanMs: 1,
+  lossRate: 0,
+  heartbeatMs: 20,
+  suspectMs: 60,
+  togetherRate: 0,
+  groupCount: 1,
+  retryAfterMs: 20,
+  tuning: {
+    ...DEFAULT_TUNING,
+    preVoteJitterMs: 10,
+    preVoteRankMs: 5,
+    electionTimeoutMs: 60,
+    retransmitMs: 30,
+  },
+}
+
+/** Leaders resign with entries that are not replicated, so replicas often have conflicting tails. */
+export const DIVERGING_LOGS: Partial<Swarm> = {
+  ...FAST_ELECTIONS,
+  lossRate: 0.3,
+  produceEveryMs: 20,
+  crashEveryMs: Infinity,
+  resignEveryMs: 50,
+  digestEveryMs: 20,
+  syncChunkBytesMax: 1,
+  isOrdered: false,
+}
+
+/** Brokers crash with stalled writes, and restart while the previous leader is still active. */
+export const QUICK_RESTARTS: Partial<Swarm> = {
+  ...FAST_ELECTIONS,
+  partitionEveryMs: Infinity,
+  crashEveryMs: 60,
+  downMeanMs: 1,
+  diskMeanMs: 5,
+  stallEveryMs: 100,
+  stalledMs: 200,
+  wrongViewEveryMs: 15,
+  clogEveryMs: 100,
+  clogMaxMs: 300,
 }

@@ -68,6 +68,7 @@ export function checkMessage(sender: Sender, message: Message): void {
   mustVote(sender, message)
   mustBeDurable(sender, message)
   mustBeIntact(sender, message)
+  if (message.kind === 'syncRequest') mustHaveStoredConfiguration(sender, message.fromSlot)
   judge.demand(!VOTES.has(message.kind) || !protocol.isFenced(broker, configOf(message)), 'fenced', () => {
     return `broker ${broker}, which has lost writes, sends ${message.kind}`
   })
@@ -124,6 +125,18 @@ function mustBeDurable({ broker, protocol, judge }: Sender, message: Message): v
     isHeld,
     'durable',
     () => `accepted of broker ${broker} is sent before slot ${message.lastSlot} is on disk`,
+  )
+}
+
+/** Former voters stop announcing a configuration to a new voter once it pulls beyond the stop-sign. */
+function mustHaveStoredConfiguration({ broker, protocol, judge }: Sender, pullsFrom: number): void {
+  const { number, fromSlot } = protocol.newest
+  const isAdopting =
+    number > 1 && protocol.isVoter(broker, number) && protocol.writtenOf(broker).configuration === number
+  judge.demand(
+    !isAdopting || pullsFrom <= fromSlot || (protocol.durableOf(broker).configuration ?? number) === number,
+    'durable',
+    () => `broker ${broker} pulls in configuration ${number} before it is on disk`,
   )
 }
 
