@@ -11,7 +11,10 @@ const RULES = [
     /\bWhat (?:is|was|has|does|did|may|cannot|waits|comes)\b(?![^.]*\?)(?=[^.]*\b(?:is|are)\b)/,
     'Name the subject: the entry, the request, the record.',
   ],
-  [/\b(?:nobody|somebody|everybody|anybody)\b/i, 'Name the component: no broker, a client, every voter.'],
+  [
+    /(?<!http\.)\b(?:nobody|somebody|everybody|anybody)\b/i,
+    'Name the component: no broker, a client, every voter.',
+  ],
   [/\btold\b/i, 'Say how: sent, reported, returned, notified.'],
   [/\bstands\b(?! for\b)|\bstood\b/, 'Write "is", "is stored" or "is at".'],
   [/\banew\b|\bfor good\b|\bin vain\b/, 'Write "again", "permanently", "without success".'],

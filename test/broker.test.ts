@@ -21,7 +21,7 @@ function configOf(folder: string, flags: Record<string, string | boolean> = {}) 
   return loadConfig({ file: undefined, env: {}, flags: { ...defaults, ...flags } }).config
 }
 
-/** Folders and brokers of one test. The brokers let go of their folders before these are removed. */
+/** The folders and brokers of one test. The brokers are stopped before their folders are removed. */
 function scene(t: TestContext) {
   const folders: string[] = []
   const brokers: RunningBroker[] = []
@@ -55,7 +55,7 @@ test('a broker alone is a cluster: it stores, serves, stops, and comes back with
   assert.equal(posted.status, 201)
   assert.equal((await json(posted))['offset'], 0)
   const metrics = await (await fetch(`${first.publicUrl}/metrics`)).text()
-  assert.match(metrics, /^synod_consistency_checks_total 0$/m, 'A broker alone has nobody to compare with.')
+  assert.match(metrics, /^synod_consistency_checks_total 0$/m, 'A single broker has no peers.')
   assert.match(metrics, /^synod_consistency_check_failures_total 0$/m)
   await first.stop()
   await first.done
@@ -105,7 +105,7 @@ const hasIpv6 = Object.values(networkInterfaces()).some((each) =>
   each?.some(({ address }) => address === '::1'),
 )
 
-test('a broker on an IPv6 address tells a URL that works', { skip: !hasIpv6 }, async (t) => {
+test('a broker on an IPv6 address advertises a valid URL', { skip: !hasIpv6 }, async (t) => {
   const { folder, start } = scene(t)
   const broker = await start(folder(), { 'public.host': '::1' })
   await broker.ready
@@ -120,7 +120,7 @@ test('a broker whose disk fails confirms nothing more and ends with the reason',
   const broker = await start(folder())
   await broker.ready
   const reason = new Error('The disk is gone.')
-  // As the store tells it when a write fails.
+  // The store reports a failed write this way.
   ;(broker as unknown as { fail(error: Error): void }).fail(reason)
   await assert.rejects(broker.done, reason)
   const probe = await fetch(`${broker.publicUrl}/readyz`)
@@ -140,7 +140,7 @@ test('a broker that cannot start says why in one sentence and leaves nothing beh
   const file = join(home, 'store.json')
   for (const path of [file, join(file, 'below')])
     await assert.rejects(startBroker(configOf(path)), { name: 'DataFolderError', message: /cannot be made/ })
-  // The folder was let go of by all who failed.
+  // Every failed start has released the folder.
   const again = await start(home)
   await eventually(async () => assert.equal((await fetch(`${again.publicUrl}/readyz`)).status, 200))
 })

@@ -12,21 +12,21 @@ const ROUNDS = new Map([
   ['other', [round(2_000), round(2_000), round(1_000)]],
 ])
 
-test('a spread is the median with the least and the most, in whatever order they came', () => {
+test('a spread has the median, minimum and maximum of unsorted values', () => {
   assert.deepEqual(spreadOf([3, 1, 2]), { median: 2, least: 1, most: 3 })
   assert.deepEqual(spreadOf([7]), { median: 7, least: 7, most: 7 })
 })
 
 test('a ratio is taken within each round, not between medians', () => {
   assert.deepEqual(ratioOf(ROUNDS, 'Synod', 'other'), { median: 1.5, least: 0.5, most: 2 })
-  assert.equal(ratioOf(ROUNDS, 'Synod', 'nobody'), undefined)
+  assert.equal(ratioOf(ROUNDS, 'Synod', 'unknown'), undefined)
 })
 
 test('the table has a row for each system, what failed in all rounds, and the ratios of one', () => {
   assert.deepEqual(
     tableOf(ROUNDS, [
       ['Synod', 'other'],
-      ['Synod', 'nobody'],
+      ['Synod', 'unknown'],
     ]),
     [
       '                 records/s  p50 ms  p99 ms  CPU s/1,000  MiB  failed',
@@ -37,7 +37,7 @@ test('the table has a row for each system, what failed in all rounds, and the ra
   )
 })
 
-test('the syncs in a table of strace are added up, whatever errors stand beside them', () => {
+test('syncs in an strace summary are added up, with or without an error column', () => {
   const table = [
     '% time     seconds  usecs/call     calls    errors syscall',
     '------ ----------- ----------- --------- --------- ----------------',

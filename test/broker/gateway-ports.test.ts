@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { TestCluster } from '../support/cluster.ts'
 
-test('a broker that is not part of a cluster yet tells of no topics, brokers or operations that it cannot know', async (t) => {
+test('a broker outside a cluster does not list topics, brokers or operations', async (t) => {
   const cluster = new TestCluster(t)
   // The others are missing, so that no cluster is made.
   const { composition } = await cluster.open(1)
@@ -11,7 +11,7 @@ test('a broker that is not part of a cluster yet tells of no topics, brokers or 
   assert.throws(() => topics.list({ limit: 1, after: '', prefix: '' }), isStarting)
   assert.throws(() => operations.list(), isStarting)
   await assert.rejects(view.describe(), isStarting)
-  // Whatever else is asked of it, it can say who it is.
+  // It can always report its own identity.
   assert.deepEqual(view.brokers(), [])
 })
 

@@ -88,7 +88,7 @@ test('a partition moves to other brokers under load, nothing fails and nothing i
   for (const at of [1, 2, 3]) assert.deepEqual(await cluster.finish(cluster.read(at, home)), stored)
 })
 
-test('who found a topic long ago reads and writes where its partition is now', async (t) => {
+test('a caller with a stale topic reads and writes at the current placement', async (t) => {
   const cluster = await grown(t)
   const spec = { partitions: 1, replicationFactor: 1, config: {} }
   const { topic } = await cluster.finish(cluster.services(1).directory.create('orders', spec))
@@ -178,7 +178,7 @@ test('a drain whose only target is gone says what it waits for, and goes on when
   assert.deepEqual([state, problem], ['done', undefined])
 })
 
-test('a broker that is gone for good is removed by force, and its replicas are rebuilt', async (t) => {
+test('a permanently lost broker is removed by force, and its replicas are rebuilt', async (t) => {
   const cluster = await grown(t)
   const topic = await cluster.topic('orders', {}, 4)
   await cluster.finish(cluster.append(1, topic, 'kept'))
@@ -192,7 +192,7 @@ test('a broker that is gone for good is removed by force, and its replicas are r
     assert.equal(replicas.length, 3)
     assert.ok(!replicas.includes(brokerId(3)))
   }
-  // It comes back with its old store: nobody takes it in, and it is told to stop as one that ran when it was removed.
+  // It returns with its old store, is rejected, and stops like a broker that was removed while running.
   const old = await cluster.open(3)
   await cluster.until(() => assert.ok(old.isRemoved))
   await cluster.pass(500)
@@ -200,21 +200,21 @@ test('a broker that is gone for good is removed by force, and its replicas are r
   assert.deepEqual(old.failures, [])
 })
 
-test('a broker that was removed by force while it was cut off is told so when it reaches anybody, however late', async (t) => {
+test('a broker that was removed while partitioned learns of it once it reaches a peer, however late', async (t) => {
   const cluster = await grown(t)
   await cluster.topic('orders', {}, 4)
   cluster.isolate(4)
   await cluster.pass(2_000)
   const operation = await cluster.finish(cluster.services(1).operations.remove(brokerId(4), true))
   assert.equal((await ended(cluster, 1, operation)).state, 'done')
-  // For so long the others try to tell it.
+  // Wait until the others have stopped notifying it.
   await cluster.pass(40_000)
   assert.equal(cluster.broker(4).isRemoved, false)
   for (const id of cluster.ids) cluster.network.heal(brokerId(id), brokerId(4))
   await cluster.until(() => assert.ok(cluster.broker(4).isRemoved), { withinMs: 60_000 })
 })
 
-test('brokers that were started since tell one that was removed while it was away, or let it join as a new one', async (t) => {
+test('restarted brokers notify a broker that was removed while down, or let it join as a new one', async (t) => {
   const cluster = await grown(t)
   for (const away of [3, 5]) {
     await cluster.kill(away)
@@ -222,7 +222,7 @@ test('brokers that were started since tell one that was removed while it was awa
     const operation = await cluster.finish(cluster.services(1).operations.remove(brokerId(away), true))
     assert.equal((await ended(cluster, 1, operation)).state, 'done')
   }
-  // Who was there when they were removed would still answer their first heartbeat.
+  // Without a restart, the brokers would still respond to heartbeats of the removed ones.
   for (const id of cluster.others()) {
     await cluster.stop(id)
     await cluster.open(id)
@@ -249,7 +249,7 @@ test('a broker that is alive needs no force, and one that others could not repla
   await cluster.refused(operations.drain(brokerId(9)), 'not-found')
 })
 
-test('a broker whose replicas only a dead one could take over is told so, and stays', async (t) => {
+test('a broker is not removed if only a dead broker could take its replicas', async (t) => {
   const cluster = await TestCluster.start(t, { size: 4 })
   const topic = await cluster.topic()
   const { replicas } = topic.partitions[0]!

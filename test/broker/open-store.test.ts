@@ -26,7 +26,7 @@ function opener(t: TestContext, { hasPeers = true, isClusterUp = true } = {}) {
   return { folder, warnings, open }
 }
 
-test('a store that an earlier start found to have forgotten is set aside as it is, and an empty one takes its place', async (t) => {
+test('a fenced store is set aside unchanged and replaced by an empty one', async (t) => {
   const { folder, warnings, open } = opener(t)
   const old = await open()
   const { storeId } = old.identity
@@ -78,7 +78,7 @@ for (const [what, parts] of [
       if (!isNamed) await rm(join(folder, 'store.json'))
       const replaced = isNamed ? storeId : 'unknown'
 
-      // A link to itself, where this part would go: it ends the start there, with all before it done.
+      // A symlink loop at the destination makes the start fail exactly at this step.
       const place = join(folder, `damaged-${replaced}`)
       await mkdir(place)
       const obstacle = part === 'replaces.json' ? join(folder, `${part}.new`) : join(place, part)
@@ -161,7 +161,7 @@ for (const [database, file] of [
   ['index', /\.log$/],
   ['.', /^store\.json$/],
 ] as const) {
-  test(`what the disk does not give at a start is not lost: ${database} ${file.source}`, async (t) => {
+  test(`a read error at startup loses no data: ${database} ${file.source}`, async (t) => {
     const { folder, warnings, open } = opener(t)
     const old = await open()
     const log = new SampleLog()
@@ -191,7 +191,7 @@ for (const [database, file] of [
   })
 }
 
-test('a broker alone keeps its damaged store and does not start: nobody else has the data', async (t) => {
+test('a single broker keeps its damaged store and does not start', async (t) => {
   const { folder, open } = opener(t, { hasPeers: false })
   await (await open()).close()
   await rm(join(folder, 'journal'), { recursive: true })

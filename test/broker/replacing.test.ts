@@ -12,7 +12,7 @@ function metadataAt(cluster: TestCluster, at: number) {
 
 function controllerOf(cluster: TestCluster): number {
   const [controller] = cluster.brokers.filter((broker) => broker.control.group.isController)
-  assert.ok(controller !== undefined, 'Somebody is the controller.')
+  assert.ok(controller !== undefined, 'There is a controller.')
   return controller.id
 }
 
@@ -22,7 +22,7 @@ function replacements(cluster: TestCluster, at: number): readonly Operation[] {
     .filter(({ subject }) => subject.kind === 'replace-store')
 }
 
-/** The store of a broker votes in every group, as each other broker's own replicas say, and is the registered one. */
+/** Checks on the other brokers that this broker's store is registered and votes in every group. */
 async function votesEverywhere(cluster: TestCluster, topic: Topic, id: number): Promise<void> {
   const { storeId } = cluster.broker(id).store.identity
   await cluster.until(

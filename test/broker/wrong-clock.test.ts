@@ -22,7 +22,7 @@ test('a leader whose clock is hours ahead deletes nothing that is new', async (t
   assert.deepEqual(await cluster.finish(cluster.read(2, topic)), ['a', 'b', 'c', 'd'])
 })
 
-test('a leader whose clock is ahead remembers what a retry must not store again', async (t) => {
+test('a leader whose clock is ahead still deduplicates retries', async (t) => {
   const cluster = await TestCluster.start(t)
   const topic = await cluster.topic('orders', { dedupWindowMs: 10 * MINUTE_MS })
   const idempotency = { kind: 'key', key: 'order-7', fingerprint: new Uint8Array(32).fill(3) } as const

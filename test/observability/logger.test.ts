@@ -33,7 +33,7 @@ describe('createLogger', () => {
     assert.match(String(line?.['time']), /^\d{4}-\d\d-\d\dT/)
   })
 
-  test('leaves out what is less important than its level', () => {
+  test('omits lines below its level', () => {
     const { log, lines } = collect('warn')
     log.debug({}, 'a')
     log.info({}, 'b')
@@ -77,7 +77,7 @@ describe('createLogger', () => {
 })
 
 test(
-  'a log that cannot be written ends no broker',
+  'an unwritable log does not stop the broker',
   { skip: !existsSync('/dev/full') && 'This system has no disk that is always full.' },
   () => {
     const module = new URL('../../src/observability/logger.js', import.meta.url).href
@@ -97,7 +97,7 @@ test(
 
 test('a reader of the log that is behind gets every line', async () => {
   const module = new URL('../../src/observability/logger.js', import.meta.url).href
-  // Whoever looks at the standard error in Node makes a pipe there one that does not wait.
+  // Accessing process.stderr makes its pipe non-blocking.
   const script = `void process.stderr.isTTY
     const { createLogger } = await import(${JSON.stringify(module)})
     const log = createLogger({ level: 'info' })

@@ -8,7 +8,7 @@ import {
 } from '../../src/partition/hosting/consistency-checks.ts'
 import { TestCluster } from '../support/cluster.ts'
 
-/** Until everything that was to be told of an idle group has been, or a difference is settled. */
+/** Waits until all checks of an idle group are complete, or a difference is resolved. */
 const PERIOD_MS = EXCHANGE_MS * FULL_EXCHANGE_EVERY + RECHECK_MS * (RECHECKS_MAX + 2)
 
 async function withRecord(t: Parameters<typeof TestCluster.start>[0]) {
@@ -54,7 +54,7 @@ test('without the exchange such a follower stays behind', async (t) => {
   assert.equal(replica(follower).paxos.commit, replica(leader).paxos.commit - 1)
 })
 
-test('a broker whose state machine has gone astray stops, and the two that agree go on', async (t) => {
+test('a broker whose state machine has diverged stops, and the two that agree continue', async (t) => {
   const { cluster, topic, group, leader, follower, replica } = await withRecord(t)
   await cluster.finish(cluster.append(leader, topic, ['a', 'b']))
   const { machine } = replica(follower)

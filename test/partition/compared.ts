@@ -9,12 +9,12 @@ export interface Held {
   nextOffset: number
 }
 
-/** One broker with groups whose positions the test sets; what it sends arrives at once, unless the test loses it. */
+/** A broker whose positions the test sets. Its messages arrive immediately, unless the test drops them. */
 class ComparedBroker {
   readonly id: BrokerId
   readonly digests: ConsistencyChecks
   readonly groups = new Map<GroupId, Held>()
-  readonly told: { readonly group: number; readonly from: number; readonly commit: number }[] = []
+  readonly hints: { readonly group: number; readonly from: number; readonly commit: number }[] = []
   readonly errors: string[] = []
   readonly failures: Error[] = []
   readonly sent: { readonly to: number; readonly digest: Digest }[] = []
@@ -42,7 +42,7 @@ class ComparedBroker {
     })
   }
 
-  /** A group's replica applies slots until it is here. */
+  /** Applies slots up to this position. */
   reach(group: number, held: Held): void {
     this.groups.set(groupId(group), held)
     this.digests.applied({ group: groupId(group), ...held, slot: slot(held.commit) })
@@ -63,7 +63,7 @@ class ComparedBroker {
         },
       },
       position: placeOf(group, this.groups.get(group)!),
-      onCommitHint: (from, commitThere) => void this.told.push({ group, from, commit: commitThere }),
+      onCommitHint: (from, commitThere) => void this.hints.push({ group, from, commit: commitThere }),
     }
   }
 }
@@ -91,13 +91,13 @@ export class Compared {
     this.clock.later(() => this.at(to).digests.received(from, digest), 1)
   }
 
-  /** Puts a group's replicas where they stand, in the order of the brokers. */
+  /** Sets the positions of a group's replicas, in broker order. */
   hold(group: number, ...held: readonly Held[]): void {
     for (const [position, each] of held.entries())
       this.brokers[position]!.groups.set(groupId(group), { ...each })
   }
 
-  /** ConsistencyChecks since the last call. */
+  /** Digests sent since the last call. */
   takeSent(): readonly Digest[] {
     return this.brokers.flatMap(({ sent }) => sent.splice(0).map(({ digest }) => digest))
   }

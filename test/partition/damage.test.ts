@@ -7,7 +7,7 @@ import { highWatermark, withTopic } from './with-topic.ts'
 /** Applied state has reached the index, so that a start reads no entry of it. */
 const SETTLED_MS = 1_000
 
-/** Three records a slot each on three brokers; the second one is damaged on one of them, which was started anew since. */
+/** Three records in separate slots on three brokers. One broker is restarted with the second record damaged. */
 async function withDamage(t: TestContext, which: 'leader' | 'follower' = 'follower') {
   const scene = await withTopic(t)
   const { cluster, topic, leader, follower } = scene
@@ -26,10 +26,10 @@ async function withDamage(t: TestContext, which: 'leader' | 'follower' = 'follow
   return { ...scene, group, id, replica }
 }
 
-test('a page that this broker cannot read comes from another one, and the damage is mended', async (t) => {
+test('an unreadable page is served by another broker, and the damage is repaired', async (t) => {
   const { cluster, topic, id, replica } = await withDamage(t)
   await cluster.allReady()
-  assert.equal(replica().paxos.damagedCount, 0, 'Nobody has read it yet.')
+  assert.equal(replica().paxos.damagedCount, 0, 'The entry has not been read yet.')
   assert.deepEqual(await cluster.finish(cluster.read(id, topic, { recordsMax: 1 })), ['first'])
   assert.deepEqual(await cluster.finish(cluster.read(id, topic, { fromOffset: 1 })), ['second', 'third'])
   await cluster.until(() => assert.equal(replica().repairedCount, 1))
@@ -41,7 +41,7 @@ test('a page that this broker cannot read comes from another one, and the damage
   assert.match(warning ?? '', /1 corrupt log entries \(first: slot 2 of group \d+/)
 })
 
-test('what was mended stays counted when its topic is deleted: a counter that falls looks like a new start', async (t) => {
+test('the repair counter does not fall when a topic is deleted', async (t) => {
   const { cluster, id, group } = await withDamage(t)
   await cluster.allReady()
   const { engine } = cluster.broker(id)
@@ -52,7 +52,7 @@ test('what was mended stays counted when its topic is deleted: a counter that fa
   assert.equal(engine.registry.repairedCount, 1)
 })
 
-test('a broker that does not lead is asked by one that holds no replica when the leader cannot read', async (t) => {
+test("a broker without a replica reads from a follower if the leader's copy is damaged", async (t) => {
   const scene = await withTopic(t, 4)
   const { cluster, topic } = scene
   const group = topic.partitions[0]!.group
@@ -70,7 +70,7 @@ test('a broker that does not lead is asked by one that holds no replica when the
   assert.deepEqual(await cluster.finish(cluster.read(outside, topic, { fromOffset: 1 })), ['second'])
 })
 
-test('with no other broker in reach what cannot be read is refused, and what stands below it is served', async (t) => {
+test('without peers, a damaged record is an error and earlier records are still served', async (t) => {
   const { cluster, topic, id } = await withDamage(t)
   await cluster.allReady()
   cluster.isolate(id)
@@ -79,7 +79,7 @@ test('with no other broker in reach what cannot be read is refused, and what sta
   assert.match(error.message, /The records at offset 1 cannot be read on this broker/)
 })
 
-test('the scrub finds what nobody reads, and it is mended', async (t) => {
+test('the scrub finds damage in unread entries, and it is repaired', async (t) => {
   const { cluster, id, replica } = await withDamage(t, 'leader')
   await cluster.allReady()
   await cluster.until(() => assert.equal(replica().repairedCount, 1), { withinMs: 120_000 })
@@ -106,13 +106,13 @@ test('a page and a time whose index rows are damaged come from another broker; t
   await cluster.stop(id)
   await cluster.open(id)
   await cluster.allReady()
-  // What state machines did is lost with an index; the leader says what is chosen.
+  // The applied state was lost with the index, so the leader must resend the commit index.
   await cluster.until(() => assert.equal(highWatermark(cluster, id, topic), 2))
   cluster.isolate(id)
   assert.deepEqual(await cluster.finish(cluster.read(id, topic)), ['first', 'second'])
 })
 
-test('a trim whose batch is damaged on the leader is refused as that, and done once it is mended', async (t) => {
+test('a trim at a batch that is damaged on the leader fails, and succeeds after the repair', async (t) => {
   const { cluster, topic, leader: first } = await withTopic(t)
   for (const value of ['first', 'second']) await cluster.finish(cluster.append(first, topic, value))
   await cluster.pass(SETTLED_MS)

@@ -26,13 +26,13 @@ test('without a majority an append is refused as such after a while, and what wa
   assert.deepEqual(await cluster.finish(cluster.read(stays, topic)), ['before'])
 })
 
-test('a leader that is cut off after it appended can not know what becomes of the records', async (t) => {
+test('a leader that is partitioned after an append reports an unknown outcome', async (t) => {
   const { cluster, topic, leader } = await withTopic(t)
   cluster.isolate(leader)
   await cluster.refused(cluster.append(leader, topic, 'lost or not'), 'outcome-unknown')
 })
 
-test('records that others displaced are appended anew: of them nothing was stored', async (t) => {
+test('records that lost their slot to another value are appended again', async (t) => {
   const { cluster, topic, leader, followers } = await withTopic(t)
   cluster.isolate(leader)
   const append = cluster.append(leader, topic, 'displaced')
@@ -65,7 +65,7 @@ test('records whose slot was given to others before anything was decided there a
   await refused
 })
 
-test('a producer is told that its records may be stored when the leader dies with them', async (t) => {
+test('a producer gets an unknown outcome if the leader dies with its records', async (t) => {
   const { cluster, topic, leader, follower } = await withTopic(t)
   const append = cluster.append(follower, topic, 'x')
   await cluster.until(() => assert.equal(slotCount(cluster, leader, topic), 1))
@@ -90,7 +90,7 @@ test('a retry with the same key is stored once, whatever became of the leader in
   )
 })
 
-test('a retry that finds no leader any more does not say that nothing was stored', async (t) => {
+test('a retry that finds no leader does not claim that nothing was stored', async (t) => {
   const { cluster, topic, leader, followers } = await withTopic(t)
   const [stays, goes] = followers as [number, number]
   const append = cluster.append(stays, topic, 'x', { idempotency: key('order-1') })

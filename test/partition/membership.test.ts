@@ -4,7 +4,7 @@ import { brokerId, storeId, type Replica } from '../../src/types/ids.ts'
 import type { PartitionPlacement, Topic } from '../../src/types/topic.ts'
 import { TestCluster } from '../support/cluster.ts'
 
-/** What the control plane would put on record, told to every broker that runs. */
+/** Delivers a placement to every running broker, as the control plane would. */
 function record(cluster: TestCluster, topic: Topic, change: Partial<PartitionPlacement>): Topic {
   const altered = { ...topic, partitions: topic.partitions.map((one) => ({ ...one, ...change })) }
   for (const broker of cluster.brokers) broker.composition.hosting.altered(altered)
@@ -19,7 +19,7 @@ function replicasOf(cluster: TestCluster, ids: readonly number[]): Replica[] {
   })
 }
 
-/** Makes learners, waits until they are near, changes the voters, and puts on record what is in force. */
+/** Adds learners, waits for them to catch up, changes the voters, and records the result. */
 async function change(cluster: TestCluster, topic: Topic, voters: readonly number[]): Promise<Topic> {
   const { group, replicas, configuration } = topic.partitions[0]!
   const learners = voters.map(brokerId).filter((id) => !replicas.includes(id))

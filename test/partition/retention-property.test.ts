@@ -110,11 +110,11 @@ const keepsItsBounds = (keep: Keep) =>
     }
   })
 
-test('whatever is written, and whoever trims besides, no more than twice of what is to be kept is left', () => {
+test('under any writes and manual trims, the log stays within twice its retention limit', () => {
   fc.assert(keepsItsBounds(withCheckpoint))
 })
 
-test('it would not be so if the newest marks pushed the oldest out', () => {
+test('the bound fails if new checkpoints displace the oldest ones', () => {
   const last = (_: Checkpoint, checkpoints: readonly Checkpoint[], own: Checkpoint) =>
     [...checkpoints, own].slice(-CHECKPOINTS_MAX)
   assert.throws(() => fc.assert(keepsItsBounds(last), { numRuns: 1_000 }))

@@ -4,7 +4,7 @@ import { SYSTEM_CLOCK } from '../../src/time/clock.ts'
 
 const DAY_MS = 24 * 60 * 60 * 1_000
 
-test('what is due in months does not run at once, as a timer of Node would', async (t) => {
+test('a delay of months does not overflow and fire immediately', async (t) => {
   let hasRun = false
   const { cancel } = SYSTEM_CLOCK.later(() => (hasRun = true), 90 * DAY_MS)
   t.after(cancel)

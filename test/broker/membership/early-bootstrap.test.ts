@@ -26,8 +26,8 @@ test('a broker rejects a bootstrap request before its store is recovered, and ac
   const membership = new Membership({
     config: config as BrokerConfig,
     store,
-    askHello: () => Promise.reject(new Error('Nobody is there.')),
-    tellFormation: () => Promise.reject(new Error('Nobody is there.')),
+    askHello: () => Promise.reject(new Error('Connection refused.')),
+    tellFormation: () => Promise.reject(new Error('Connection refused.')),
     controllers: () => undefined,
     drawClusterId: randomUUID,
     warn: () => {},

@@ -6,7 +6,7 @@ function led(cluster: TestCluster, id: number): number {
   return cluster.broker(id).engine.registry.led().length
 }
 
-test('a broker that stops hands its leaderships to the others, spread evenly, and nobody has to elect', async (t) => {
+test('a stopping broker transfers its leaderships evenly, without elections', async (t) => {
   const cluster = await TestCluster.start(t)
   await cluster.topic('orders', {}, 12)
   const busiest = [1, 2, 3].sort((a, b) => led(cluster, b) - led(cluster, a))[0]!
@@ -71,7 +71,7 @@ test('no request fails while the brokers stop and start one after the other', as
   assert.ok(longestMs <= 250, `The longest request took ${longestMs} ms.`)
 })
 
-test('a cluster that stops as a whole does not wait for somebody to take over', async (t) => {
+test('a shutdown of the whole cluster does not wait for leader transfers', async (t) => {
   const cluster = await TestCluster.start(t)
   await cluster.topic('orders', {}, 6)
   const startMs = cluster.clock.nowMs()
@@ -87,7 +87,7 @@ test('a broker alone stops at once', async (t) => {
   assert.ok(cluster.clock.nowMs() - startMs < 150)
 })
 
-test('a broker stops in time though those who should take over do not answer, however much it leads', async (t) => {
+test('a broker with many leaderships stops in time even if the transfer targets do not respond', async (t) => {
   const cluster = await TestCluster.start(t)
   const topic = await cluster.topic('orders', {}, 600)
   const groups = new Set<number>(topic.partitions.map(({ group }) => group))

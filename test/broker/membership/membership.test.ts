@@ -27,7 +27,7 @@ test('empty brokers form a cluster when all of them are there, whatever the orde
   }
 })
 
-test('a broker that is killed while the cluster is formed takes it up again', async (t) => {
+test('a broker that is killed during bootstrap resumes it', async (t) => {
   // Whatever step of the formation the kill comes after: before it, between its two writes, and after them.
   for (let stepCount = 1; stepCount <= 8; stepCount++) {
     const cluster = new TestCluster(t)
@@ -42,7 +42,7 @@ test('a broker that is killed while the cluster is formed takes it up again', as
   }
 })
 
-test('a founder that was away is told of its cluster by any other one, also when the disk of who formed it is lost', async (t) => {
+test('a seed that was down gets the first configuration from any seed, even if the founder lost its disk', async (t) => {
   const cluster = new TestCluster(t)
   await cluster.open(3)
   await cluster.pass(1_000)
@@ -105,7 +105,7 @@ test('one wiped broker stays outside while the others have no majority without i
   assert.deepEqual(await cluster.finish(cluster.read(stays, topic)), ['a', 'b'])
 })
 
-test('a broker of one cluster takes no other', async (t) => {
+test('a member of one cluster rejects another cluster', async (t) => {
   const cluster = await TestCluster.start(t, { size: 1 })
   const { membership, store } = cluster.broker(1)
   const voters = [{ broker: cluster.broker(1).id, store: store.identity.storeId }]
@@ -120,7 +120,7 @@ test('a broker is reached where the seeds say, else where it listens', () => {
   assert.deepEqual(addressWith({}), { host: '127.0.0.1', port: 7 })
 })
 
-test('a broker that nobody knew joins a cluster that exists, learns its metadata, and votes on it as the third one', async (t) => {
+test('an unknown broker joins an existing cluster and becomes the third metadata voter', async (t) => {
   const cluster = await TestCluster.start(t, { size: 2 })
   const topic = await cluster.topic('orders')
   const joined = await cluster.open(3)

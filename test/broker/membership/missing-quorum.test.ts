@@ -46,7 +46,7 @@ function reasonOf(
 
 const KNOWN = 'The broker has not reached a controller yet. Metadata voters (1, 2, 3)'
 
-test('who waits for a controller says whom it does not hear, and how many are needed', () => {
+test('the reason names the unreachable voters and the size of a majority', () => {
   assert.equal(
     reasonOf([]),
     `${KNOWN}: 2 is unreachable, 3 is unreachable; a majority is 2. No controller is elected.`,
@@ -54,7 +54,7 @@ test('who waits for a controller says whom it does not hear, and how many are ne
   assert.equal(reasonOf([[TWO, peer(TWO)]]), `${KNOWN}: 3 is unreachable. No controller is elected.`)
 })
 
-test('brokers that are heard and cannot help are told apart', () => {
+test('the reason explains why a reachable voter does not count', () => {
   const forgot = peer(TWO, { store: { storeId: storeOf(2), isFenced: true } })
   const deaf = peer(THREE, { links: new Set([THREE]) })
   assert.equal(
@@ -68,7 +68,7 @@ test('brokers that are heard and cannot help are told apart', () => {
   assert.match(reasonOf([[TWO, other]]), /: 2 has another store, 3 is unreachable/)
 })
 
-test('where all are reachable it says what the choice waits for', () => {
+test('if all voters are reachable, the reason gives the state of the election', () => {
   const all = [
     [TWO, peer(TWO)],
     [THREE, peer(THREE)],

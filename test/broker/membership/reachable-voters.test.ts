@@ -8,7 +8,7 @@ import { PeerUnreachable, type Hello, type PeerAddress } from '../../../src/tran
 import { brokerId } from '../../../src/types/ids.ts'
 
 const at = (port: number): PeerAddress => ({ host: '127.0.0.1', port })
-const silent = () => Promise.reject(new PeerUnreachable('Nobody answers.'))
+const silent = () => Promise.reject(new PeerUnreachable('Connection refused.'))
 const hello = (id: number, clusterId = 'c'): Hello => ({
   brokerId: brokerId(id),
   storeId: String(id).repeat(32),
@@ -16,7 +16,7 @@ const hello = (id: number, clusterId = 'c'): Hello => ({
   empty: false,
 })
 
-test('who is silent each time is dead; who misses one question, or has moved to the address of a seed, is not', async () => {
+test('a broker counts as dead only if every attempt at every address fails', async () => {
   const questions = new Map<number, number>()
   const ask = ({ port }: PeerAddress): Promise<Hello> => {
     const count = (questions.get(port) ?? 0) + 1
@@ -36,7 +36,7 @@ test('brokers of another cluster do not count', async () => {
   assert.deepEqual(await reachableVoters([at(2)], 'c', () => Promise.resolve(hello(2, 'another')), 0), [])
 })
 
-test('whoever answers anything else is not taken for dead', async () => {
+test('a process that responds with an error does not count as dead', async () => {
   const ask = () => Promise.reject(new Error('The broker has another cluster secret.'))
   await assert.rejects(reachableVoters([at(2)], 'c', ask, 0), {
     code: 'would-lose-quorum',
@@ -45,10 +45,10 @@ test('whoever answers anything else is not taken for dead', async () => {
 })
 
 for (const [what, answer] of [
-  ['is silent, as one that stands still', () => undefined],
+  ['is silent, as if paused,', () => undefined],
   ['closes at once, as one that has no room', (end: () => void) => end()],
 ] as const)
-  test(`who takes a connection and ${what}, is not taken for dead`, async (t) => {
+  test(`a process that accepts the connection and ${what} does not count as dead`, async (t) => {
     const server = createServer((socket) => {
       socket.on('error', () => undefined)
       t.after(() => socket.destroy())

@@ -5,7 +5,7 @@ import { ClusterTime } from '../../../src/detector/cluster-time.ts'
 import { brokerId } from '../../../src/types/ids.ts'
 import { VirtualClock } from '../../support/virtual-clock.ts'
 
-test('a wrong clock is told once, until it is right again', () => {
+test('each clock fault is logged once', () => {
   const clock = new VirtualClock()
   const wallMs = () => 1_700_000_000_000 + clock.nowMs()
   const time = new ClusterTime({ nowMs: () => clock.nowMs(), wallMs })

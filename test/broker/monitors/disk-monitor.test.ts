@@ -26,7 +26,7 @@ function open() {
   return { clock, disk, monitor, warnings, looks, pass }
 }
 
-test('a full disk is noticed, and space that was made again too', async () => {
+test('a full disk is detected, and so is freed space', async () => {
   const { disk, monitor, looks, pass } = open()
   assert.equal(monitor.freeBytes, undefined)
   await monitor.start()
@@ -41,7 +41,7 @@ test('a full disk is noticed, and space that was made again too', async () => {
   monitor.stop()
 })
 
-test('a disk that does not tell its space is taken as it was, and that is said once', async () => {
+test('if the free space cannot be read, the previous state is kept and one warning is logged', async () => {
   const { disk, monitor, warnings, pass } = open()
   disk.full = true
   await monitor.start()
@@ -57,7 +57,7 @@ test('a disk that does not tell its space is taken as it was, and that is said o
   monitor.stop()
 })
 
-test('a monitor that is stopped looks no more, even if it was looking', async () => {
+test('a stop during a check leaves no timer', async () => {
   const { clock, monitor } = open()
   const starting = monitor.start()
   monitor.stop()

@@ -5,11 +5,11 @@ import { TestCluster } from '../../support/cluster.ts'
 
 const DIAL_MS = 250
 
-test('it is certain when the others have refused for longer than they may take a process of before for present', () => {
+test('a duplicate is certain only after more rejections than a restart can explain', () => {
   const watch = new DuplicateIdDetector()
   for (let atMs = 0; atMs < 15_000; atMs += DIAL_MS) assert.equal(watch.refused(atMs), false)
   assert.equal(watch.refused(15_000), true)
-  // Somebody let it in meanwhile.
+  // A peer accepted it in between.
   assert.equal(watch.refused(20_000), false)
 })
 

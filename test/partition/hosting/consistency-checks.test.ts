@@ -10,10 +10,10 @@ import { DIGEST_POSITIONS_MAX } from '../../../src/types/digest.ts'
 import { brokerId } from '../../../src/types/ids.ts'
 import { at, Compared, placeOf } from '../compared.ts'
 
-/** Long enough for answers that gather, far shorter than an exchange. */
+/** Long enough for batched responses, and far shorter than an exchange. */
 const ANSWERED_MS = 200
 
-test('replicas that agree tell each other once, and nothing more until something is chosen', () => {
+test('matching replicas probe each other once, then stay silent until an entry is chosen', () => {
   const world = new Compared()
   world.hold(1, at(5), at(5), at(5))
   world.clock.advance(EXCHANGE_MS + ANSWERED_MS)
@@ -31,7 +31,7 @@ test('replicas that agree tell each other once, and nothing more until something
   }
 })
 
-test('a thousand groups are told in messages of 64, and cost nothing while they are idle', () => {
+test('a thousand groups are probed in messages of 64, and cost nothing while idle', () => {
   const world = new Compared()
   for (let group = 1; group <= 1_000; group++) world.hold(group, at(9), at(9), at(9))
   world.clock.advance(EXCHANGE_MS + ANSWERED_MS)
@@ -46,12 +46,12 @@ test('a thousand groups are told in messages of 64, and cost nothing while they 
   assert.deepEqual(world.takeSent(), [])
 })
 
-test('a replica that is behind is told, and confirms when it has got there', () => {
+test('a lagging replica gets a commit hint, and acknowledges once it has caught up', () => {
   const world = new Compared()
   world.hold(1, at(5), at(4), at(5))
   world.clock.advance(EXCHANGE_MS + ANSWERED_MS)
-  assert.ok(world.at(2).told.every(({ group, commit }) => group === 1 && commit === 5))
-  assert.deepEqual(new Set(world.at(2).told.map(({ from }) => from)), new Set([1, 3]))
+  assert.ok(world.at(2).hints.every(({ group, commit }) => group === 1 && commit === 5))
+  assert.deepEqual(new Set(world.at(2).hints.map(({ from }) => from)), new Set([1, 3]))
   world.takeSent()
   world.at(2).reach(1, at(5))
   world.clock.advance(ANSWERED_MS)
@@ -59,12 +59,12 @@ test('a replica that is behind is told, and confirms when it has got there', () 
     world.takeSent().map(({ kind }) => kind),
     ['ack', 'ack'],
   )
-  // Its own next exchange, because it moved, finds all told.
+  // Its next exchange finds everything acknowledged.
   world.clock.advance(EXCHANGE_MS * FULL_EXCHANGE_EVERY)
   assert.deepEqual(world.takeSent(), [])
 })
 
-test('what nobody confirmed is told again at the next full exchange, and not before', () => {
+test('an unacknowledged probe is repeated at the next full exchange, and not before', () => {
   const world = new Compared(2)
   world.hold(1, at(5), at(4))
   world.loses = () => true
@@ -72,12 +72,12 @@ test('what nobody confirmed is told again at the next full exchange, and not bef
   assert.equal(world.takeSent().length, 2)
   world.loses = () => false
   world.clock.advance(EXCHANGE_MS * (FULL_EXCHANGE_EVERY - 2))
-  assert.deepEqual([world.at(2).told, world.takeSent()], [[], []])
+  assert.deepEqual([world.at(2).hints, world.takeSent()], [[], []])
   world.clock.advance(EXCHANGE_MS)
-  assert.ok(world.at(2).told.length > 0)
+  assert.ok(world.at(2).hints.length > 0)
 })
 
-test('a tell from below is replied to, a reply is not', () => {
+test('a probe from a lagging replica gets a reply, but a reply gets none', () => {
   const world = new Compared(2)
   world.hold(1, at(5), at(5))
   const { digests, sent } = world.at(1)
@@ -102,7 +102,7 @@ test('nothing is remembered of a group that was removed', () => {
   assert.ok(world.takeSent().some(({ kind }) => kind === 'probe'))
 })
 
-test('a broker that is not heard is told nothing until it is back', () => {
+test('an unreachable broker is not probed until it is back', () => {
   const world = new Compared()
   world.down.add(3)
   world.hold(1, at(5), at(5), at(2))
@@ -114,24 +114,24 @@ test('a broker that is not heard is told nothing until it is back', () => {
   assert.ok(world.at(1).sent.some(({ to }) => to === 3))
 })
 
-test('groups that are not here, and what a broker says to itself, change nothing', () => {
+test('digests of unknown groups or from the broker itself are ignored', () => {
   const world = new Compared(2)
   world.hold(1, at(5), at(5))
-  const { digests, told, sent } = world.at(1)
+  const { digests, hints, sent } = world.at(1)
   digests.received(brokerId(2), { kind: 'probe', positions: [placeOf(2, at(7))] })
   digests.received(brokerId(1), { kind: 'probe', positions: [placeOf(1, at(7))] })
   world.clock.advance(ANSWERED_MS)
-  assert.deepEqual([told, sent], [[], []])
+  assert.deepEqual([hints, sent], [[], []])
 })
 
-test('of a broker without a vote it is heard that more is chosen, and nothing is compared with it', () => {
+test('the position of a non-voter serves as a commit hint but is not compared', () => {
   const world = new Compared(2)
   world.hold(1, at(5), at(5))
-  const { digests, told, sent } = world.at(1)
+  const { digests, hints, sent } = world.at(1)
   digests.received(brokerId(9), { kind: 'probe', positions: [placeOf(1, { ...at(5), nextOffset: 77 })] })
   digests.received(brokerId(9), { kind: 'probe', positions: [placeOf(1, at(7))] })
   world.clock.advance(ANSWERED_MS)
-  assert.deepEqual(told, [{ group: 1, from: 9, commit: 7 }])
+  assert.deepEqual(hints, [{ group: 1, from: 9, commit: 7 }])
   assert.deepEqual([sent, digests.differenceCount], [[], 0])
 })
 
@@ -153,7 +153,7 @@ test('a replica whose offsets differ from those of a majority stops its broker, 
   }
 })
 
-test('where no majority can be asked both that differ stop, within a bounded time', () => {
+test('without a majority, both differing brokers stop within a bounded time', () => {
   const world = new Compared()
   world.down.add(3)
   world.hold(1, at(5, 55, 10), at(5, 55, 9), at(5, 55, 10))
@@ -173,7 +173,7 @@ test('another value at a slot that is still in memory is noticed by the one that
   assert.deepEqual([world.at(1).failures, world.at(3).failures], [[], []])
 })
 
-test('what is behind is compared at the slot that was told, when it is applied', () => {
+test('a lagging replica compares the probed slot when it applies it', () => {
   const world = new Compared()
   world.hold(1, at(5), at(3), at(5))
   world.clock.advance(EXCHANGE_MS + ANSWERED_MS)
@@ -188,7 +188,7 @@ test('what is behind is compared at the slot that was told, when it is applied',
   )
 })
 
-test('replicas that never stand still are compared all the same', () => {
+test('replicas under constant load are compared too', () => {
   const world = new Compared()
   let commit = 1
   const move = () => {

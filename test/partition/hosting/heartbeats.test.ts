@@ -56,7 +56,7 @@ function from(peer: string, sequence: number, more: Partial<Heartbeat> = {}): He
   return { bootId: peer, sequence, ...nothing, ...more }
 }
 
-test('each peer gets one heartbeat an interval, with what is durable here', () => {
+test('each peer gets one heartbeat per interval, with the durable journal position', () => {
   const { clock, sent, heartbeats } = open()
   heartbeats.start()
   clock.advance(200)
@@ -91,7 +91,7 @@ test('a peer is alive from its first heartbeat until its silence or its refusal 
   assert.equal(views.length, before)
 })
 
-test('who stood still himself reads what has come before he misses anybody', async () => {
+test('after a local pause, buffered heartbeats are read before a peer is suspected', async () => {
   const { clock, views, heartbeats } = open()
   heartbeats.start()
   for (const peer of [TWO, THREE]) heartbeats.received(peer, from(String(peer), 1))
@@ -108,7 +108,7 @@ test('who stood still himself reads what has come before he misses anybody', asy
   heartbeats.stop()
 })
 
-test('a disk that stalls and a stop that is near are told to everybody', () => {
+test('a stalled disk and a shutdown are announced to all peers', () => {
   const { clock, sent, usage, heartbeats } = open()
   heartbeats.start()
   usage.oldestPendingMs = 5_000
@@ -120,7 +120,7 @@ test('a disk that stalls and a stop that is near are told to everybody', () => {
   assert.deepEqual([sent.at(-1)!.heartbeat.draining, sent.at(-1)!.heartbeat.stalled], [true, false])
 })
 
-test('a write that waited while this process stood still makes no stalled disk', () => {
+test('a local pause does not count as a disk stall', () => {
   const { clock, sent, usage, heartbeats } = open()
   heartbeats.start()
   clock.advance(300)
@@ -135,7 +135,7 @@ test('a write that waited while this process stood still makes no stalled disk',
   heartbeats.stop()
 })
 
-test('a disk that hangs is noticed by a process that stands still again and again', async () => {
+test('a stalled disk is detected despite repeated local pauses', async () => {
   const { clock, usage, heartbeats } = open()
   heartbeats.start()
   clock.advance(300)
@@ -149,7 +149,7 @@ test('a disk that hangs is noticed by a process that stands still again and agai
   heartbeats.stop()
 })
 
-test('only brokers that differ are told as changed, and this one concerns all groups', () => {
+test('only changed peers are reported, and a change of this broker affects all groups', () => {
   const peer = {
     alive: true,
     bootId: 'a',
@@ -191,7 +191,7 @@ test('only brokers that differ are told as changed, and this one concerns all gr
   assert.deepEqual(changedBrokers(before, view(new Map([[TWO, peer]]))), new Set([THREE]))
 })
 
-test('a start is answered at once, and who vouches for the own store is told to the groups', () => {
+test('a restarted peer gets an immediate heartbeat, and groups are notified of store confirmations', () => {
   const { sent, heartbeats, registry, lossDetector, forgotten } = open()
   const storeStatuses: StoreStatus[] = []
   const replica = {
@@ -202,7 +202,7 @@ test('a start is answered at once, and who vouches for the own store is told to 
   }
   registry.addReplica(replica as unknown as AnyReplica)
   heartbeats.received(TWO, from('two', 1))
-  assert.equal(sent.length, 0, 'Nothing is told before the own start is durable.')
+  assert.equal(sent.length, 0, 'No heartbeat is sent before the startup is durable.')
   heartbeats.start()
   assert.equal(storeStatuses.length, 1)
   sent.length = 0
@@ -223,7 +223,7 @@ test('a start is answered at once, and who vouches for the own store is told to 
   heartbeats.stop()
 })
 
-test('a store that knows by itself that it has forgotten says so to everybody at once', () => {
+test('a store that detects its own lost writes announces that immediately', () => {
   const { sent, heartbeats, forgotten } = open()
   heartbeats.exclude()
   assert.deepEqual(

@@ -4,7 +4,7 @@ import { initialState } from '../../../src/paxos/state.ts'
 import { groupId } from '../../../src/types/ids.ts'
 import { TestCluster } from '../../support/cluster.ts'
 
-/** Long enough that a kill finds nothing of what was applied in the index. */
+/** Long enough that no applied state reaches the index before a kill. */
 const LAZY = { indexDelayMs: 60_000 }
 
 test('brokers that are killed come back with every record', async (t) => {
@@ -40,11 +40,11 @@ test('a broker that is killed right after a topic was deleted starts again witho
     assert.equal(await cluster.finish(cluster.services(1).directory.find('orders')), undefined)
     const again = await cluster.topic()
     assert.notEqual(again.partitions[0]!.group, group)
-    await cluster.finish(cluster.append(1, again, 'anew'))
+    await cluster.finish(cluster.append(1, again, 'recreated'))
   }
 })
 
-test('a broker that was away while topics were created and deleted has what is there now', async (t) => {
+test('a broker catches up with topics that were created and deleted while it was down', async (t) => {
   const cluster = await TestCluster.start(t)
   const before = await cluster.topic('before')
   const away = cluster.others(cluster.leaderOf(before))[0]!
@@ -80,7 +80,7 @@ test('a group that no metadata ever named is reported and kept', async (t) => {
   assert.equal(broker.store.wasDeleted(stranger), false)
 })
 
-test('what a stop left of a topic that was deleted is freed at the next start', async (t) => {
+test('the remains of a deleted topic are freed at the next start', async (t) => {
   const cluster = await TestCluster.start(t, { size: 4 })
   const topic = await cluster.topic()
   const { group, replicas } = topic.partitions[0]!
@@ -111,7 +111,7 @@ test('a broker whose store lost a partition that was placed here does not start'
   )
 })
 
-test('new settings of a topic hold at once where it is led', async (t) => {
+test('new topic settings take effect at the leader immediately', async (t) => {
   const cluster = await TestCluster.start(t)
   const topic = await cluster.topic()
   const leader = cluster.leaderOf(topic)

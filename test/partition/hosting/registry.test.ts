@@ -9,7 +9,7 @@ import { VirtualClock } from '../../support/virtual-clock.ts'
 const GROUP = groupId(7)
 const VIEW: LinkView = { selfStalled: false, selfDraining: false, selfFull: false, peers: new Map() }
 
-/** A replica that only notes what it is told. */
+/** A replica that only records its calls. */
 function fakeReplica(group: number, voters: readonly number[]) {
   const log: string[] = []
   const replica = {
@@ -42,7 +42,7 @@ test('messages reach their group; those of groups that are not here are dropped'
   assert.deepEqual(log, ['from 2'])
 })
 
-test('only groups with a changed broker hear of it, all of them of a change of this broker itself', () => {
+test('a change of a peer reaches only its groups, and a change of this broker reaches all', () => {
   const { registry } = open()
   const [a, b] = [fakeReplica(1, [1, 2, 3]), fakeReplica(2, [1, 4, 5])]
   for (const { replica } of [a, b]) registry.addReplica(replica)
@@ -65,7 +65,7 @@ test('all groups that this broker leads give up leadership when it drains', () =
   assert.deepEqual([a.log, b.log], [['resign'], []])
 })
 
-test('who waits for a leader is woken by the next change, or when the time is over', async () => {
+test('a wait for a leader ends at the next leader change or at its timeout', async () => {
   const { clock, registry, next } = open()
   const woken: string[] = []
   const first = next(1_000).then(() => woken.push('change'))
@@ -79,7 +79,7 @@ test('who waits for a leader is woken by the next change, or when the time is ov
   assert.deepEqual([woken, clock.timerCount], [['change', 'time'], 0])
 })
 
-test(`more than ${WATCHERS_MAX} who wait for one leader wait out their time`, async () => {
+test(`a leader change wakes at most ${WATCHERS_MAX} callers, and the rest time out`, async () => {
   const { clock, registry, next } = open()
   let woken = 0
   const waiting = Array.from({ length: WATCHERS_MAX + 1 }, () => next(50).then(() => woken++))

@@ -11,7 +11,7 @@ import { TestCluster } from '../../support/cluster.ts'
 import { slot } from '../../../src/types/ids.ts'
 import { key } from '../entries.ts'
 
-/** Nothing that was not applied is held in memory by a start. */
+/** Recovery keeps no unapplied entries in memory. */
 const TUNING = { unappliedBytesMax: 0 }
 
 test('brokers that have lost their indexes apply their logs from the disk, and know all they knew', async (t) => {

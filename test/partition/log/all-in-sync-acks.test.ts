@@ -14,7 +14,7 @@ function open() {
 
 const hasCode = (code: string) => (error: unknown) => error instanceof SynodError && error.code === code
 
-test('an append waits until everybody in sync has its slot', async () => {
+test('an append waits until all in-sync replicas have its slot', async () => {
   const { clock, acks } = open()
   const [first, second] = [acks.wait(5, 1_000), acks.wait(6, 1_000)]
   acks.reached(4)
@@ -27,7 +27,7 @@ test('an append waits until everybody in sync has its slot', async () => {
   assert.equal(clock.timerCount, 0)
 })
 
-test('an append whose time is over, or whose leader is gone, is told that it may be stored', async () => {
+test('a timeout or a leader change gives an unknown outcome', async () => {
   const { clock, acks } = open()
   const late = assert.rejects(acks.wait(5, 1_000), hasCode('outcome-unknown'))
   clock.advance(1_000)
@@ -38,7 +38,7 @@ test('an append whose time is over, or whose leader is gone, is told that it may
   assert.deepEqual([acks.count, clock.timerCount], [0, 0])
 })
 
-test(`at most ${ALL_ACKS_MAX} appends may want to wait, told before anything is proposed`, () => {
+test(`at most ${ALL_ACKS_MAX} appends can reserve a wait`, () => {
   const { acks } = open()
   for (let count = 0; count < ALL_ACKS_MAX; count++) acks.reserve()
   assert.throws(() => acks.reserve(), hasCode('overloaded'))

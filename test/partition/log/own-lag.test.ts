@@ -6,7 +6,7 @@ import { OwnLag } from '../../../src/partition/log/own-lag.ts'
 import { brokerId, slot } from '../../../src/types/ids.ts'
 import { VirtualClock } from '../../support/virtual-clock.ts'
 
-/** A replica of which the test says what it has and what it has heard. */
+/** A replica whose commit index and lag the test controls. */
 function replica() {
   const clock = new VirtualClock()
   const state = { commit: slot(10), heard: 10, leader: brokerId(2), role: 'follower' as const }
@@ -54,7 +54,7 @@ test('a replica that is always a little behind and keeps up is never beyond it',
   }
 })
 
-test('so many slots that MaxLag is passed need no time', () => {
+test('a lag above maxLagSlots counts immediately', () => {
   const { state, lag } = replica()
   state.heard = 110
   assert.equal(lag.isBeyondMaxLag, false)

@@ -43,7 +43,7 @@ test('a retry that comes while the first try is undecided waits for it and is a 
   )
 })
 
-test('a producer is told of a gap in its sequences, and of one that took over', async (t) => {
+test('a producer gets an error for a sequence gap, and when it is fenced', async (t) => {
   const { cluster, topic, leader, follower } = await withTopic(t)
   await cluster.finish(cluster.append(leader, topic, ['a', 'b'], { idempotency: producer('p', 1, 0) }))
   const gap = cluster.append(follower, topic, 'x', { idempotency: producer('p', 1, 4) })
@@ -53,7 +53,7 @@ test('a producer is told of a gap in its sequences, and of one that took over', 
   assert.deepEqual(await cluster.finish(cluster.read(leader, topic)), ['a', 'b'])
 })
 
-test('an expected offset that is not the next one stores nothing and tells the next one', async (t) => {
+test('a wrong expected offset stores nothing, and the error has the next offset', async (t) => {
   const { cluster, topic, leader, follower } = await withTopic(t)
   await cluster.finish(cluster.append(leader, topic, 'a', { expectedOffset: 0 }))
   const late = cluster.append(follower, topic, 'b', { expectedOffset: 0 })
@@ -99,7 +99,7 @@ test('a follower that is behind has the leader answer, and only the leader says 
   assert.deepEqual((await cluster.refused(beyond, 'offset-out-of-range')).facts, { highWatermark: 3 })
 })
 
-test('a read at a replica that is cut off says that no leader is heard of, and at the others it does not', async (t) => {
+test('only a read at a partitioned replica is marked as leaderless', async (t) => {
   const { cluster, topic, leader, followers } = await withTopic(t)
   await cluster.finish(cluster.append(leader, topic, 'a'))
   const [cutOff, other] = followers as [number, number]
@@ -126,7 +126,7 @@ test('a read at a replica that is cut off says that no leader is heard of, and a
   assert.equal(await isLeaderless(cutOff), false)
 })
 
-test('the end that is asked for linearizably is never older than what somebody was told, wherever it is asked', async (t) => {
+test('a linearizable read of the end includes every acknowledged record, at any broker', async (t) => {
   const { cluster, topic, leader, follower } = await withTopic(t)
   await cluster.finish(cluster.append(leader, topic, 'a'))
   const end = (id: number, linearizable: boolean) =>
@@ -221,7 +221,7 @@ test('acks=all does not wait for a follower that is dead', async (t) => {
   assert.equal((await cluster.finish(all)).baseOffset, 0)
 })
 
-test('acks=all is told in time that not everybody has answered, and that the records may be stored', async (t) => {
+test('acks=all times out with an unknown outcome if a follower does not respond', async (t) => {
   const cluster = await TestCluster.start(t, { config: { produceTimeoutMs: 1_000 } })
   const topic = await cluster.topic('orders', { maxLagMs: 60_000 })
   const leader = cluster.leaderOf(topic)
@@ -231,7 +231,7 @@ test('acks=all is told in time that not everybody has answered, and that the rec
   })
 })
 
-test('acks=all is told at once when the leader can not tell any more', async (t) => {
+test('acks=all fails immediately when the leader steps down', async (t) => {
   const { cluster, topic, leader, follower } = await withTopic(t)
   cluster.disk(follower).journal.pause()
   const all = cluster.append(leader, topic, 'a', { acks: 'all' })

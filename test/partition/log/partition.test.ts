@@ -63,7 +63,7 @@ test('readers at the tail of one broker share the same batch', async (t) => {
   assert.equal(first!.batches[0], second!.batches[0])
 })
 
-test('a read that was on its way when the topic was deleted is told that it was', async (t) => {
+test('a read that races with the deletion of its topic reports the deletion', async (t) => {
   const cluster = await TestCluster.start(t, {
     size: 1,
     config: { memory: { ...MEMORY, tailCacheBytes: 0, appendQueueBytesMax: 1_000_000 } },
@@ -71,7 +71,7 @@ test('a read that was on its way when the topic was deleted is told that it was'
   const topic = await cluster.topic()
   await cluster.finish(cluster.append(1, topic, 'a'))
   await cluster.pass(1_000)
-  // The read learns where the records stand, and finds them gone when it fetches them.
+  // The read locates the records, which are deleted before it fetches them.
   const { index } = cluster.disk(1)
   index.pauseReads()
   const read = cluster.read(1, topic)

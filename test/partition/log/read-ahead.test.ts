@@ -19,7 +19,7 @@ function batchesFrom(offset: number, count: number): CommittedBatch[] {
   }))
 }
 
-/** Reads pieces of two batches; `loads` tells what was asked of the disk, which gives ten when it is asked for more. */
+/** Reads two batches at a time. `loads` records the disk reads; a read-ahead returns ten batches. */
 function open(bytesMax: number) {
   const clock = { nowMs: 1_000 }
   const ahead = new ReadAhead(bytesMax, () => clock.nowMs)
@@ -34,7 +34,7 @@ function open(bytesMax: number) {
   return { clock, ahead, loads, read }
 }
 
-test('who goes on where a read has ended has more read, and gets the rest of it piece by piece', async () => {
+test('a sequential reader triggers a read-ahead and is then served from memory', async () => {
   const { ahead, loads, read } = open(2 * AHEAD.bytesMax)
   assert.deepEqual(await read(A, 0), [0, 1])
   assert.deepEqual(await read(B, 2), [2, 3], 'Of another group.')
@@ -47,7 +47,7 @@ test('who goes on where a read has ended has more read, and gets the rest of it 
   assert.equal(ahead.bytes, 8 * BATCH_BYTES)
 })
 
-test('without room nothing is read ahead, until those who left something are gone', async () => {
+test('with a full budget, nothing is read ahead until old entries expire', async () => {
   const { clock, ahead, loads, read } = open(AHEAD.bytesMax + BATCH_BYTES)
   await read(A, 0)
   await read(A, 2)
@@ -62,7 +62,7 @@ test('without room nothing is read ahead, until those who left something are gon
   assert.equal(ahead.bytes, 8 * BATCH_BYTES)
 })
 
-test('so many places are remembered', async () => {
+test('the number of tracked positions is bounded', async () => {
   const { loads, read } = open(2 * AHEAD.bytesMax)
   for (let reader = 0; reader <= POSITIONS_MAX; reader++) await read(A, reader * 10)
   loads.length = 0

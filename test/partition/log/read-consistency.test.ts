@@ -4,7 +4,7 @@ import { test, type TestContext } from 'node:test'
 import { TestCluster } from '../../support/cluster.ts'
 import { highWatermark, withTopic } from '../with-topic.ts'
 
-/** A follower that was away for more slots than MaxLag allows, and whom nobody can send what it lacks yet. */
+/** A follower that lags by more than maxLagSlots and cannot catch up yet. */
 async function late(t: TestContext) {
   const cluster = await TestCluster.start(t)
   const topic = await cluster.topic('orders', { maxLagSlots: 5 })
@@ -21,7 +21,7 @@ async function late(t: TestContext) {
 
 const linearizable = { consistency: 'linearizable' } as const
 
-test('who asks the leader, or names a record, sees it on a follower that does not have it yet', async (t) => {
+test('a read with leader consistency or afterOffset sees a record that the follower lacks', async (t) => {
   const { cluster, topic, leader, follower } = await withTopic(t)
   await cluster.finish(cluster.append(leader, topic, 'a'))
   await cluster.until(() => assert.equal(highWatermark(cluster, follower, topic), 1))
@@ -53,7 +53,7 @@ test('who asks the leader, or names a record, sees it on a follower that does no
   assert.deepEqual(await cluster.finish(Promise.all(ends)), [1, 2, 2])
 })
 
-test('a leader that a majority has left answers what it knows, but nothing that must be sure', async (t) => {
+test('a leader without a majority serves reads, except those that need a read barrier', async (t) => {
   const { cluster, topic, leader, follower } = await withTopic(t)
   await cluster.finish(cluster.append(leader, topic, 'a'))
   cluster.isolate(leader)
@@ -71,7 +71,7 @@ test('a leader that a majority has left answers what it knows, but nothing that 
     assert.deepEqual(await cluster.finish(cluster.read(leader, topic, { freshness })), ['a', 'b'])
 })
 
-test('a record that nobody wrote is out of range, not late', async (t) => {
+test('an offset that was never written is out of range', async (t) => {
   const { cluster, topic, leader, follower } = await withTopic(t)
   await cluster.finish(cluster.append(leader, topic, 'a'))
   for (const id of [leader, follower]) {
@@ -89,7 +89,7 @@ test('without a leader a follower shows a record that was named, if it has it', 
   assert.deepEqual(await cluster.finish(cluster.read(follower, topic, { freshness })), ['a'])
 })
 
-test('a follower beyond MaxLag sends its readers to the leader, and shows what it has when nobody can be asked', async (t) => {
+test('a follower beyond MaxLag forwards reads to the leader, and serves them itself if there is none', async (t) => {
   const { cluster, topic, follower } = await late(t)
   const { log } = cluster.services(follower)
   const partition = cluster.broker(follower).partition(topic.partitions[0]!.group)!

@@ -11,7 +11,7 @@ import {
 } from '../../../src/partition/log/tail-cache.ts'
 import type { CommittedBatch } from '../../../src/types/record.ts'
 
-/** What a batch of 100 bytes takes. */
+/** The cache size of a batch of 100 bytes. */
 const HELD_BYTES = 100 + BATCH_OVERHEAD_BYTES
 
 function batchAt(baseOffset: number, recordCount = 1, byteLength = 100): CommittedBatch {
@@ -34,7 +34,7 @@ test('readers at the tail get the same objects, from the batch that holds their 
   assert.equal(view.find(16), read![1])
 })
 
-test('what is not held is not guessed: neither before the first batch nor after the last', () => {
+test('offsets before the first or after the last cached batch are misses', () => {
   const view = new TailCache(10_000).open()
   assert.equal(view.from(0, 1, 1), undefined)
   view.add(batchAt(10, 5))
@@ -112,7 +112,7 @@ test('a partition that stops or is reset gives its bytes back, whatever comes an
   )
 })
 
-test('partitions that come and go leave no places behind', () => {
+test('deleted partitions do not accumulate in the eviction queue', () => {
   const cache = new TailCache(1e9)
   for (let round = 0; round < 100; round++) {
     const view = cache.open()
@@ -123,20 +123,20 @@ test('partitions that come and go leave no places behind', () => {
   assert.ok(cache.orderLength < 2_500, `${cache.orderLength} places`)
 })
 
-test('what is dropped leaves memory at once, not when its place is packed', async () => {
+test('an evicted batch is released before the next compaction', async () => {
   setFlagsFromString('--expose-gc')
   const collect = runInNewContext('gc') as () => void
   const view = new TailCache(3 * HELD_BYTES).open()
   const first = new WeakRef(batchAt(0))
   view.add(first.deref()!)
   fill(view, 3, 1)
-  // A WeakRef that was looked at holds on until the end of the turn.
+  // A dereferenced WeakRef keeps its target alive until the end of the turn.
   await new Promise((resolve) => setImmediate(resolve))
   collect()
   assert.equal(first.deref(), undefined)
 })
 
-test('small bodies are kept without what they came with', () => {
+test('small bodies do not keep their original buffer alive', () => {
   const cache = new TailCache(1_000_000)
   const received = Buffer.alloc(1_000_000, 'x')
   const kept = [0, 1, 2].map((at) => cache.bodyOf(received.subarray(at * 100, at * 100 + 100)))

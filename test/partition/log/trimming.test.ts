@@ -22,7 +22,7 @@ function assertSameStart(cluster: TestCluster, topic: Topic): void {
   assert.equal(new Set(starts).size, 1, `Logs begin at ${starts.join(', ')}.`)
 }
 
-test('the oldest records go when a partition holds more than it is to keep, on all replicas', async (t) => {
+test('all replicas trim the oldest records above retentionBytes', async (t) => {
   const cluster = await TestCluster.start(t, { tuning: TUNING })
   const topic = await cluster.topic('orders', { retentionBytes: MEBIBYTE })
   await appendChunks(cluster, topic, 80)
@@ -31,7 +31,7 @@ test('the oldest records go when a partition holds more than it is to keep, on a
       const partition = partitionOn(cluster, id, topic)
       assert.ok(partition.logStart >= 32, `Broker ${id} begins at ${partition.logStart}.`)
       const kept = (partition.highWatermark - partition.logStart) * CHUNK.length
-      assert.ok(kept >= MEBIBYTE, 'What is to be kept is kept.')
+      assert.ok(kept >= MEBIBYTE, 'Records within the retention limit are kept.')
       assert.ok(cluster.broker(id).store.groupBytes(partition.group) < 4 * MEBIBYTE)
     }
     assertSameStart(cluster, topic)
@@ -47,7 +47,7 @@ test('the oldest records go when a partition holds more than it is to keep, on a
   )
 })
 
-test('records go when they are old, and a log without records costs nothing', async (t) => {
+test('expired records are trimmed, and an empty log costs nothing', async (t) => {
   const cluster = await TestCluster.start(t, { tuning: TUNING })
   const topic = await cluster.topic('orders', { retentionMs: 3_000 })
   for (const value of ['a', 'b', 'c']) await cluster.finish(cluster.append(1, topic, value))
@@ -58,10 +58,14 @@ test('records go when they are old, and a log without records costs nothing', as
   await cluster.pass(2_000)
   const { lastSlot } = partitionOn(cluster, 1, topic).replica.paxos
   await cluster.pass(20_000)
-  assert.equal(partitionOn(cluster, 1, topic).replica.paxos.lastSlot, lastSlot, 'Nothing is marked any more.')
+  assert.equal(
+    partitionOn(cluster, 1, topic).replica.paxos.lastSlot,
+    lastSlot,
+    'No further checkpoint is made.',
+  )
 })
 
-test('records go when they are old though more of them come all the time', async (t) => {
+test('expired records are trimmed under constant writes', async (t) => {
   const cluster = await TestCluster.start(t, { tuning: TUNING })
   const topic = await cluster.topic('orders', { retentionMs: 9_000 })
   for (let second = 1; second <= 40; second++) {
@@ -72,7 +76,7 @@ test('records go when they are old though more of them come all the time', async
       highWatermark - logStart <= 15,
       `After ${second} s ${highWatermark - logStart} records are there.`,
     )
-    assert.ok(highWatermark - logStart >= Math.min(second, 8), 'What is to be kept is kept.')
+    assert.ok(highWatermark - logStart >= Math.min(second, 8), 'Records within the retention limit are kept.')
   }
   assertSameStart(cluster, topic)
 })
@@ -89,7 +93,7 @@ test('an operator trims to a batch, and no replica shows a record below it', asy
   const leader = cluster.leaderOf(topic)
   const [other = 0] = cluster.others(leader)
   const trim = (before: number) => cluster.finish(cluster.services(other).log.trim(topic, 0, before))
-  assert.equal(await trim(3), 2, 'Offset 3 stands in the middle of a batch.')
+  assert.equal(await trim(3), 2, 'Offset 3 is in the middle of a batch.')
   assert.equal(await trim(1), 2, 'It was trimmed already.')
   await cluster.until(() => {
     for (const { id } of cluster.brokers) assert.equal(partitionOn(cluster, id, topic).logStart, 2)
@@ -101,7 +105,7 @@ test('an operator trims to a batch, and no replica shows a record below it', asy
   const beyond = cluster.services(leader).log.trim(topic, 0, 7)
   assert.equal((await cluster.refused(beyond, 'offset-out-of-range')).facts['highWatermark'], 6)
   assert.equal(await trim(6), 6)
-  // Now a mark stands where the log is shown from: it frees all below.
+  // There is now a checkpoint at the log start, so everything below it is freed.
   await cluster.until(() => {
     for (const { id } of cluster.brokers)
       assert.equal(partitionOn(cluster, id, topic).replica.paxos.logStart.offset, 6)
@@ -109,7 +113,7 @@ test('an operator trims to a batch, and no replica shows a record below it', asy
   assert.equal((await cluster.finish(cluster.append(1, topic, 'g'))).baseOffset, 6)
 })
 
-test('what an operator trimmed stays so after a restart', async (t) => {
+test('a manual trim survives a restart', async (t) => {
   const cluster = await TestCluster.start(t)
   const topic = await cluster.topic()
   for (const value of ['a', 'b', 'c']) await cluster.finish(cluster.append(1, topic, value))
@@ -145,14 +149,14 @@ test('a broker that was away for longer than records are kept goes on from a che
       await cluster.finish(cluster.read(away, topic, { fromOffset: from, recordsMax: 8 })),
       await cluster.finish(cluster.read(leader, topic, { fromOffset: from, recordsMax: 8 })),
     )
-  // What it never saw in its log it knows by the checkpoint, also as the leader.
+  // The checkpoint gives it the state of the entries that it never saw, even as the leader.
   await cluster.finish(cluster.services(leader).admin.moveLeader(topic, 0, cluster.broker(away).id))
   await cluster.until(() => assert.equal(cluster.leaderOf(topic), away))
   const again = await cluster.finish(cluster.append(away, topic, 'first', { idempotency }))
   assert.deepEqual([again.duplicate, again.baseOffset], [true, 0])
 })
 
-test('a reader that waits where the log was trimmed is told so, never moved', async (t) => {
+test('a reader at a trimmed offset gets an error and is never moved silently', async (t) => {
   const cluster = await TestCluster.start(t)
   const topic = await cluster.topic()
   await cluster.finish(cluster.append(1, topic, ['a', 'b']))
@@ -192,7 +196,7 @@ test('one mark is made at a time, however long its checkpoint takes', async (t) 
     await cluster.finish(cluster.append(1, topic, 'value', { idempotency }))
   }
   const { host } = cluster.broker(cluster.leaderOf(topic)).engine
-  // The disk has much to write: no table is begun.
+  // No snapshot starts while the disk is busy.
   const usage = host.store.usage.bind(host.store)
   const busy = t.mock.method(host.store, 'usage', () => ({ ...usage(), pendingBytes: 2 ** 30 }))
   const { paxos } = partitionOn(cluster, cluster.leaderOf(topic), topic).replica

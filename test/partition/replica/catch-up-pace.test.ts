@@ -24,7 +24,7 @@ const COMMIT = slot(CHUNK_COUNT * ENTRIES_A_CHUNK)
 const REQUEST: SyncRequest = { kind: 'syncRequest', fromSlot: slot(1), resetSlot: slot(0), part: 0 }
 const CHUNK: Message = { kind: 'syncChunk', fromSlot: slot(1), entries: [], commit: slot(0) }
 
-/** From `slowBy` on it takes as long for a MiB as two chunks take to come. Then it keeps nothing: nobody reads here. */
+/** After `slowBy`, writing one MiB takes as long as receiving two chunks, and the data is discarded. */
 class SlowKeyValue extends PausableKeyValue {
   #clock: VirtualClock | undefined
 
@@ -40,7 +40,7 @@ class SlowKeyValue extends PausableKeyValue {
   }
 }
 
-/** What another replica answers, one after the other: a MiB of chosen entries each. */
+/** The responses of a peer, each with one MiB of chosen entries. */
 function* chunks(): Generator<Extract<Message, { kind: 'syncChunk' }>, never> {
   const body = new Uint8Array(MIB / ENTRIES_A_CHUNK)
   const facts = { origin: ballot(1, 2), kind: ENTRY_KIND.DATA, recordCount: 1, crc: crc32(body) }
@@ -83,7 +83,7 @@ test('a replica that catches up faster than its disk writes waits for the disk, 
   assert.deepEqual(failures, [])
 })
 
-/** A pace over a disk of which a test says what waits for it. */
+/** A pace over a disk whose backlog the test controls. */
 function openPace() {
   const clock = new VirtualClock()
   const disk = { pendingBytes: 0, oldestPendingMs: 0 }
@@ -117,7 +117,7 @@ test('a thousand groups that catch up at once share one disk', async () => {
   assert.ok(pendingBytesMax <= CATCH_UP_BYTES_MAX + MIB, `${pendingBytesMax} bytes waited for the disk.`)
 })
 
-test('of a group only the last request is kept, and leaves when the disk has caught up', async () => {
+test('only the last request of a group is kept, and is sent once the disk has caught up', async () => {
   const { clock, disk, pace } = openPace()
   const left: string[] = []
   disk.pendingBytes = CATCH_UP_BYTES_MAX
@@ -133,7 +133,7 @@ test('of a group only the last request is kept, and leaves when the disk has cau
   assert.deepEqual(left, ['newer'])
 })
 
-test('nothing is asked for while writes wait for long, however few they are', async () => {
+test('no request is sent while writes are slow, however few they are', async () => {
   const { clock, disk, pace } = openPace()
   let count = 0
   disk.oldestPendingMs = 600
@@ -147,7 +147,7 @@ test('nothing is asked for while writes wait for long, however few they are', as
   assert.equal(count, 1)
 })
 
-test('requests that nobody answers do not keep others back for long', async () => {
+test('unanswered requests delay others only briefly', async () => {
   const { clock, pace } = openPace()
   let count = 0
   for (let id = 1; id <= 100; id++) pace.ask(groupId(id), REQUEST, () => count++)

@@ -3,7 +3,7 @@ import { test } from 'node:test'
 import fc from 'fast-check'
 import { DeadlineHeap } from '../../../src/partition/replica/deadline-heap.ts'
 
-test('what is due comes out once, earliest first, and the rest stays', () => {
+test('due items are returned once, earliest first, and the rest stay', () => {
   const heap = new DeadlineHeap<string>()
   for (const [item, atMs] of [
     ['c', 30],

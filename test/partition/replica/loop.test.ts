@@ -4,7 +4,7 @@ import { Loop, TURN_MS_MAX, type TurnTaker } from '../../../src/partition/replic
 import type { Moment } from '../../../src/paxos/effects.ts'
 import { turns, VirtualClock } from '../../support/virtual-clock.ts'
 
-/** Does what a test tells it to, and notes when. */
+/** A scripted taker that logs its calls. */
 class Taker implements TurnTaker {
   readonly log: string[]
   readonly name: string
@@ -38,7 +38,7 @@ function open() {
   return { clock, writer, loop, log, taker: (name: string) => new Taker(name, log) }
 }
 
-test('nothing acts on arrival: all who were woken take one turn together, proposals after everybody', async () => {
+test('all woken takers run in one later turn, followed by the proposals', async () => {
   const { loop, log, taker } = open()
   const [a, b] = [taker('a'), taker('b')]
   loop.wakeForProposals(a, 1e6)
@@ -50,7 +50,7 @@ test('nothing acts on arrival: all who were woken take one turn together, propos
   assert.deepEqual(log, ['b turn', 'a turn', 'a offer'])
 })
 
-test('who is woken during a turn takes the next one', async () => {
+test('a taker that is woken during a turn runs in the next one', async () => {
   const { loop, log, taker } = open()
   const [a, b] = [taker('a'), taker('b')]
   a.onTurn = () => loop.wake(b)
@@ -61,7 +61,7 @@ test('who is woken during a turn takes the next one', async () => {
   assert.deepEqual(log, ['a turn', 'b turn'])
 })
 
-test('a turn that takes long goes on after others had theirs, in order and once for each who was woken', async () => {
+test('a long turn yields, then continues in order and runs each taker once', async () => {
   const { clock, loop, log, taker } = open()
   const last = taker('last')
   for (const name of ['a', 'b', 'c', 'd']) {
@@ -120,7 +120,7 @@ test('proposals are not kept waiting for ever by groups that keep the writer bus
   assert.equal(log.filter((line) => line === 'leader offer').length, 1)
 })
 
-test('a deadline brings a turn without anybody waking, and none when it was taken back', async () => {
+test('a deadline causes a turn unless it is cancelled', async () => {
   const { clock, loop, log, taker } = open()
   const [a, b] = [taker('a'), taker('b')]
   a.wantsAtMs = clock.nowMs() + 100
@@ -139,7 +139,7 @@ test('a deadline brings a turn without anybody waking, and none when it was take
   assert.equal(clock.timerCount, 0)
 })
 
-test('who waits to propose gets a turn by its deadline though the writer never becomes idle', async () => {
+test('a taker with proposals gets a turn by its deadline even if the writer stays busy', async () => {
   const { clock, loop, log, writer, taker } = open()
   const a = taker('a')
   writer.isIdle = false

@@ -36,14 +36,14 @@ function ballot(round: number): Ballot {
   return { config: 1, round, broker: brokerId(1) }
 }
 
-test('a value that was applied at its slot is answered with what came of it', () => {
+test('an applied proposal resolves with its result', () => {
   const { proposals, answers, add, append } = open()
   add('a')
   add('b')
   append(5, ballot(1))
   proposals.applied(slot(5), ballot(1), 'stored')
   proposals.applied(slot(6), ballot(1), 'refused')
-  proposals.applied(slot(7), ballot(1), 'of somebody else')
+  proposals.applied(slot(7), ballot(1), 'another value')
   assert.deepEqual(answers, ['a: stored at 5', 'b: refused at 6'])
   assert.equal(proposals.deadlineMs, undefined)
 })
@@ -67,7 +67,7 @@ test('a value that was displaced before anything was applied there may still be 
   assert.deepEqual(answers, ['a: outcome-unknown', 'b: stored at 5'])
 })
 
-test('what the core refuses is told with its reason', () => {
+test('a proposal that the core rejects fails with the reason', () => {
   const { proposals, answers, add } = open()
   for (const name of ['a', 'b', 'c', 'd']) add(name)
   const reasons = ['not-leader', 'not-enough-in-sync', 'full', 'stopping'] as const
@@ -78,7 +78,7 @@ test('what the core refuses is told with its reason', () => {
   assert.deepEqual(answers, ['a: no-leader', 'b: not-enough-in-sync', 'c: overloaded', 'd: draining'])
 })
 
-test('who waits too long in the queue is certainly not stored, who waits too long for a decision may be', () => {
+test('a timeout is a definite failure in the queue, and an unknown outcome after the append', () => {
   const { queued, proposals, answers, add, append } = open()
   add('appended', { deadlineMs: 100 })
   append(1, ballot(1))
@@ -94,7 +94,7 @@ test('who waits too long in the queue is certainly not stored, who waits too lon
   assert.equal(queued.bytes, 0)
 })
 
-test('a stop refuses what is queued and knows nothing of what is appended', () => {
+test('a stop rejects queued proposals and gives appended ones an unknown outcome', () => {
   const { queued, proposals, answers, add, append } = open()
   add('appended')
   append(1, ballot(1))

@@ -84,7 +84,7 @@ test('a promise leaves only when it is on disk', async () => {
   )
 })
 
-test('what a person sends by hand is answered with what goes back, or with nothing after a while', async () => {
+test('an exchange returns the response, or nothing after its timeout', async () => {
   const { clock, replica } = await openReplica({ voterCount: 3 })
   const answer = await replica.exchange(TWO, PREPARE, 1_000)
   assert.deepEqual(
@@ -97,7 +97,7 @@ test('what a person sends by hand is answered with what goes back, or with nothi
   assert.deepEqual(await silence, [])
 })
 
-test(`at most ${TAPS_MAX} people speak the protocol by hand at once`, async () => {
+test(`at most ${TAPS_MAX} exchanges run at once`, async () => {
   const { clock, replica } = await openReplica({ voterCount: 3 })
   const silences = Array.from({ length: TAPS_MAX }, () =>
     replica.exchange(TWO, { kind: 'resign', ballot: BALLOT }, 1_000),
@@ -124,13 +124,13 @@ test(`at most ${READS_MAX} reads wait for their barrier`, async () => {
   assert.deepEqual(new Set(await Promise.all(reads)), new Set([0]))
 })
 
-test('who does not lead takes neither proposals nor reads', async () => {
+test('a follower rejects proposals and read barriers', async () => {
   const { replica, propose } = await openReplica({ voterCount: 3 })
   await assert.rejects(propose('a'), hasCode('no-leader'))
   await assert.rejects(replica.readBarrier(), hasCode('no-leader'))
 })
 
-test('a proposal that a busy disk keeps from being made is refused in time, one that was made may be stored', async () => {
+test('with a busy disk, a queued proposal fails definitely and an appended one has an unknown outcome', async () => {
   const { clock, journal, propose } = await openReplica()
   journal.pause()
   const made = assert.rejects(propose('made', 1_000), hasCode('outcome-unknown'))
@@ -157,7 +157,7 @@ test('a full append queue refuses more until the disk takes it', async () => {
   await propose('x')
 })
 
-test('more than the core may leave undecided is refused as overload, and told for certain', async () => {
+test('proposals above the limit of undecided slots fail with overloaded', async () => {
   const { journal, machine, propose } = await openReplica({ tuning: { uncommittedSlotsMax: 2 } })
   journal.pause()
   const first = propose('first')
@@ -173,7 +173,7 @@ test('more than the core may leave undecided is refused as overload, and told fo
   assert.deepEqual(machine.applied, ['first', 'a', 'b'])
 })
 
-test('what a start finds chosen is not told to others as held before it is applied', async () => {
+test('after a start, the position excludes chosen entries until they are applied', async () => {
   const { host } = await openReplica()
   const log = logOf(['a', ballot(1, 1)], ['b', ballot(1, 1)])
   const lastSlot = slot(log.length)
@@ -196,7 +196,7 @@ test('what a start finds chosen is not told to others as held before it is appli
   assert.deepEqual(replica.position, { ...position, slot: lastSlot, chain: log[1]?.chain })
 })
 
-test('a stop answers everybody and takes nothing more', async () => {
+test('a stop rejects all pending and later requests', async () => {
   const { journal, replica, sent, propose } = await openReplica()
   journal.pause()
   const made = assert.rejects(propose('made'), hasCode('outcome-unknown'))

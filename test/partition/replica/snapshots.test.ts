@@ -13,7 +13,7 @@ function* rows(count: number): Generator<Row> {
   for (let at = 0; at < count; at++) yield row(at)
 }
 
-/** Takes turns until nobody wants another; `pendingBytes` wait for the disk. */
+/** Runs turns until none is requested. `pendingBytes` is the disk's backlog. */
 function scene() {
   const usage = { journalBytes: 0, syncCount: 0, syncedWriteCount: 0, oldestPendingMs: 0, pendingBytes: 0 }
   let isAwake = false
@@ -33,33 +33,33 @@ function scene() {
   return { usage, snapshots, turn, run }
 }
 
-test('tables are encoded one after the other and one part a turn, and told when they are whole', () => {
+test('snapshots are encoded in order, one part per turn, and delivered when complete', () => {
   const { snapshots, run } = scene()
-  const told: number[] = []
+  const delivered: number[] = []
   for (const at of [7, 8])
     snapshots.take({}, { slot: slot(at), machine: MACHINE, rows: rows(10) }, (whole) => {
-      told.push(whole.slot)
+      delivered.push(whole.slot)
       assert.deepEqual(whole.machine, MACHINE)
       assert.deepEqual(decodeRows(whole.parts), [...rows(10)])
     })
   assert.equal(run(), 12, 'Five parts and a word of each.')
-  assert.deepEqual(told, [7, 8])
+  assert.deepEqual(delivered, [7, 8])
 })
 
-test('none is begun while much waits for the disk, and none of an owner that is gone', () => {
+test('no snapshot starts while the disk is busy, or after its owner was dropped', () => {
   const { usage, snapshots, turn, run } = scene()
-  const told: number[] = []
+  const delivered: number[] = []
   const [one, other] = [{}, {}]
   for (const [owner, at] of [
     [one, 1],
     [other, 2],
   ] as const)
-    snapshots.take(owner, { slot: slot(at), machine: MACHINE, rows: rows(1) }, () => told.push(at))
+    snapshots.take(owner, { slot: slot(at), machine: MACHINE, rows: rows(1) }, () => delivered.push(at))
   usage.pendingBytes = 33 * MEBIBYTE
   assert.equal(turn(), 17, 'It looks again a little later.')
   snapshots.drop(one)
   usage.pendingBytes = 0
   turn()
   run()
-  assert.deepEqual(told, [2])
+  assert.deepEqual(delivered, [2])
 })

@@ -41,7 +41,7 @@ test('a numbered producer that does not wait for answers meets no gap while the 
   assert.deepEqual(stored, sent)
 })
 
-test('who asks a leader that is cut off from the others is not held up for long by all that hangs there', async (t) => {
+test('appends that hang at a partitioned leader delay later ones only briefly', async (t) => {
   const { cluster, topic, leader, followers } = await withTopic(t, 4)
   const [nonReplica] = cluster.others(leader, ...followers)
   for (const follower of followers) cluster.network.cut(brokerId(leader), brokerId(follower))
@@ -53,7 +53,7 @@ test('who asks a leader that is cut off from the others is not held up for long 
   assert.ok(tookMs < 700, `${tookMs} ms`)
 })
 
-test('records do not wait for an order to move the leadership that is refused again and again', async (t) => {
+test('appends do not wait for a leader transfer that is repeatedly rejected', async (t) => {
   const { cluster, topic, leader, followers } = await withTopic(t, 4)
   const [nonReplica] = cluster.others(leader, ...followers)
   await cluster.finish(cluster.append(nonReplica!, topic, 'first'))

@@ -3,7 +3,7 @@ import { test } from 'node:test'
 import { brokerId, groupId } from '../../../src/types/ids.ts'
 import { TestCluster } from '../../support/cluster.ts'
 
-test('every broker tells the same of a topic: what the leaders of its partitions say', async (t) => {
+test('every broker reports the state that the partition leaders have', async (t) => {
   const cluster = await TestCluster.start(t, { size: 4 })
   const topic = await cluster.topic('orders', {}, 6)
   await cluster.finish(cluster.append(1, topic, ['a', 'b'], { partition: 3 }))
@@ -20,7 +20,7 @@ test('every broker tells the same of a topic: what the leaders of its partitions
   }
 })
 
-test('a broker without a replica finds who leads while the preferred leader is dead', async (t) => {
+test('a broker without a replica finds the leader while the preferred leader is dead', async (t) => {
   const cluster = await TestCluster.start(t, { size: 4 })
   const topic = await cluster.topic('orders', {}, 4)
   const [{ replicas }] = topic.partitions as [(typeof topic.partitions)[number]]
@@ -31,7 +31,7 @@ test('a broker without a replica finds who leads while the preferred leader is d
   assert.deepEqual([state.role, Number(state.answeredBy)], ['leader', cluster.leaderOf(topic)])
 })
 
-test('a broker without a replica finds who leads when the leader that it knew holds no replica any more', async (t) => {
+test('a broker without a replica finds the leader after the previous one lost its replica', async (t) => {
   const cluster = await TestCluster.start(t, { size: 5 })
   const topic = await cluster.topic()
   const [{ replicas, group }] = topic.partitions as [(typeof topic.partitions)[number]]
@@ -47,7 +47,7 @@ test('a broker without a replica finds who leads when the leader that it knew ho
   assert.deepEqual([state.role, Number(state.answeredBy)], ['leader', cluster.leaderOf(topic)])
 })
 
-test('a leader tells how far everybody is, and says who cannot be reached', async (t) => {
+test('a leader reports the progress and reachability of each replica', async (t) => {
   const cluster = await TestCluster.start(t)
   const topic = await cluster.topic()
   const leader = cluster.leaderOf(topic)
@@ -64,7 +64,7 @@ test('a leader tells how far everybody is, and says who cannot be reached', asyn
   assert.deepEqual([byBroker.get(dead)!.state, byBroker.get(dead)!.inSync], ['unreachable', false])
 })
 
-test('a broker that reaches nobody tells its own view, and names no leader that it misses', async (t) => {
+test('an isolated broker reports its own view and names no unreachable leader', async (t) => {
   const cluster = await TestCluster.start(t)
   const topic = await cluster.topic()
   const leader = cluster.leaderOf(topic)
@@ -82,7 +82,7 @@ test('a broker that reaches nobody tells its own view, and names no leader that 
   )
 })
 
-test('groups that are not here have no state, and a question is bounded', async (t) => {
+test('unknown groups have no state, and the request size is bounded', async (t) => {
   const cluster = await TestCluster.start(t, { size: 1 })
   assert.deepEqual(await cluster.broker(1).serve('state', 99, [99]), [null])
   const many = Array.from({ length: 1_001 }, (_, index) => groupId(index))

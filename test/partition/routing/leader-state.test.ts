@@ -5,7 +5,7 @@ import { brokerId, groupId, type BrokerId } from '../../../src/types/ids.ts'
 
 const GROUP = groupId(1)
 
-/** Brokers 1 to 7 hold replicas; `leader` leads, and nobody else knows of it but whom `knows` names. */
+/** Brokers 1 to 7 hold replicas. Only the broker in `knows` knows that `leader` leads. */
 async function found(leader: number, hint: number | undefined, knows: readonly number[] = []) {
   const asked: BrokerId[] = []
   const stateAt = (broker: BrokerId): GroupState => {
@@ -26,7 +26,7 @@ test('the leader is found though it is the last of many replicas and no other kn
   assert.equal((await found(7, 3)).answeredBy, 7)
 })
 
-test('whom a replica names is asked next', async () => {
+test('a leader hint determines the next broker to ask', async () => {
   assert.deepEqual((await found(6, undefined, [2])).asked, [1, 2, 6])
 })
 

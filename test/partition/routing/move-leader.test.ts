@@ -33,7 +33,7 @@ test('any broker moves a partition to any replica, and no request fails meanwhil
   assert.ok(longestMs <= 250, `The longest request took ${longestMs} ms.`)
 })
 
-test('what is proposed during a transfer that is given up is stored by the old leader', async (t) => {
+test('proposals during an aborted transfer are stored by the old leader', async (t) => {
   const cluster = await TestCluster.start(t)
   const topic = await cluster.topic()
   const leader = cluster.leaderOf(topic)
@@ -65,7 +65,7 @@ test('a broker that holds no replica, is cut off, or leads already', async (t) =
   assert.equal(cluster.leaderOf(topic), leader)
 })
 
-test('a broker that does not answer an order to hand over is as good as none that leads', async (t) => {
+test('an unanswered transfer request is treated like a missing leader', async (t) => {
   const cluster = await TestCluster.start(t)
   const topic = await cluster.topic()
   const leader = cluster.leaderOf(topic)

@@ -16,7 +16,7 @@ const ROUTED = { group: GROUP, replicas: [1, 2, 3].map(brokerId) }
 
 type Reaction = string | Error | { readonly afterMs: number; readonly answer: string | Error }
 
-/** A router whose peers and own replica answer as the test lays down, one reaction a call. */
+/** A router whose peers and local replica follow a script, one response per call. */
 function open(options: { readonly isHere?: boolean; readonly alive?: readonly number[] } = {}) {
   const clock = new VirtualClock()
   const registry = new Registry()
@@ -68,7 +68,7 @@ function open(options: { readonly isHere?: boolean; readonly alive?: readonly nu
     router
       .atLeader(ROUTED, call(changes), null, timeoutMs)
       .catch((error: { code?: string; message: string }) => error.code ?? error.message)
-  /** Runs a call to its end in virtual time, and tells when that was. */
+  /** Runs a call to completion in virtual time, and reports its duration. */
   const run = async (changes?: CallEffect, timeoutMs?: number) => {
     const startedMs = clock.nowMs()
     let outcome: string | undefined
@@ -92,7 +92,7 @@ function open(options: { readonly isHere?: boolean; readonly alive?: readonly nu
 
 const error = (code: ErrorCode, facts = {}) => new SynodError(code, `It is ${code}.`, { facts })
 
-test('a call is carried out here if this broker leads, else by one hop to who does', async () => {
+test('a call runs locally at the leader, and takes one hop otherwise', async () => {
   const { asked, run, setLeader } = open()
   setLeader(1)
   assert.equal((await run()).outcome, 'done here')
@@ -116,7 +116,7 @@ test('without a leader the answer says whether there is a majority at all', asyn
   assert.equal((await open({ alive: [] }).run()).outcome, 'no-quorum')
 })
 
-test('who holds no replica asks those who do, follows their hints and remembers the leader', async () => {
+test('a broker without a replica asks the replicas, follows their hints and caches the leader', async () => {
   const { router, asked, reactions, run } = open({ isHere: false })
   reactions.push(error('no-leader'), error('no-leader', { leader: 2 }), 'done', 'again')
   assert.equal((await run()).outcome, 'done by 2')
@@ -128,7 +128,7 @@ test('who holds no replica asks those who do, follows their hints and remembers 
   )
 })
 
-test('what is harmless to repeat moves on when the broker that was asked is missed', async () => {
+test('an idempotent call moves on when its target is suspected', async () => {
   for (const changes of ['idempotent', 'read-only'] as const) {
     const { clock, asked, reactions, run, setLeader, miss } = open()
     setLeader(2)
@@ -142,7 +142,7 @@ test('what is harmless to repeat moves on when the broker that was asked is miss
   }
 })
 
-test('what would be done twice waits for its answer, however silent the broker that works on it', async () => {
+test('a non-idempotent call waits for its response even if its target is suspected', async () => {
   const { clock, asked, reactions, run, setLeader, miss } = open()
   setLeader(2)
   reactions.push({ afterMs: 5_000, answer: 'late' })
@@ -152,7 +152,7 @@ test('what would be done twice waits for its answer, however silent the broker t
   assert.equal(asked.length, 1)
 })
 
-test('what a former leader does not answer holds up what came later for a moment, and only once', async () => {
+test('a call that hangs at a former leader delays later calls briefly, and only once', async () => {
   const { clock, asked, reactions, send, run, setLeader } = open()
   setLeader(2)
   const slow = Array.from({ length: 20 }, () => {
@@ -169,7 +169,7 @@ test('what a former leader does not answer holds up what came later for a moment
   assert.equal(asked.length, 22)
 })
 
-test('of many that wait for their turn each is woken when it comes', async (t) => {
+test('each queued call is woken when it is next', async (t) => {
   const { clock, reactions, send, setLeader } = open()
   const timers = t.mock.method(clock, 'later')
   setLeader(2)
@@ -200,7 +200,7 @@ test('a hint at a broker that can not be reached is forgotten', async () => {
   assert.equal(router.leaderOf(GROUP), 2)
 })
 
-test('what was not taken is tried again: nobody was reached, nobody led, too few were in sync, it drained', async () => {
+test('a call is retried after an unreachable peer, no leader, too few in-sync replicas, or draining', async () => {
   const { asked, reactions, run, setLeader } = open()
   setLeader(2)
   reactions.push(
@@ -236,7 +236,7 @@ test('a change that was lost on the way is never sent twice unless that is harml
   }
 })
 
-test('after a lost change no refusal says that nothing was done', async () => {
+test('after a lost write, no error claims that nothing was done', async () => {
   const refusals = [
     ...(['overloaded', 'disk-full', 'no-leader', 'not-enough-in-sync', 'draining'] as const),
     ...(['not-enough-brokers', 'would-lose-quorum', 'topic-not-found', 'invalid-config'] as const),
@@ -253,7 +253,7 @@ test('after a lost change no refusal says that nothing was done', async () => {
   }
 })
 
-test('after a lost change what the log decided of the retry is told, and a lost read leaves no doubt', async () => {
+test('a retry of a lost write reports what the log decided, and a lost read has no unknown outcome', async () => {
   for (const decided of ['sequence-gap', 'idempotency-key-reused', 'offset-mismatch'] as const) {
     const { reactions, run, setLeader } = open()
     setLeader(2)
@@ -288,7 +288,7 @@ test('a call that is lost again and again ends: each attempt gets the time that 
   assert.ok(tookMs <= 12_100, `${tookMs} ms`)
 })
 
-test("a call's own errors are told as they are", async () => {
+test('errors of the call itself are passed through', async () => {
   for (const own of ['offset-out-of-range', 'topic-deleted', 'overloaded'] as const) {
     const { asked, reactions, run, setLeader } = open()
     setLeader(2)
@@ -298,7 +298,7 @@ test("a call's own errors are told as they are", async () => {
   }
 })
 
-test('a broker without a replica asks those who hold one, though they still say that it leads itself', async () => {
+test('a broker without a replica ignores hints that name itself', async () => {
   const { run, asked, reactions } = open({ isHere: false })
   reactions.push(error('no-leader', { leader: 1 }), error('no-leader', { leader: 1 }), 'done')
   assert.equal((await run()).outcome, 'done by 2')
@@ -308,7 +308,7 @@ test('a broker without a replica asks those who hold one, though they still say 
   )
 })
 
-test('what a broker only heard of a leader it does not tell others', async () => {
+test('a broker does not pass on second-hand leader hints', async () => {
   const { run, router, registry, reactions } = open({ isHere: false })
   reactions.push(error('no-leader', { leader: 3 }), 'done')
   assert.equal((await run()).outcome, 'done by 3')
