@@ -275,10 +275,10 @@ export class Composition {
         if (this.membership.addresses.announce(peer, address)) this.#control?.followAddresses()
       },
       onHeard: (peer) => heartbeats.heard(peer),
-      onRequest: async (_from, request, { deadlineMs, signal }) => {
+      onRequest: async (_from, request, running) => {
         if (this.#control === undefined)
           throw new SynodError('no-leader', 'The broker is starting.', { retryAfterMs: 500 })
-        return this.engine.router.calls.serve(request, deadlineMs, signal)
+        return this.engine.router.calls.serve(request, running.deadlineMs, running)
       },
       onTypedMessage: (from, group, message) => this.#typed(from, group, message),
       onHello: () => ({

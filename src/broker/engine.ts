@@ -82,6 +82,7 @@ export function buildEngine(environment: Environment, fatal: (error: unknown) =>
 
   const router = new Router({
     ...shared,
+    metadata,
     calls: new CallTable(brokerId, transport, metadata),
     isAlive: (broker) => heartbeats.isVoting(broker, metadata.presentStore(broker)),
   })

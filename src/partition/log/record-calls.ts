@@ -81,9 +81,9 @@ export function defineRecordCalls(
       request: json<Omit<ReadBounds, 'signal'> & Consistency>(),
       reply: READ_RESULT,
       effect: () => 'read-only',
-      async run(request, { group, signal }) {
+      async run(request, { group, abort }) {
         const partition = await freshEnough(registry, group, request.fromOffset, request)
-        const read = partition.read({ ...request, signal })
+        const read = partition.read({ ...request, signal: abort?.signal })
         return mapDamage(read, `The records at offset ${request.fromOffset} cannot be read`)
       },
     }),

@@ -37,9 +37,13 @@ export class CallTable {
     context: CallContext,
   ): Promise<Reply> {
     if (broker === this.self) return call.run(request, context)
-    const { group } = context
+    const { group, timeoutMs, abort } = context
     const body = encodeBody(call.request, request, this.#topicOf(group))
-    const reply = await this.#transport.request(broker, { kind: call.name, group, body }, context)
+    const reply = await this.#transport.request(
+      broker,
+      { kind: call.name, group, body },
+      { timeoutMs, signal: abort?.signal },
+    )
     try {
       return decodeBody(call.reply, reply).value
     } catch (cause) {
@@ -52,7 +56,7 @@ export class CallTable {
   async serve(
     { kind, group, body }: PeerRequest,
     timeoutMs: number,
-    signal?: AbortSignal,
+    abort?: CallContext['abort'],
   ): Promise<Uint8Array> {
     const call = this.#calls.get(kind)
     if (call === undefined) {
@@ -71,7 +75,7 @@ export class CallTable {
         },
       )
     }
-    return encodeBody(call.reply, await call.run(value, { group, timeoutMs, signal }))
+    return encodeBody(call.reply, await call.run(value, { group, timeoutMs, abort }))
   }
 
   /** Includes the name, because a broker that skipped a command would give the next topic the same id and the same group. */

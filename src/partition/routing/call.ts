@@ -22,7 +22,8 @@ export type CallEffect = 'read-only' | 'idempotent' | 'not-idempotent'
 export interface CallContext {
   readonly group: GroupId
   readonly timeoutMs: number
-  readonly signal?: AbortSignal | undefined
+  /** Read `signal` only if the call needs it: the transport creates it on first use, together with a timer. */
+  readonly abort?: { readonly signal: AbortSignal } | undefined
 }
 
 /** Splits a value into JSON and raw bytes, so that record batches travel in their stored form. */

@@ -6,6 +6,7 @@ import { isTransient, SynodError, type ErrorCode } from '../../errors.ts'
 import { PeerLost, PeerUnreachable } from '../../transport/transport.ts'
 import type { CallTable } from './call-table.ts'
 import type { Call, CallEffect } from './call.ts'
+import type { Placements } from '../hosting/group-kind.ts'
 import type { Registry } from '../hosting/registry.ts'
 import { AppendSequencer } from './append-sequencer.ts'
 
@@ -54,6 +55,7 @@ export class Router {
   readonly calls: CallTable
   readonly #self: BrokerId
   readonly #registry: Registry
+  readonly #metadata: Pick<Placements, 'partition'>
   readonly #clock: Clock
   readonly #isAlive: (broker: BrokerId) => boolean
   readonly #hints = new Map<GroupId, BrokerId>()
@@ -64,12 +66,14 @@ export class Router {
   constructor(options: {
     calls: CallTable
     registry: Registry
+    metadata: Pick<Placements, 'partition'>
     clock: Clock
     isAlive: (broker: BrokerId) => boolean
   }) {
     this.calls = options.calls
     this.#self = options.calls.self
     this.#registry = options.registry
+    this.#metadata = options.metadata
     this.#clock = options.clock
     this.#isAlive = options.isAlive
   }
@@ -86,14 +90,14 @@ export class Router {
     }
   }
 
-  #abortSignal(broker: BrokerId): AbortSignal {
+  #abortOf(broker: BrokerId): AbortController {
     let abort = this.#aborts.get(broker)
     if (abort === undefined) {
       this.#aborts.set(broker, (abort = new AbortController()))
       // Each pending call listens to it, and the transport limits their number.
       setMaxListeners(0, abort.signal)
     }
-    return abort.signal
+    return abort
   }
 
   /** The leader as far as this broker knows. It is only a hint, and safety never depends on it. */
@@ -155,11 +159,12 @@ export class Router {
         if (target !== undefined && !isHeldUp) {
           const attemptMs = Math.min(timeoutMs, endMs - startedMs)
           try {
-            if (target === this.#self) return await call.run(request, { group, timeoutMs: attemptMs, signal })
+            if (target === this.#self)
+              return await call.run(request, { group, timeoutMs: attemptMs, abort: signal && { signal } })
             const reply = await this.calls.at(target, call, request, {
               group,
               timeoutMs: attemptMs + HOP_MS,
-              signal: effect === 'not-idempotent' ? undefined : this.#abortSignal(target),
+              abort: effect === 'not-idempotent' ? undefined : this.#abortOf(target),
             })
             this.#hint(group, target)
             return reply
@@ -187,10 +192,16 @@ export class Router {
     if (leader !== undefined && this.#reaches(leader)) return leader
     if (this.#registry.replica(routed.group)?.paxos.isVoter === true) return undefined
     // Without a voter here, this broker would not notice an election, so it asks the replicas in turn.
-    const next = routed.replicas.find((broker) => !tried.has(broker) && this.#isAlive(broker))
+    const next = this.#candidates(routed).find((broker) => !tried.has(broker) && this.#isAlive(broker))
     if (next === undefined) tried.clear()
     else tried.add(next)
     return next
+  }
+
+  /** The partition may move while a call waits, and a learner may lead before the metadata lists it as a replica. */
+  #candidates({ group, replicas }: RoutedGroup): readonly BrokerId[] {
+    const current = this.#metadata.partition(group)?.placement
+    return current === undefined ? replicas : [...replicas, ...current.replicas, ...current.learners]
   }
 
   #throwUnlessRetryable(error: unknown, routed: RoutedGroup, effect: CallEffect, search: Search): void {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { encodeBody, json } from '../../../src/partition/routing/call.ts'
-import { topicId } from '../../../src/types/ids.ts'
+import { brokerId, topicId } from '../../../src/types/ids.ts'
 import { TestCluster } from '../../support/cluster.ts'
 import { batch } from '../entries.ts'
 import { highWatermark, withTopic } from '../with-topic.ts'
@@ -87,4 +87,37 @@ test('a batch with unreadable records adds none on any replica', async (t) => {
   await cluster.refused(cluster.broker(leader).serve('append', GROUP, ACKS, broken), 'internal')
   assert.equal((await cluster.finish(cluster.append(leader, topic, 'a'))).baseOffset, 0)
   for (const id of cluster.ids) await cluster.until(() => assert.equal(highWatermark(cluster, id, topic), 1))
+})
+
+test('calls follow a partition that moves away from all of its replicas while they wait', async (t) => {
+  const cluster = await TestCluster.start(t)
+  const spec = { partitions: 1, replicationFactor: 1, config: {} }
+  const { topic } = await cluster.finish(cluster.services(1).directory.create('orders', spec))
+  const { group, replicas } = topic.partitions[0]!
+  const from = replicas[0]!
+  const source = cluster.broker(from)
+  await cluster.finish(source.services.operations.moveReplicas(topic, 0, cluster.others(from).map(brokerId)))
+  await cluster.until(() => assert.equal(source.partition(group)?.replica.paxos.configuration.number, 2))
+  assert.deepEqual(source.engine.metadata.partition(group)?.placement.replicas, [from])
+
+  const read = cluster.read(from, topic, { freshness: { consistency: 'local', afterOffset: 17 } })
+  const append = cluster.append(from, topic, 'a')
+  await cluster.finish(Promise.allSettled([read, append]))
+  await cluster.refused(read, 'offset-out-of-range')
+  assert.equal((await append).baseOffset, 0)
+})
+
+test("a forwarded append does not use the transport's abort signal, which is costly to create", async (t) => {
+  const { cluster, leader, follower, topic } = await withTopic(t)
+  const body = Buffer.concat([encodeBody(json(), ACKS), batch()])
+  const request = { kind: 'append', group: topic.partitions[0]!.group, body }
+  const running = {
+    deadlineMs: 1_000,
+    get signal(): AbortSignal {
+      return assert.fail('The signal was created.')
+    },
+  }
+  await cluster.finish(
+    cluster.broker(leader).transport.handlers.onRequest(brokerId(follower), request, running),
+  )
 })

@@ -47,8 +47,10 @@ function open(options: { readonly isHere?: boolean; readonly alive?: readonly nu
     },
   } as unknown as Transport
   const alive = new Set((options.alive ?? [2, 3]).map(brokerId))
+  const metadata = { partition: () => undefined }
   const router = new Router({
-    calls: new CallTable(SELF, transport, { partition: () => undefined }),
+    calls: new CallTable(SELF, transport, metadata),
+    metadata,
     registry,
     clock,
     isAlive: (broker) => alive.has(broker),
