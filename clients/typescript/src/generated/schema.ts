@@ -12,8 +12,8 @@ export interface paths {
             cookie?: never;
         };
         /**
-         * List topics in the order of their names
-         * @description Without the live state of their partitions.
+         * List topics, sorted by name
+         * @description Does not include the live state of the partitions.
          */
         get: operations["listTopics"];
         put?: never;
@@ -33,25 +33,25 @@ export interface paths {
         };
         /**
          * Show a topic with the live state of its partitions
-         * @description Leaders, high watermarks and sizes are asked of the leaders; what nobody told in time is left out. That the topic exists is what this broker knows, unless `linearizable` asks for more.
+         * @description The partition leaders report the live state; values that do not arrive in time are omitted. The topic and its settings come from this broker’s metadata, unless `linearizable` is set.
          */
         get: operations["getTopic"];
         /**
          * Create a topic
-         * @description Does nothing if the topic exists and is as the body says; what the body leaves out is not compared.
+         * @description Does nothing if the topic exists and matches the body. Omitted fields are not compared.
          */
         put: operations["createTopic"];
         post?: never;
         /**
          * Delete a topic and its records
-         * @description There is no way back. A topic of the same name that is created later is another one.
+         * @description This cannot be undone. A later topic with the same name is a different topic.
          */
         delete: operations["deleteTopic"];
         options?: never;
         head?: never;
         /**
-         * Change a topic’s settings or give it more partitions
-         * @description A merge patch: what is left out stays. `null` is a value of those settings that allow it.
+         * Change a topic’s settings or add partitions
+         * @description A JSON merge patch: omitted fields are unchanged. `null` is a value for settings that allow it.
          */
         patch: operations["alterTopic"];
         trace?: never;
@@ -64,14 +64,14 @@ export interface paths {
             cookie?: never;
         };
         /**
-         * Read a page of records of all partitions
-         * @description Partitions take turns from page to page, with no order between them. The next page begins at the cursor of this one.
+         * Read a page of records from all partitions
+         * @description Pages visit the partitions round-robin. Records of different partitions have no defined order. Pass the returned cursor to get the next page.
          */
         get: operations["readTopic"];
         put?: never;
         /**
          * Append one record: the body is the value
-         * @description Any bytes of any content type; the type is kept with the record. A body with a JSON type must be valid JSON. A JSON object or array without a type is stored as JSON too. Further headers `Record-Header-<name>` are kept as the record’s headers. Answered when a majority has the record on disk.
+         * @description Accepts any bytes and stores the content type with the record. A body with a JSON content type must be valid JSON. A JSON object or array without a content type is also stored as JSON. Request headers named `Record-Header-<name>` become record headers. The broker responds once a majority has the record on disk.
          */
         post: operations["produceRecord"];
         delete?: never;
@@ -91,7 +91,7 @@ export interface paths {
         put?: never;
         /**
          * Append up to 1,000 records
-         * @description Records for one partition are stored together or not at all. If some partitions stored their part and others did not, the answer is a problem `partial-append` with `results`: a receipt or a problem for each record.
+         * @description The records for each partition are stored atomically. If only some partitions succeed, the response is the problem `partial-append`, whose `results` hold a receipt or a problem for each record.
          */
         post: operations["produceBatch"];
         delete?: never;
@@ -110,8 +110,8 @@ export interface paths {
         get?: never;
         put?: never;
         /**
-         * Append records without an end, one a line
-         * @description Each line of the body is a record as in a batch; blank lines are skipped. Each line of the answer is the receipt of the record whose turn it is, sent when a majority has it on disk. The last line is `{"end":true,"accepted":n}` or `{"problem":{…}}` with `accepted`, the number of receipts, and `line`, the first line without one; after a problem the connection breaks. A problem before the first receipt is the whole response, with its own status. Read the receipts while you send: when neither side takes what the other has to say, the broker stops reading. Producer-Seq and Expected-Offset count on over the lines, which then go to one partition. With an Idempotency-Key the whole may be sent again from its first line: lines that are stored are answered with their receipts, further ones are stored, and a line that is another one than before ends it with `idempotency-key-reused`.
+         * Append a stream of records, one per line
+         * @description Each request line is a record, as in a batch. Blank lines are skipped. The response has one receipt per record, in order, sent once a majority has the record on disk. The last line is `{"end":true,"accepted":n}` or `{"problem":{…}}`. A problem includes `accepted` (the number of receipts) and `line` (the first line without a receipt), and the broker then aborts the connection. A problem before the first receipt is a normal error response. Read the receipts while you send, or the broker stops reading. Producer-Seq and Expected-Offset increase with each line and require all lines to go to one partition. With an Idempotency-Key you can retry from the first line: stored lines return their receipts, new lines are stored, and a changed line ends the ingest with `idempotency-key-reused`.
          */
         post: operations["ingestRecords"];
         delete?: never;
@@ -129,7 +129,7 @@ export interface paths {
         };
         /**
          * Read a page of records
-         * @description Only records that a majority has are shown. Reading begins where you say and nowhere else: a place that was trimmed or is not there yet is an error.
+         * @description Returns only committed records. A start position that was trimmed or does not exist yet is an error: the broker never starts somewhere else.
          */
         get: operations["readPage"];
         put?: never;
@@ -149,7 +149,7 @@ export interface paths {
         };
         /**
          * Read the value of one record as it was produced
-         * @description With the content type that the producer named. The record’s headers come as `Record-Header-<name>`.
+         * @description The response has the producer’s content type. Record headers are returned as `Record-Header-<name>`.
          */
         get: operations["readRecord"];
         put?: never;
@@ -168,8 +168,8 @@ export interface paths {
             cookie?: never;
         };
         /**
-         * Read records as they arrive, one JSON object a line
-         * @description NDJSON of `Record`. A blank line comes every 15 seconds in which no record did: skip it. A stream that fails after it began sends a line `{"problem": …}` and breaks the connection.
+         * Read records as they arrive, one JSON object per line
+         * @description Each line is a `Record`. Skip blank lines: the broker sends one after every 15 idle seconds. If the stream fails after it has started, the broker sends `{"problem": …}` and aborts the connection.
          */
         get: operations["streamTopic"];
         put?: never;
@@ -189,7 +189,7 @@ export interface paths {
         };
         /**
          * Read records as they arrive, as server-sent events
-         * @description For EventSource: each event is one `Record` as JSON, its id the cursor after it. Nothing is skipped or repeated when the browser connects again. A comment comes every 15 seconds. If the records at the cursor are gone, an event `reset` gives the `reason` and, after a trim, how many were `lost`; the first record that is left follows. A failure ends the stream with an event `problem`. If `Accept` names `text/event-stream`, a transient failure or a missing topic is reported that way from the start, with status 200: any other status would stop an EventSource for good.
+         * @description For EventSource. Each event is a `Record`, and its id is the cursor after that record, so a browser that reconnects neither skips nor repeats records. The broker sends a comment after every 15 idle seconds. If the records at the cursor are gone, a `reset` event gives the `reason` (and after a trim, the number `lost`), and the stream continues at the earliest record. A failure ends the stream with a `problem` event. If `Accept` includes `text/event-stream`, a transient failure or a missing topic is always reported that way, with status 200, because any other status stops an EventSource permanently.
          */
         get: operations["followEvents"];
         put?: never;
@@ -209,7 +209,7 @@ export interface paths {
         };
         /**
          * Subscribe over WebSocket: each text frame is one record as JSON
-         * @description A plain GET is answered 426. The broker reads no faster than the subscriber takes; one that takes nothing for two minutes is cut off. A subscription that fails later ends with a frame of one problem.
+         * @description A plain GET returns 426. The broker sends only as fast as the subscriber reads, and disconnects a subscriber that reads nothing for two minutes. If the subscription fails, its last frame is a problem.
          */
         get: operations["subscribeTopic"];
         put?: never;
@@ -229,7 +229,7 @@ export interface paths {
         };
         /**
          * Open a WebSocket session: many subscriptions and produces on one socket
-         * @description A plain GET is answered 426. `GET /asyncapi.json` describes the frames; the subprotocol is `synod.v1.json`, the default, or `synod.v1.bin`.
+         * @description A plain GET returns 426. `GET /asyncapi.json` describes the frames. The subprotocol is `synod.v1.json` (the default) or `synod.v1.bin`.
          */
         get: operations["openSession"];
         put?: never;
@@ -248,8 +248,8 @@ export interface paths {
             cookie?: never;
         };
         /**
-         * Show the first and the next offset of a partition, and what a position means
-         * @description Both ends move: what is true now may not be a moment later. Any replica answers with what it knows to be committed, unless `linearizable` asks for more.
+         * Show the offset range of a partition, and resolve a position
+         * @description Both ends can change at any time. A replica responds with the offsets that it knows are committed, unless `linearizable` is set.
          */
         get: operations["getOffsets"];
         put?: never;
@@ -268,8 +268,8 @@ export interface paths {
             cookie?: never;
         };
         /**
-         * Show how a partition decides, live
-         * @description As its leader sees it, or as the broker that answers does when the leader cannot be asked.
+         * Show the live Paxos state of a partition
+         * @description Returns the leader’s view, or the responding broker’s view if the leader is unreachable.
          */
         get: operations["getPaxos"];
         put?: never;
@@ -290,30 +290,10 @@ export interface paths {
         get?: never;
         put?: never;
         /**
-         * Let another replica of a partition lead
-         * @description Answered when the leader has begun to hand over, which takes some milliseconds; requests wait meanwhile and do not fail. Does nothing if the broker leads already. It is a 503 while the broker is not in sync or about to stop.
+         * Transfer the leadership of a partition
+         * @description Responds once the transfer has started. The transfer takes milliseconds, and requests wait for it instead of failing. Does nothing if the target already leads. Returns 503 if the target is out of sync or shutting down.
          */
         post: operations["moveLeader"];
-        delete?: never;
-        options?: never;
-        head?: never;
-        patch?: never;
-        trace?: never;
-    };
-    "/v1/topics/{topic}/partitions/{partition}/replicas": {
-        parameters: {
-            query?: never;
-            header?: never;
-            path?: never;
-            cookie?: never;
-        };
-        get?: never;
-        /**
-         * Move a partition to other brokers
-         * @description The new ones copy it first, without a vote; then they take over at once, and the old ones free their data. Reading and producing go on. The same brokers in another order only change who leads by preference.
-         */
-        put: operations["moveReplicas"];
-        post?: never;
         delete?: never;
         options?: never;
         head?: never;
@@ -330,8 +310,8 @@ export interface paths {
         get?: never;
         put?: never;
         /**
-         * Let the oldest records of a partition go
-         * @description No reader is shown a record below the offset any more, on any broker; offsets keep their meaning. The offset is rounded down to where a batch begins. The space comes back in the background, as far as the log has been marked: each trim marks its end.
+         * Delete the oldest records of a partition
+         * @description Makes the records below the offset unreadable on all brokers. The remaining records keep their offsets. The offset is rounded down to the start of a batch. Disk space is reclaimed in the background, up to the last checkpoint below the offset; each trim adds a checkpoint at the end of the log.
          */
         post: operations["trimPartition"];
         delete?: never;
@@ -348,8 +328,8 @@ export interface paths {
             cookie?: never;
         };
         /**
-         * Show the cluster and who controls it
-         * @description As far as the broker that answers knows.
+         * Show the cluster and its controller
+         * @description Returns the view of the responding broker.
          */
         get: operations["getCluster"];
         put?: never;
@@ -369,7 +349,7 @@ export interface paths {
         };
         /**
          * List the brokers
-         * @description Every member, in the order of their ids; one that was removed is none any more.
+         * @description Lists all members, sorted by id. Removed brokers are not included.
          */
         get: operations["listBrokers"];
         put?: never;
@@ -389,16 +369,116 @@ export interface paths {
         };
         /**
          * Show a broker
-         * @description One of the list of brokers.
+         * @description Returns one entry of the broker list.
          */
         get: operations["getBroker"];
         put?: never;
         post?: never;
         /**
          * Remove a broker from the cluster
-         * @description All that it holds moves to others first; then it stops by itself. One that is gone for good needs `force`: partitions then go on from their other replicas, with fewer of them where no other broker is left, and only while a majority of each is alive.
+         * @description Moves all replicas to other brokers; then the broker shuts down. A permanently lost broker needs `force`: its partitions recover from their other replicas, which requires a live majority of each. If no spare broker exists, they keep fewer replicas.
          */
         delete: operations["removeBroker"];
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/livez": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Check whether the broker is alive
+         * @description The liveness probe. A slow or isolated broker still counts as alive.
+         */
+        get: operations["getLive"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/readyz": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Check whether the broker accepts requests
+         * @description The readiness probe. It passes if the broker has recovered, has reached a controller, and is not shutting down. It still passes without a majority, because reads continue.
+         */
+        get: operations["getReady"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/startupz": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Check whether the broker has started
+         * @description The startup probe. It fails while the broker recovers its data from disk, which can take a while.
+         */
+        get: operations["getStarted"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/metrics": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Show metrics in the Prometheus text format
+         * @description Returns the counters, gauges and histograms of this broker only.
+         */
+        get: operations["getMetrics"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/topics/{topic}/partitions/{partition}/replicas": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        /**
+         * Move a partition to other brokers
+         * @description The new replicas first copy the partition as learners. Then they all become voters in one step, and the old replicas delete their data. Reads and writes continue meanwhile. Listing the same brokers in a different order only changes the preferred leader.
+         */
+        put: operations["moveReplicas"];
+        post?: never;
+        delete?: never;
         options?: never;
         head?: never;
         patch?: never;
@@ -414,15 +494,35 @@ export interface paths {
         get?: never;
         put?: never;
         /**
-         * Move everything off a broker
-         * @description It stays a member, gets no new replicas, and can be stopped for good or taken back. Refused while other brokers could not hold what it holds.
+         * Move all replicas off a broker
+         * @description The broker remains a member but receives no new replicas. You can then shut it down permanently or return it to service. The request is rejected if the other brokers cannot take its replicas.
          */
         post: operations["drainBroker"];
         /**
-         * Take a drained broker back
-         * @description New replicas may be placed on it again. Does nothing if it is not drained.
+         * Return a drained broker to service
+         * @description Allows new replicas on the broker again. Does nothing if the broker is not drained.
          */
         delete: operations["undrainBroker"];
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/cluster/upgrade": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /**
+         * Finish an upgrade
+         * @description Raises the feature level to the highest one that all brokers support. Brokers cannot be downgraded afterwards.
+         */
+        post: operations["finishUpgrade"];
+        delete?: never;
         options?: never;
         head?: never;
         patch?: never;
@@ -436,8 +536,8 @@ export interface paths {
             cookie?: never;
         };
         /**
-         * List long changes, those that run and the last ones that ended
-         * @description The newest first, as far as the broker that answers knows.
+         * List running and recent operations
+         * @description Operations are long-running changes. Lists those that the responding broker knows, newest first.
          */
         get: operations["listOperations"];
         put?: never;
@@ -456,8 +556,8 @@ export interface paths {
             cookie?: never;
         };
         /**
-         * Show how far a long change is
-         * @description The last thousand that ended are remembered.
+         * Show the progress of an operation
+         * @description The cluster keeps the last 1,000 finished operations.
          */
         get: operations["getOperation"];
         put?: never;
@@ -478,90 +578,10 @@ export interface paths {
         get?: never;
         put?: never;
         /**
-         * Call a long change off
-         * @description What has moved stays where it is. The move of a partition whose new replicas are about to vote is turned round: it is cancelled when the replicas of before vote again. A broker that was drained or removed may get replicas again.
+         * Cancel an operation
+         * @description Replicas that have already moved stay where they are. A move whose new replicas are about to vote is reverted, and counts as cancelled once the previous replicas vote again. A broker that was being drained or removed can receive replicas again.
          */
         post: operations["cancelOperation"];
-        delete?: never;
-        options?: never;
-        head?: never;
-        patch?: never;
-        trace?: never;
-    };
-    "/livez": {
-        parameters: {
-            query?: never;
-            header?: never;
-            path?: never;
-            cookie?: never;
-        };
-        /**
-         * Whether the broker is alive
-         * @description For whoever restarts what is dead: a broker that is slow or alone is alive.
-         */
-        get: operations["getLive"];
-        put?: never;
-        post?: never;
-        delete?: never;
-        options?: never;
-        head?: never;
-        patch?: never;
-        trace?: never;
-    };
-    "/readyz": {
-        parameters: {
-            query?: never;
-            header?: never;
-            path?: never;
-            cookie?: never;
-        };
-        /**
-         * Whether the broker takes requests
-         * @description It has recovered and heard from a controller, and it is not about to stop. Losing the majority does not count: reads go on.
-         */
-        get: operations["getReady"];
-        put?: never;
-        post?: never;
-        delete?: never;
-        options?: never;
-        head?: never;
-        patch?: never;
-        trace?: never;
-    };
-    "/startupz": {
-        parameters: {
-            query?: never;
-            header?: never;
-            path?: never;
-            cookie?: never;
-        };
-        /**
-         * Whether the broker has started
-         * @description Until then it recovers what is on its disk, which may take a while.
-         */
-        get: operations["getStarted"];
-        put?: never;
-        post?: never;
-        delete?: never;
-        options?: never;
-        head?: never;
-        patch?: never;
-        trace?: never;
-    };
-    "/metrics": {
-        parameters: {
-            query?: never;
-            header?: never;
-            path?: never;
-            cookie?: never;
-        };
-        /**
-         * Show metrics in the text format of Prometheus
-         * @description Counters, gauges and histograms of this broker alone.
-         */
-        get: operations["getMetrics"];
-        put?: never;
-        post?: never;
         delete?: never;
         options?: never;
         head?: never;
@@ -617,7 +637,7 @@ export interface paths {
         };
         /**
          * Show the AsyncAPI document of WebSocket sessions
-         * @description The frames of `/v1/ws`.
+         * @description Describes the frames of `/v1/ws`.
          */
         get: operations["getAsyncapiJson"];
         put?: never;
@@ -632,14 +652,14 @@ export interface paths {
 export type webhooks = Record<string, never>;
 export interface components {
     schemas: {
-        /** @description Begins a subscription; `subscribed` or `error` answers it. */
+        /** @description Starts a subscription. The response is `subscribed` or `error`. */
         SubscribeFrame: {
             /** @enum {string} */
             type: "subscribe";
-            /** @description The client’s own name for this request; the answer has it too. */
+            /** @description A request id that the client chooses. The response repeats it. */
             id: string;
             /**
-             * @description The client’s own name for a subscription of this socket.
+             * @description A subscription id that the client chooses. It must be unique within the session.
              * @example a
              */
             sid: string;
@@ -648,11 +668,11 @@ export interface components {
              * @example orders
              */
             topic: string;
-            /** @description All of them, later ones too, if left out. */
+            /** @description Default: all partitions, including those added later. */
             partitions?: number[];
             /** @description Where to start, as in the query of a stream; `latest` if neither this nor a cursor is given. */
             from?: string;
-            /** @description The place where this read ended: go on with `from=cursor:…`. At most 8 KiB. */
+            /** @description The position after this read. Continue with `from=cursor:…`. At most 8 KiB. */
             cursor?: string;
             credit: components["schemas"]["SessionCredit"];
         };
@@ -668,31 +688,31 @@ export interface components {
              */
             bytes: number;
         };
-        /** @description Adds to what may be sent. Of no effect on a subscription that has ended. */
+        /** @description Adds credit to a subscription. Ignored if the subscription has ended. */
         CreditFrame: {
             /** @enum {string} */
             type: "credit";
             /**
-             * @description The client’s own name for a subscription of this socket.
+             * @description A subscription id that the client chooses. It must be unique within the session.
              * @example a
              */
             sid: string;
             /**
              * Format: int64
-             * @description Records that may be sent besides.
+             * @description Additional records that the broker may send.
              */
             records: number;
             /**
              * Format: int64
-             * @description Bytes of keys and values that may be sent besides.
+             * @description Additional bytes of keys and values that the broker may send.
              */
             bytes: number;
         };
-        /** @description Stores records; `produced` or `error` answers it. */
+        /** @description Stores records. The response is `produced` or `error`. */
         ProduceFrame: {
             /** @enum {string} */
             type: "produce";
-            /** @description The client’s own name for this request; the answer has it too. */
+            /** @description A request id that the client chooses. The response repeats it. */
             id: string;
             /**
              * @description The name of a topic.
@@ -700,12 +720,12 @@ export interface components {
              */
             topic: string;
             records: components["schemas"]["RecordInput"][];
-            /** @description Makes sending again safe; all records go to one partition. */
+            /** @description Makes retries safe. All records must go to one partition. */
             producer?: {
                 id: string;
                 /**
                  * Format: int64
-                 * @description A higher one fences off the lower ones.
+                 * @description A higher epoch fences all lower ones.
                  */
                 epoch: number;
                 /**
@@ -715,18 +735,20 @@ export interface components {
                 seq: number;
             };
         };
-        /** @description At most one of value, text and base64; with none of them it is a tombstone. A field that is null counts as left out, except for `value` when neither text nor base64 is given. */
+        /** @description Set at most one of `value`, `text` and `base64`. A record with none of them is a tombstone. A null field counts as omitted, except for `value` when neither `text` nor `base64` is set. */
         RecordInput: {
-            /** @description Records of one key are in one partition, in order. */
+            /** @description Records with the same key stay in one partition, in order. */
             key?: string;
+            /** @description Instead of `key`: any bytes, in base64. */
+            keyBase64?: string;
             /** @description Any JSON; kept byte for byte. */
             value?: unknown;
-            /** @description Instead of `value`: a text. */
+            /** @description Instead of `value`: a string. */
             text?: string;
             /** @description Instead of `value`: any bytes, in base64. */
             base64?: string;
             /**
-             * @description Names in lower case.
+             * @description Names keep their case.
              * @example {
              *       "trace": "abc"
              *     }
@@ -734,69 +756,73 @@ export interface components {
             headers?: {
                 [key: string]: string;
             };
+            /** @description More headers, with values of any bytes in base64. */
+            headersBase64?: {
+                [key: string]: string;
+            };
             /**
              * Format: int64
-             * @description The number of a partition, from 0.
+             * @description The partition number, starting at 0.
              */
             partition?: number;
             /**
              * Format: date-time
-             * @description The producer’s own time; only shown.
+             * @description The producer’s timestamp. Readers see it, but the broker does not use it.
              * @example 2026-01-31T12:00:00.000Z
              */
             timestamp?: string;
         };
-        /** @description Goes on at another place, in a new epoch, with the credit that is left. */
+        /** @description Moves a subscription to another position. It starts a new epoch and keeps its remaining credit. */
         SeekFrame: {
             /** @enum {string} */
             type: "seek";
-            /** @description The client’s own name for this request; the answer has it too. */
+            /** @description A request id that the client chooses. The response repeats it. */
             id: string;
             /**
-             * @description The client’s own name for a subscription of this socket.
+             * @description A subscription id that the client chooses. It must be unique within the session.
              * @example a
              */
             sid: string;
             /** @description Where to start, as in the query of a stream; `latest` if neither this nor a cursor is given. */
             from?: string;
-            /** @description The place where this read ended: go on with `from=cursor:…`. At most 8 KiB. */
+            /** @description The position after this read. Continue with `from=cursor:…`. At most 8 KiB. */
             cursor?: string;
         };
-        /** @description Ends a subscription; `end` answers it. */
+        /** @description Ends a subscription. The response is `end`. */
         UnsubscribeFrame: {
             /** @enum {string} */
             type: "unsubscribe";
-            /** @description The client’s own name for this request; the answer has it too. */
+            /** @description A request id that the client chooses. The response repeats it. */
             id: string;
             /**
-             * @description The client’s own name for a subscription of this socket.
+             * @description A subscription id that the client chooses. It must be unique within the session.
              * @example a
              */
             sid: string;
         };
-        /** @description Asks for a `pong`; browsers cannot send pings of the protocol. */
+        /** @description Requests a `pong`. For browsers, which cannot send WebSocket pings. */
         PingFrame: {
             /** @enum {string} */
             type: "ping";
-            /** @description The client’s own name for this request; the answer has it too. */
+            /** @description A request id that the client chooses. The response repeats it. */
             id?: string;
         };
         /** @description The first frame. */
         WelcomeFrame: {
             /** @enum {string} */
             type: "welcome";
-            /** @description Names this socket in the broker’s log. */
+            /** @description Identifies this session in the broker’s log. */
             session: string;
             broker: string;
             /**
              * Format: int64
-             * @description How often a `heartbeat` comes.
+             * @description The interval between `heartbeat` frames.
              */
             heartbeatMs: number;
             limits: {
                 /**
                  * Format: int64
-                 * @description Subscriptions at the same time.
+                 * @description The maximum number of concurrent subscriptions.
                  */
                 subscriptions: number;
                 /**
@@ -811,35 +837,35 @@ export interface components {
                 serverFrameBytes: number;
                 /**
                  * Format: int64
-                 * @description Key, value and headers of one record.
+                 * @description The largest record: key, value and headers together.
                  */
                 recordBytes: number;
             };
         };
-        /** @description The start is fixed: records come from these positions. */
+        /** @description The subscription has started. Records follow from these positions. */
         SubscribedFrame: {
             /** @enum {string} */
             type: "subscribed";
-            /** @description The client’s own name for this request; the answer has it too. */
+            /** @description A request id that the client chooses. The response repeats it. */
             id: string;
             /**
-             * @description The client’s own name for a subscription of this socket.
+             * @description A subscription id that the client chooses. It must be unique within the session.
              * @example a
              */
             sid: string;
             /**
              * Format: int64
-             * @description Begins at 0 and grows when the subscription begins anew at another place.
+             * @description Starts at 0 and increases whenever a seek or reset moves the subscription.
              */
             epoch: number;
             positions: components["schemas"]["SessionPosition"][];
-            /** @description The place where this read ended: go on with `from=cursor:…`. At most 8 KiB. */
+            /** @description The position after this read. Continue with `from=cursor:…`. At most 8 KiB. */
             cursor: string;
         };
         SessionPosition: {
             /**
              * Format: int64
-             * @description The number of a partition, from 0.
+             * @description The partition number, starting at 0.
              */
             partition: number;
             /**
@@ -848,22 +874,22 @@ export interface components {
              */
             nextOffset: number;
         };
-        /** @description Records of one partition in the order of their offsets, none skipped or repeated in an epoch. */
+        /** @description Records of one partition in offset order. Within an epoch, none is skipped or repeated. */
         RecordsFrame: {
             /** @enum {string} */
             type: "records";
             /**
-             * @description The client’s own name for a subscription of this socket.
+             * @description A subscription id that the client chooses. It must be unique within the session.
              * @example a
              */
             sid: string;
             /**
              * Format: int64
-             * @description Begins at 0 and grows when the subscription begins anew at another place.
+             * @description Starts at 0 and increases whenever a seek or reset moves the subscription.
              */
             epoch: number;
             records: components["schemas"]["Record"][];
-            /** @description The place where this read ended: go on with `from=cursor:…`. At most 8 KiB. */
+            /** @description The position after this read. Continue with `from=cursor:…`. At most 8 KiB. */
             cursor: string;
         };
         /** @description A tombstone has none of value, text and base64. */
@@ -875,31 +901,33 @@ export interface components {
             topic: string;
             /**
              * Format: int64
-             * @description The number of a partition, from 0.
+             * @description The partition number, starting at 0.
              */
             partition: number;
             /**
              * Format: int64
-             * @description The number of a record in its partition, from 0, without gaps.
+             * @description The position of a record in its partition. Offsets start at 0 and have no gaps.
              */
             offset: number;
             /**
              * Format: date-time
-             * @description The producer’s own time if it gave one, else when the record was appended.
+             * @description The producer’s timestamp, or else the time of the append.
              * @example 2026-01-31T12:00:00.000Z
              */
             timestamp: string;
             key?: string;
+            /** @description Replaces `key` if the key is not UTF-8. */
+            keyBase64?: string;
             /** @description The value, if it was produced as JSON. */
             value?: unknown;
-            /** @description The value, if it is a text. */
+            /** @description The value, if it is text. */
             text?: string;
-            /** @description The value, if it is neither. */
+            /** @description The value, if it is binary. */
             base64?: string;
-            /** @description As the producer named it. */
+            /** @description The content type that the producer sent. */
             contentType?: string;
             /**
-             * @description Names in lower case.
+             * @description Names keep their case.
              * @example {
              *       "trace": "abc"
              *     }
@@ -907,12 +935,16 @@ export interface components {
             headers?: {
                 [key: string]: string;
             };
+            /** @description The headers whose values are not UTF-8, in base64. */
+            headersBase64?: {
+                [key: string]: string;
+            };
         };
-        /** @description All records are durable on a majority; receipts in their order. */
+        /** @description All records are durable on a majority. The receipts are in record order. */
         ProducedFrame: {
             /** @enum {string} */
             type: "produced";
-            /** @description The client’s own name for this request; the answer has it too. */
+            /** @description A request id that the client chooses. The response repeats it. */
             id: string;
             results: components["schemas"]["Receipt"][];
         };
@@ -924,24 +956,24 @@ export interface components {
             topic: string;
             /**
              * Format: int64
-             * @description The number of a partition, from 0.
+             * @description The partition number, starting at 0.
              */
             partition: number;
             /**
              * Format: int64
-             * @description Left out for a duplicate so old that its place is no longer remembered.
+             * @description Omitted for a duplicate whose offset the broker no longer remembers.
              */
             offset?: number;
             /**
              * Format: date-time
-             * @description The time that readers see.
+             * @description The timestamp that readers see.
              * @example 2026-01-31T12:00:00.000Z
              */
             timestamp: string;
-            /** @description Stored already by an earlier try. */
+            /** @description An earlier attempt was already stored. */
             duplicate: boolean;
         };
-        /** @description Says that the broker lives, and where each subscription is. */
+        /** @description Shows that the broker is alive, and reports the progress of each subscription. */
         HeartbeatFrame: {
             /** @enum {string} */
             type: "heartbeat";
@@ -949,13 +981,13 @@ export interface components {
         };
         SubscriptionState: {
             /**
-             * @description The client’s own name for a subscription of this socket.
+             * @description A subscription id that the client chooses. It must be unique within the session.
              * @example a
              */
             sid: string;
             /**
              * Format: int64
-             * @description The first offset not yet readable when last read, summed over its partitions.
+             * @description The sum of its partitions’ high watermarks, as of their last read.
              */
             highWatermark: number;
             /**
@@ -971,23 +1003,23 @@ export interface components {
                 records: number;
                 /**
                  * Format: int64
-                 * @description Below 0 after a record that was larger than what was left: grants pay for it first.
+                 * @description Negative after a record that exceeded the remaining credit. Later grants repay that first.
                  */
                 bytes: number;
             };
         };
-        /** @description What came next is gone: a new epoch begins at the first record that is there. */
+        /** @description The next records were trimmed. The subscription continues at the earliest remaining record. */
         ResetFrame: {
             /** @enum {string} */
             type: "reset";
             /**
-             * @description The client’s own name for a subscription of this socket.
+             * @description A subscription id that the client chooses. It must be unique within the session.
              * @example a
              */
             sid: string;
             /**
              * Format: int64
-             * @description Begins at 0 and grows when the subscription begins anew at another place.
+             * @description Starts at 0 and increases whenever a seek or reset moves the subscription.
              */
             epoch: number;
             /** @enum {string} */
@@ -998,48 +1030,48 @@ export interface components {
              */
             lost: number;
             resumeFrom: components["schemas"]["SessionPosition"][];
-            /** @description The place where this read ended: go on with `from=cursor:…`. At most 8 KiB. */
+            /** @description The position after this read. Continue with `from=cursor:…`. At most 8 KiB. */
             cursor: string;
         };
-        /** @description The subscription has ended as asked; no frame of it follows. */
+        /** @description The subscription has ended as requested. No more frames follow for it. */
         EndFrame: {
             /** @enum {string} */
             type: "end";
-            /** @description The client’s own name for this request; the answer has it too. */
+            /** @description A request id that the client chooses. The response repeats it. */
             id: string;
             /**
-             * @description The client’s own name for a subscription of this socket.
+             * @description A subscription id that the client chooses. It must be unique within the session.
              * @example a
              */
             sid: string;
         };
-        /** @description The broker stops: go on with the cursors on another one. */
-        MovingFrame: {
+        /** @description The broker is shutting down. Resume from your cursors on another broker. */
+        GoawayFrame: {
             /** @enum {string} */
-            type: "moving";
+            type: "goaway";
             /**
              * Format: int64
-             * @description When the broker closes the socket.
+             * @description The time until the broker closes the socket.
              */
-            inMs: number;
+            closeInMs: number;
         };
-        /** @description With `id`: that request failed. With `sid`: that subscription has ended, all others go on. */
+        /** @description With `id`: that request failed. With `sid`: that subscription has ended, and all others continue. */
         ErrorFrame: {
             /** @enum {string} */
             type: "error";
-            /** @description The client’s own name for this request; the answer has it too. */
+            /** @description A request id that the client chooses. The response repeats it. */
             id?: string;
             /**
-             * @description The client’s own name for a subscription of this socket.
+             * @description A subscription id that the client chooses. It must be unique within the session.
              * @example a
              */
             sid?: string;
             problem: components["schemas"]["Problem"];
         };
-        /** @description What went wrong (RFC 9457). Further members give facts, such as `highWatermark`. */
+        /** @description An error (RFC 9457). Some codes add fields, such as `highWatermark`. */
         Problem: {
             /**
-             * @description An address that stands for the code.
+             * @description The URL of the page that explains the code.
              * @example /problems/topic-not-found
              */
             type: string;
@@ -1047,12 +1079,12 @@ export interface components {
             title: string;
             /** @description The HTTP status. */
             status: number;
-            /** @description What went wrong this time; names the offending value. */
+            /** @description What went wrong in this request, including the offending value. */
             detail: string;
             /** @description The path of the request. */
             instance: string;
             code: components["schemas"]["ErrorCode"];
-            /** @description Sending the same request again may succeed and does no harm. */
+            /** @description Whether retrying the same request is safe and may succeed. */
             retryable: boolean;
             /**
              * @description Whether something may have been stored or changed.
@@ -1061,14 +1093,14 @@ export interface components {
             sideEffects: "none" | "possible";
             /** @description What to try next. */
             hint: string;
-            /** @description The same as in the header Request-Id. */
+            /** @description The value of the Request-Id header. */
             requestId: string;
             /**
              * Format: int64
-             * @description When trying again may help.
+             * @description How long to wait before retrying.
              */
             retryAfterMs?: number;
-            /** @description Each fault of a body, with a JSON pointer to its place. */
+            /** @description All errors in the request body, each with a JSON pointer. */
             errors?: {
                 pointer: string;
                 code: string;
@@ -1078,21 +1110,21 @@ export interface components {
             [key: string]: unknown;
         };
         /**
-         * @description What went wrong, for programs.
+         * @description The machine-readable error code.
          * @enum {string}
          */
-        ErrorCode: "malformed-request" | "malformed-json" | "unknown-field" | "invalid-field" | "unknown-parameter" | "invalid-parameter" | "invalid-offset" | "invalid-cursor" | "origin-not-allowed" | "producer-fenced" | "topic-not-found" | "partition-not-found" | "not-found" | "offset-trimmed" | "topic-deleted" | "method-not-allowed" | "not-acceptable" | "request-timeout" | "unsupported-media-type" | "upgrade-required" | "headers-too-large" | "topic-config-differs" | "sequence-gap" | "topic-closed" | "not-a-replica" | "reassignment-in-progress" | "would-lose-quorum" | "operation-ended" | "offset-mismatch" | "etag-mismatch" | "offset-out-of-range" | "record-too-large" | "batch-too-large" | "invalid-config" | "idempotency-key-reused" | "not-enough-brokers" | "topic-full" | "disk-full" | "no-leader" | "no-quorum" | "not-enough-in-sync" | "overloaded" | "draining" | "internal" | "outcome-unknown" | "replica-behind" | "replica-damaged" | "partial-append";
+        ErrorCode: "malformed-request" | "malformed-json" | "unknown-field" | "invalid-field" | "unknown-parameter" | "invalid-parameter" | "invalid-offset" | "invalid-cursor" | "origin-not-allowed" | "producer-fenced" | "topic-not-found" | "partition-not-found" | "not-found" | "offset-trimmed" | "topic-deleted" | "method-not-allowed" | "not-acceptable" | "request-timeout" | "unsupported-media-type" | "upgrade-required" | "headers-too-large" | "topic-config-differs" | "sequence-gap" | "topic-closed" | "not-a-replica" | "reassignment-in-progress" | "would-lose-quorum" | "operation-ended" | "upgrade-unfinished" | "offset-mismatch" | "etag-mismatch" | "offset-out-of-range" | "record-too-large" | "batch-too-large" | "invalid-config" | "idempotency-key-reused" | "not-enough-brokers" | "topic-full" | "disk-full" | "no-leader" | "no-quorum" | "not-enough-in-sync" | "overloaded" | "draining" | "internal" | "outcome-unknown" | "replica-behind" | "replica-damaged" | "partial-append";
         PongFrame: {
             /** @enum {string} */
             type: "pong";
-            /** @description The client’s own name for this request; the answer has it too. */
+            /** @description A request id that the client chooses. The response repeats it. */
             id?: string;
         };
         /** @description `produce` in synod.v1.bin. */
         BinaryProduceFrame: {
             /** @enum {string} */
             type: "produce";
-            /** @description The client’s own name for this request; the answer has it too. */
+            /** @description A request id that the client chooses. The response repeats it. */
             id: string;
             /**
              * @description The name of a topic.
@@ -1100,12 +1132,12 @@ export interface components {
              */
             topic: string;
             records: components["schemas"]["BinaryRecordInput"][];
-            /** @description Makes sending again safe; all records go to one partition. */
+            /** @description Makes retries safe. All records must go to one partition. */
             producer?: {
                 id: string;
                 /**
                  * Format: int64
-                 * @description A higher one fences off the lower ones.
+                 * @description A higher epoch fences all lower ones.
                  */
                 epoch: number;
                 /**
@@ -1117,10 +1149,12 @@ export interface components {
         };
         /** @description A record whose value follows the header. */
         BinaryRecordInput: {
-            /** @description Records of one key are in one partition, in order. */
+            /** @description Records with the same key stay in one partition, in order. */
             key?: string;
+            /** @description Instead of `key`: any bytes, in base64. */
+            keyBase64?: string;
             /**
-             * @description Names in lower case.
+             * @description Names keep their case.
              * @example {
              *       "trace": "abc"
              *     }
@@ -1128,19 +1162,23 @@ export interface components {
             headers?: {
                 [key: string]: string;
             };
+            /** @description More headers, with values of any bytes in base64. */
+            headersBase64?: {
+                [key: string]: string;
+            };
             /**
              * Format: int64
-             * @description The number of a partition, from 0.
+             * @description The partition number, starting at 0.
              */
             partition?: number;
             /**
              * Format: date-time
-             * @description The producer’s own time; only shown.
+             * @description The producer’s timestamp. Readers see it, but the broker does not use it.
              * @example 2026-01-31T12:00:00.000Z
              */
             timestamp?: string;
             /**
-             * @description What the value is; bytes if left out.
+             * @description The kind of the value. Default: bytes.
              * @enum {string}
              */
             form?: "json" | "text" | "bytes";
@@ -1163,25 +1201,27 @@ export interface components {
             topic: string;
             /**
              * Format: int64
-             * @description The number of a partition, from 0.
+             * @description The partition number, starting at 0.
              */
             partition: number;
             /**
              * Format: int64
-             * @description The number of a record in its partition, from 0, without gaps.
+             * @description The position of a record in its partition. Offsets start at 0 and have no gaps.
              */
             offset: number;
             /**
              * Format: date-time
-             * @description The producer’s own time if it gave one, else when the record was appended.
+             * @description The producer’s timestamp, or else the time of the append.
              * @example 2026-01-31T12:00:00.000Z
              */
             timestamp: string;
             key?: string;
-            /** @description As the producer named it. */
+            /** @description Replaces `key` if the key is not UTF-8. */
+            keyBase64?: string;
+            /** @description The content type that the producer sent. */
             contentType?: string;
             /**
-             * @description Names in lower case.
+             * @description Names keep their case.
              * @example {
              *       "trace": "abc"
              *     }
@@ -1189,8 +1229,12 @@ export interface components {
             headers?: {
                 [key: string]: string;
             };
+            /** @description The headers whose values are not UTF-8, in base64. */
+            headersBase64?: {
+                [key: string]: string;
+            };
             /**
-             * @description What the value is; bytes if left out.
+             * @description The kind of the value. Default: bytes.
              * @enum {string}
              */
             form?: "json" | "text" | "bytes";
@@ -1202,7 +1246,7 @@ export interface components {
         };
         TopicList: {
             items: components["schemas"]["TopicSummary"][];
-            /** @description Send it as pageToken for the next page; left out on the last. */
+            /** @description The `pageToken` for the next page. Omitted on the last page. */
             nextPageToken?: string;
         };
         TopicSummary: {
@@ -1214,12 +1258,12 @@ export interface components {
             id: string;
             /**
              * Format: int64
-             * @description How many partitions it has.
+             * @description The number of partitions.
              */
             partitionCount: number;
             /**
              * Format: int64
-             * @description How many brokers hold each partition.
+             * @description Replicas per partition.
              */
             replicationFactor: number;
             config: components["schemas"]["TopicConfig"];
@@ -1281,6 +1325,11 @@ export interface components {
              * @description How many idempotency keys a partition remembers. Cannot be changed once the topic exists.
              */
             dedupWindowCount: number;
+            /**
+             * @description The hash that maps a key to a partition. `crc32` matches librdkafka, and `murmur2` matches Kafka’s Java client. Cannot be changed once the topic exists.
+             * @enum {string}
+             */
+            partitioner: "crc32" | "murmur2";
             /** @description A closed topic takes no more records. */
             closed: boolean;
         };
@@ -1290,7 +1339,7 @@ export interface components {
              * @example orders
              */
             name: string;
-            /** @description A topic that is deleted and made anew has another id. */
+            /** @description Changes if the topic is deleted and created again. */
             id: string;
             partitions: components["schemas"]["Partition"][];
             config: components["schemas"]["TopicConfig"];
@@ -1304,21 +1353,21 @@ export interface components {
         Partition: {
             /**
              * Format: int64
-             * @description The number of a partition, from 0.
+             * @description The partition number, starting at 0.
              */
             partition: number;
             /**
-             * @description The broker that leads; left out while there is none.
+             * @description Omitted while there is no leader.
              * @example 1
              */
             leader?: string;
             /** @description The brokers that hold the partition. */
             replicas: string[];
-            /** @description Those that are within MaxLag; left out when not known. */
+            /** @description The replicas that lag by at most `maxLagMs`. Omitted if unknown. */
             inSync?: string[];
             /**
              * Format: int64
-             * @description The first offset that is still there.
+             * @description The first retained offset.
              */
             logStart?: number;
             /**
@@ -1335,17 +1384,17 @@ export interface components {
         TopicSpec: {
             /**
              * Format: int64
-             * @description How many partitions; 1 if left out.
+             * @description The number of partitions. Default: 1.
              */
             partitions?: number;
             /**
              * Format: int64
-             * @description How many brokers hold each partition; 3 if left out, or all brokers if fewer.
+             * @description Replicas per partition. Default: 3, or all brokers if there are fewer.
              */
             replicationFactor?: number;
             config?: components["schemas"]["TopicConfigChange"];
         };
-        /** @description The settings to set; what is left out stays as it is, or has its default in a new topic. */
+        /** @description Omitted settings keep their values, or get their defaults in a new topic. */
         TopicConfigChange: {
             /**
              * Format: int64
@@ -1397,13 +1446,18 @@ export interface components {
              * @description How many idempotency keys a partition remembers. Cannot be changed once the topic exists.
              */
             dedupWindowCount?: number;
+            /**
+             * @description The hash that maps a key to a partition. `crc32` matches librdkafka, and `murmur2` matches Kafka’s Java client. Cannot be changed once the topic exists.
+             * @enum {string}
+             */
+            partitioner?: "crc32" | "murmur2";
             /** @description A closed topic takes no more records. */
             closed?: boolean;
         };
         TopicChange: {
             /**
              * Format: int64
-             * @description The new number of partitions, never fewer than now. Keys move, and retries from before are not recognised.
+             * @description The new number of partitions, which can only grow. Keys then map to different partitions, and retries of earlier requests are not deduplicated.
              */
             partitions?: number;
             config?: components["schemas"]["TopicConfigChange"];
@@ -1423,24 +1477,24 @@ export interface components {
             nextOffset: number;
             /**
              * Format: int64
-             * @description The first offset that is not yet readable; left out of a page that never changes.
+             * @description The first offset that is not yet readable. Omitted if the page has an ETag.
              */
             highWatermark?: number;
             /**
              * Format: int64
-             * @description The first offset that is still there; left out of a page that never changes.
+             * @description The first retained offset. Omitted if the page has an ETag.
              */
             logStart?: number;
             /** @description There was nothing more to read. */
             upToDate: boolean;
-            /** @description The place where this read ended: go on with `from=cursor:…`. At most 8 KiB. */
+            /** @description The position after this read. Continue with `from=cursor:…`. At most 8 KiB. */
             cursor: string;
         };
         TopicPage: {
             records: components["schemas"]["Record"][];
             /** @description There was nothing more to read in any partition. */
             upToDate: boolean;
-            /** @description The place where this read ended: go on with `from=cursor:…`. At most 8 KiB. */
+            /** @description The position after this read. Continue with `from=cursor:…`. At most 8 KiB. */
             cursor: string;
         };
         Offsets: {
@@ -1451,12 +1505,12 @@ export interface components {
             topic: string;
             /**
              * Format: int64
-             * @description The number of a partition, from 0.
+             * @description The partition number, starting at 0.
              */
             partition: number;
             /**
              * Format: int64
-             * @description The first offset that is still there.
+             * @description The first retained offset.
              */
             earliest: number;
             /**
@@ -1466,7 +1520,7 @@ export interface components {
             latest: number;
             /**
              * Format: int64
-             * @description The offset that `at` means; left out without `at`.
+             * @description The offset that `at` resolves to. Omitted without `at`.
              */
             offset?: number;
         };
@@ -1478,18 +1532,18 @@ export interface components {
             topic: string;
             /**
              * Format: int64
-             * @description The number of a partition, from 0.
+             * @description The partition number, starting at 0.
              */
             partition: number;
             /**
-             * @description The broker whose view this is.
+             * @description The broker that reported this state.
              * @example 1
              */
             answeredBy: string;
-            /** @description The ballot in force. */
+            /** @description The current ballot. */
             ballot: string;
             /**
-             * @description Left out while there is none.
+             * @description Omitted while there is no leader.
              * @example 1
              */
             leader?: string;
@@ -1518,23 +1572,23 @@ export interface components {
         };
         Replica: {
             /**
-             * @description The broker that holds it.
+             * @description The broker that holds the replica.
              * @example 1
              */
             broker: string;
             /**
              * Format: int64
-             * @description The last slot that it accepted.
+             * @description The last slot that the replica accepted.
              */
             acceptedSlot: number;
             /**
              * Format: int64
-             * @description How far it is behind.
+             * @description The lag behind the leader, in milliseconds.
              */
             lagMs: number;
             /**
              * Format: int64
-             * @description The same in entries.
+             * @description The lag behind the leader, in log entries.
              */
             lagSlots: number;
             inSync: boolean;
@@ -1543,10 +1597,142 @@ export interface components {
         };
         LeaderMove: {
             /**
-             * @description The broker that is to lead; it holds a replica.
+             * @description The new leader. It must hold a replica.
              * @example 2
              */
             broker: string;
+        };
+        Trimmed: {
+            /**
+             * @description The name of a topic.
+             * @example orders
+             */
+            topic: string;
+            /**
+             * Format: int64
+             * @description The partition number, starting at 0.
+             */
+            partition: number;
+            /**
+             * Format: int64
+             * @description The first retained offset.
+             */
+            logStart: number;
+        };
+        Trim: {
+            /**
+             * Format: int64
+             * @description The first offset to keep. At most the high watermark.
+             */
+            beforeOffset: number;
+        };
+        Cluster: {
+            /** @description The cluster’s id. */
+            id: string;
+            /**
+             * @description The leader of the metadata group. Omitted while there is none.
+             * @example 1
+             */
+            controller?: string;
+            /**
+             * @description The responding broker.
+             * @example 1
+             */
+            broker: string;
+            /** @description The version of the responding broker. */
+            version: string;
+            /**
+             * Format: int64
+             * @description The active feature level. Absent while the broker is starting.
+             */
+            featureLevel?: number;
+            /**
+             * Format: int64
+             * @description The number of brokers.
+             */
+            brokerCount: number;
+            /**
+             * Format: int64
+             * @description The number of live brokers.
+             */
+            aliveCount: number;
+            /** @description Brokers that are reachable but excluded from voting. `GET /v1/brokers` gives the reasons. */
+            fencedBrokers: string[];
+        };
+        BrokerList: {
+            items: components["schemas"]["Broker"][];
+        };
+        Broker: {
+            /**
+             * @description The broker’s id.
+             * @example 1
+             */
+            id: string;
+            /** @description The broker’s URL for clients. */
+            url: string;
+            /**
+             * @description `fenced`: reachable, but excluded from voting because its store lost data or was replaced.
+             * @enum {string}
+             */
+            state: "alive" | "draining" | "dead" | "fenced";
+            /** @description Why the broker is fenced. */
+            reason?: string;
+            /** @description The new store that is waiting to replace the broker’s lost store. */
+            pendingStore?: string;
+            /**
+             * @description A draining broker receives no new replicas.
+             * @enum {string}
+             */
+            membership: "active" | "draining";
+            version: string;
+            /**
+             * Format: int64
+             * @description The highest feature level that the broker supports.
+             */
+            featureLevelMax: number;
+            /** @description A rack or zone. The replicas of a partition are spread across failure domains. */
+            failureDomain: string;
+            /**
+             * Format: int64
+             * @description The number of partitions that the broker leads.
+             */
+            leaderCount: number;
+            /**
+             * Format: int64
+             * @description The number of replicas that the broker holds.
+             */
+            replicaCount: number;
+            /**
+             * Format: int64
+             * @description Reported only for the responding broker.
+             */
+            diskFreeBytes?: number;
+            /**
+             * @description Whether the broker’s disk accepts writes. Omitted for a dead broker.
+             * @enum {string}
+             */
+            disk?: "ok" | "full" | "stalled";
+            /** @description The lag of this broker’s slowest replica, among the partitions that the responding broker leads. Omitted if there are no such replicas. */
+            lag?: {
+                /**
+                 * Format: int64
+                 * @description In log entries.
+                 */
+                slots: number;
+                /**
+                 * Format: int64
+                 * @description In milliseconds.
+                 */
+                ms: number;
+            };
+        };
+        Health: {
+            /** @enum {string} */
+            status: "ok" | "unavailable";
+            /** @description Why the broker is unavailable. */
+            reason?: string;
+            /** @description Only from `/readyz`: a current or recent problem with the broker’s clock. */
+            clockWarning?: string;
         };
         Operation: {
             /**
@@ -1555,7 +1741,7 @@ export interface components {
              */
             id: string;
             /**
-             * @description What is done.
+             * @description The kind of change.
              * @enum {string}
              */
             kind: "move-replicas" | "drain-broker" | "remove-broker" | "repair-broker" | "replace-store" | "unsafe-recover";
@@ -1568,172 +1754,50 @@ export interface components {
             topic?: string;
             /**
              * Format: int64
-             * @description The number of a partition, from 0.
+             * @description The partition number, starting at 0.
              */
             partition?: number;
-            /** @description The replicas that the partition is to have, the preferred leader first. */
+            /** @description The target replicas, preferred leader first. */
             replicas?: string[];
             /**
-             * @description The broker whose replicas go to others, whose store is replaced, or that goes on alone.
+             * @description The broker whose replicas are moved, whose store is replaced, or that continues alone.
              * @example 1
              */
             broker?: string;
-            /** @description The store that is given the votes of the one that was lost, or that goes on alone. */
+            /** @description The store that replaces the lost store, or that continues alone. */
             store?: string;
             /**
              * Format: int64
-             * @description How far it is.
+             * @description The number of completed steps.
              */
             stepsDone: number;
             /**
              * Format: int64
-             * @description Of how many steps: replicas of a broker, or phases of a move.
+             * @description The total number of steps: the replicas of a broker, or the phases of a move.
              */
             stepsTotal: number;
             /**
              * Format: date-time
-             * @description When it was asked for.
+             * @description When the operation was requested.
              * @example 2026-01-31T12:00:00.000Z
              */
             startedAt: string;
             /**
              * Format: date-time
-             * @description Left out while it runs.
+             * @description Omitted while the operation is running.
              * @example 2026-01-31T12:00:00.000Z
              */
             endedAt?: string;
-            /** @description Why it failed, was cancelled or waits; of unsafe-recover who did it, and what may be lost. */
+            /** @description Why the operation failed, was cancelled or is waiting. For `unsafe-recover`: the operator, and the data that may be lost. */
             problem?: string;
         };
         Replicas: {
-            /** @description The brokers that are to hold the partition, the preferred leader first. */
+            /** @description The brokers that should hold the partition, preferred leader first. */
             brokers: string[];
         };
-        Trimmed: {
-            /**
-             * @description The name of a topic.
-             * @example orders
-             */
-            topic: string;
-            /**
-             * Format: int64
-             * @description The number of a partition, from 0.
-             */
-            partition: number;
-            /**
-             * Format: int64
-             * @description The first offset that is still there.
-             */
-            logStart: number;
-        };
-        Trim: {
-            /**
-             * Format: int64
-             * @description The first offset that is still to be shown; at most the high watermark.
-             */
-            beforeOffset: number;
-        };
-        Cluster: {
-            /** @description The cluster’s id. */
-            id: string;
-            /**
-             * @description Who leads the metadata; left out while nobody does.
-             * @example 1
-             */
-            controller?: string;
-            /**
-             * @description Who answers.
-             * @example 1
-             */
-            broker: string;
-            /** @description The version of who answers. */
-            version: string;
-            /**
-             * Format: int64
-             * @description Brokers of the cluster.
-             */
-            brokerCount: number;
-            /**
-             * Format: int64
-             * @description Those that are alive.
-             */
-            aliveCount: number;
-            /** @description Brokers that are there and take part in no vote; the list of brokers says why. */
-            outsiders: string[];
-        };
-        BrokerList: {
-            items: components["schemas"]["Broker"][];
-        };
-        Broker: {
-            /**
-             * @description The broker’s id.
-             * @example 1
-             */
-            id: string;
-            /** @description Where clients reach it. */
-            url: string;
-            /**
-             * @description An outsider is there and takes part in no vote: its disk forgot something, or is another one.
-             * @enum {string}
-             */
-            state: "alive" | "draining" | "dead" | "outsider";
-            /** @description Why it is an outsider. */
-            reason?: string;
-            /** @description The store that waits to take over the votes of the lost one. */
-            pendingStore?: string;
-            /**
-             * @description A broker that is drained gets no new replicas.
-             * @enum {string}
-             */
-            membership: "active" | "draining";
-            version: string;
-            /** @description Replicas of one partition avoid the same one. */
-            failureDomain: string;
-            /**
-             * Format: int64
-             * @description Partitions that it leads.
-             */
-            leaderCount: number;
-            /**
-             * Format: int64
-             * @description Partitions that it holds.
-             */
-            replicaCount: number;
-            /**
-             * Format: int64
-             * @description Only known of the broker that answers.
-             */
-            diskFreeBytes?: number;
-            /**
-             * @description Whether its disk accepts writes. Left out for a dead broker.
-             * @enum {string}
-             */
-            disk?: "ok" | "full" | "stalled";
-            /** @description How far its replica that is furthest behind is behind, of the partitions that the broker that answers leads. Left out when it leads none that this one holds. */
-            lag?: {
-                /**
-                 * Format: int64
-                 * @description In entries of a log.
-                 */
-                slots: number;
-                /**
-                 * Format: int64
-                 * @description In time.
-                 */
-                ms: number;
-            };
-        };
         OperationList: {
-            /** @description The newest first. */
+            /** @description Newest first. */
             items: components["schemas"]["Operation"][];
-        };
-        Health: {
-            /** @enum {string} */
-            status: "ok" | "unavailable";
-            /** @description Why not. */
-            reason?: string;
-            /** @description From `/readyz`: what is, or recently was, wrong with the broker’s clock. */
-            clockWarning?: string;
         };
     };
     responses: never;
@@ -1747,11 +1811,11 @@ export interface operations {
     listTopics: {
         parameters: {
             query?: {
-                /** @description Only names that begin so. */
+                /** @description List only names with this prefix. */
                 prefix?: string;
-                /** @description How many at most. */
+                /** @description The maximum number of items. */
                 limit?: number;
-                /** @description The nextPageToken of the page before. */
+                /** @description The `nextPageToken` of the previous page. */
                 pageToken?: string;
             };
             header?: never;
@@ -1763,9 +1827,9 @@ export interface operations {
             /** @description A page of topics. */
             200: {
                 headers: {
-                    /** @description Names this request in the broker’s log. */
+                    /** @description Identifies this request in the broker’s log. */
                     "Request-Id": string;
-                    /** @description The broker that answered. */
+                    /** @description The responding broker. */
                     "Synod-Broker": string;
                     [name: string]: unknown;
                 };
@@ -1805,7 +1869,7 @@ export interface operations {
     getTopic: {
         parameters: {
             query?: {
-                /** @description true: whether the topic exists, and its settings, are not older than any answer that anybody got before this request. A majority is asked first. */
+                /** @description `true` checks with a majority first, so the result is at least as recent as every earlier response. */
                 linearizable?: "true" | "false";
             };
             header?: never;
@@ -1820,11 +1884,11 @@ export interface operations {
             /** @description The topic. */
             200: {
                 headers: {
-                    /** @description Names this request in the broker’s log. */
+                    /** @description Identifies this request in the broker’s log. */
                     "Request-Id": string;
-                    /** @description The broker that answered. */
+                    /** @description The responding broker. */
                     "Synod-Broker": string;
-                    /** @description For If-Match; changes with every change. */
+                    /** @description Identifies this revision of the topic, for If-Match. */
                     ETag: string;
                     [name: string]: unknown;
                 };
@@ -1912,14 +1976,14 @@ export interface operations {
             };
         };
         responses: {
-            /** @description It was there already, as asked. */
+            /** @description A matching topic already exists. */
             200: {
                 headers: {
-                    /** @description Names this request in the broker’s log. */
+                    /** @description Identifies this request in the broker’s log. */
                     "Request-Id": string;
-                    /** @description The broker that answered. */
+                    /** @description The responding broker. */
                     "Synod-Broker": string;
-                    /** @description For If-Match; changes with every change. */
+                    /** @description Identifies this revision of the topic, for If-Match. */
                     ETag: string;
                     [name: string]: unknown;
                 };
@@ -1930,11 +1994,11 @@ export interface operations {
             /** @description Created. */
             201: {
                 headers: {
-                    /** @description Names this request in the broker’s log. */
+                    /** @description Identifies this request in the broker’s log. */
                     "Request-Id": string;
-                    /** @description The broker that answered. */
+                    /** @description The responding broker. */
                     "Synod-Broker": string;
-                    /** @description For If-Match; changes with every change. */
+                    /** @description Identifies this revision of the topic, for If-Match. */
                     ETag: string;
                     [name: string]: unknown;
                 };
@@ -1960,7 +2024,7 @@ export interface operations {
                     "application/problem+json": components["schemas"]["Problem"];
                 };
             };
-            /** @description `topic-config-differs` */
+            /** @description `topic-config-differs`, `upgrade-unfinished` */
             409: {
                 headers: {
                     [name: string]: unknown;
@@ -2029,7 +2093,7 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description Only if the topic still has this ETag. */
+                /** @description Apply the request only if the topic still has this ETag. */
                 "if-match"?: string;
             };
             path: {
@@ -2040,12 +2104,12 @@ export interface operations {
         };
         requestBody?: never;
         responses: {
-            /** @description Deleted. Its data leaves every disk soon after. */
+            /** @description Deleted. Disk space is reclaimed in the background. */
             204: {
                 headers: {
-                    /** @description Names this request in the broker’s log. */
+                    /** @description Identifies this request in the broker’s log. */
                     "Request-Id": string;
-                    /** @description The broker that answered. */
+                    /** @description The responding broker. */
                     "Synod-Broker": string;
                     [name: string]: unknown;
                 };
@@ -2129,7 +2193,7 @@ export interface operations {
         parameters: {
             query?: never;
             header?: {
-                /** @description Only if the topic still has this ETag. */
+                /** @description Apply the request only if the topic still has this ETag. */
                 "if-match"?: string;
             };
             path: {
@@ -2154,11 +2218,11 @@ export interface operations {
             /** @description Changed. */
             200: {
                 headers: {
-                    /** @description Names this request in the broker’s log. */
+                    /** @description Identifies this request in the broker’s log. */
                     "Request-Id": string;
-                    /** @description The broker that answered. */
+                    /** @description The responding broker. */
                     "Synod-Broker": string;
-                    /** @description For If-Match; changes with every change. */
+                    /** @description Identifies this revision of the topic, for If-Match. */
                     ETag: string;
                     [name: string]: unknown;
                 };
@@ -2186,6 +2250,15 @@ export interface operations {
             };
             /** @description `topic-not-found` */
             404: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `upgrade-unfinished` */
+            409: {
                 headers: {
                     [name: string]: unknown;
                 };
@@ -2270,23 +2343,23 @@ export interface operations {
     readTopic: {
         parameters: {
             query?: {
-                /** @description An offset (one partition only), 0@17,1@12 (partition@next offset; the others from the earliest), earliest, latest, -N (the last N of each partition), time:RFC3339 (the first appended at or after) or cursor:… (where another read of the topic ended). */
+                /** @description The start position: an offset (single partition only), `0@17,1@12` (partition@offset; other partitions start at their earliest record), `earliest`, `latest`, `-N` (the last N records of each partition), `time:RFC3339` (the first record appended at or after that time), or `cursor:…` (where an earlier read ended). */
                 from?: string;
-                /** @description The cursor of the page before, instead of `from`. */
+                /** @description The cursor of the previous page. Use it instead of `from`. */
                 cursor?: string;
-                /** @description How fresh the read must be. local: this broker serves its committed records, including every write that it has acknowledged, and asks the leader if it lags by more than MaxLag. leader: the leader of the partition serves the read. linearizable: the leader first confirms its leadership with a majority, so the read includes every earlier acknowledged write. For streams and subscriptions, this applies only to the start position. */
+                /** @description How fresh the read must be. `local`: this broker serves its committed records, including every write that it has acknowledged, and asks the leader if it lags by more than `maxLagMs`. `leader`: the partition leader serves the read. `linearizable`: the leader first confirms its leadership with a majority, so the read includes every earlier acknowledged write. For streams and subscriptions, this applies only to the start position. */
                 consistency?: "local" | "leader" | "linearizable";
-                /** @description true: answer 307 with the address of the broker that leads all that the request is about, if there is one. */
+                /** @description `true` returns 307 if one other broker leads all partitions of the request. */
                 redirect?: "true" | "false";
-                /** @description How many records at most. */
+                /** @description The maximum number of records. */
                 limit?: number;
-                /** @description How many bytes of records at most, but at least one record. */
+                /** @description The maximum size of the records. The first record is returned even if it is larger. */
                 maxBytes?: number;
-                /** @description How long to wait for a record when there is none: 20s or 500ms; a plain number counts seconds. At most 60s. */
+                /** @description How long to wait if no record is available: `20s`, `500ms`, or a number of seconds. At most `60s`. */
                 wait?: string;
             };
             header?: {
-                /** @description Records that the answer must know of, as receipts tell them: partition@offset, with commas. Whatever was written is so read on any broker. */
+                /** @description A comma-separated list of partition@offset from receipts. The read waits for these records, so you can read your own writes on any broker. */
                 "read-after"?: string;
             };
             path: {
@@ -2300,9 +2373,9 @@ export interface operations {
             /** @description The page; it may be empty. */
             200: {
                 headers: {
-                    /** @description Names this request in the broker’s log. */
+                    /** @description Identifies this request in the broker’s log. */
                     "Request-Id": string;
-                    /** @description The broker that answered. */
+                    /** @description The responding broker. */
                     "Synod-Broker": string;
                     [name: string]: unknown;
                 };
@@ -2310,14 +2383,14 @@ export interface operations {
                     "application/json": components["schemas"]["TopicPage"];
                 };
             };
-            /** @description Another broker leads all that the request is about. */
+            /** @description Another broker leads all partitions of the request. */
             307: {
                 headers: {
-                    /** @description Names this request in the broker’s log. */
+                    /** @description Identifies this request in the broker’s log. */
                     "Request-Id": string;
-                    /** @description The broker that answered. */
+                    /** @description The responding broker. */
                     "Synod-Broker": string;
-                    /** @description The same request there. */
+                    /** @description The same URL on that broker. */
                     Location: string;
                     [name: string]: unknown;
                 };
@@ -2400,27 +2473,31 @@ export interface operations {
     produceRecord: {
         parameters: {
             query?: {
-                /** @description Records of one key are in one partition, in order, as long as the topic has as many partitions. */
+                /** @description Records with the same key stay in one partition, in order, until partitions are added. */
                 key?: string;
-                /** @description The partition; if left out, the key or the turn decides. */
+                /** @description Instead of `key`: any bytes, in base64. */
+                keyBase64?: string;
+                /** @description The target partition. By default it is chosen by key, or round-robin. */
                 partition?: number;
-                /** @description all: wait for every replica that is in sync, too. */
+                /** @description `all` waits for every in-sync replica, in addition to a majority. */
                 acks?: "majority" | "all";
-                /** @description true: answer 307 with the address of the broker that leads all that the request is about, if there is one. */
+                /** @description `true` returns 307 if one other broker leads all partitions of the request. */
                 redirect?: "true" | "false";
             };
             header?: {
-                /** @description Makes sending the same request again safe for 10 minutes (the topic’s dedupWindowMs), unless the topic gets more partitions in between. The key of an ingest has no time limit: a partition remembers its last 10,000 producers and ingest keys. */
+                /** @description Makes retries of this request safe for 10 minutes (the topic’s `dedupWindowMs`), unless partitions are added in between. The key of an ingest does not expire by time: each partition remembers its last 10,000 producers and ingest keys. */
                 "idempotency-key"?: string;
-                /** @description With Producer-Epoch and Producer-Seq: the same for a sequence of records. */
+                /** @description Identifies a producer. With Producer-Epoch and Producer-Seq, it makes retries safe. */
                 "producer-id"?: string;
-                /** @description A higher one fences lower ones off. */
+                /** @description A higher epoch fences producers with the same id and a lower epoch. */
                 "producer-epoch"?: number;
-                /** @description Counts the producer’s records in one partition, from 0. */
+                /** @description The sequence number of the first record. It starts at 0 in each partition. */
                 "producer-seq"?: number;
-                /** @description The offset that the first record must get. */
+                /** @description Append only if the first record gets this offset. */
                 "expected-offset"?: number;
-                /** @description The producer’s own time; only shown. */
+                /** @description Record headers with values of any bytes, as `name=base64, name=base64`. Proxies cannot change the case of these names. */
+                "record-headers-base64"?: string;
+                /** @description The producer’s timestamp. Readers see it, but the broker does not use it. */
                 "record-timestamp"?: string;
             };
             path: {
@@ -2437,16 +2514,16 @@ export interface operations {
             };
         };
         responses: {
-            /** @description Stored already, by an earlier try. */
+            /** @description An earlier attempt was already stored. */
             200: {
                 headers: {
-                    /** @description Names this request in the broker’s log. */
+                    /** @description Identifies this request in the broker’s log. */
                     "Request-Id": string;
-                    /** @description The broker that answered. */
+                    /** @description The responding broker. */
                     "Synod-Broker": string;
                     /** @description The broker that leads the partition. */
                     "Synod-Leader"?: string;
-                    /** @description true: an earlier request with this key was stored. */
+                    /** @description `true` if an earlier request with this key was already stored. */
                     "Idempotency-Replayed"?: string;
                     [name: string]: unknown;
                 };
@@ -2457,9 +2534,9 @@ export interface operations {
             /** @description Stored. */
             201: {
                 headers: {
-                    /** @description Names this request in the broker’s log. */
+                    /** @description Identifies this request in the broker’s log. */
                     "Request-Id": string;
-                    /** @description The broker that answered. */
+                    /** @description The responding broker. */
                     "Synod-Broker": string;
                     /** @description The broker that leads the partition. */
                     "Synod-Leader"?: string;
@@ -2469,14 +2546,14 @@ export interface operations {
                     "application/json": components["schemas"]["Receipt"];
                 };
             };
-            /** @description Another broker leads all that the request is about. */
+            /** @description Another broker leads all partitions of the request. */
             307: {
                 headers: {
-                    /** @description Names this request in the broker’s log. */
+                    /** @description Identifies this request in the broker’s log. */
                     "Request-Id": string;
-                    /** @description The broker that answered. */
+                    /** @description The responding broker. */
                     "Synod-Broker": string;
-                    /** @description The same request there. */
+                    /** @description The same URL on that broker. */
                     Location: string;
                     [name: string]: unknown;
                 };
@@ -2509,7 +2586,7 @@ export interface operations {
                     "application/problem+json": components["schemas"]["Problem"];
                 };
             };
-            /** @description `sequence-gap`, `topic-closed` */
+            /** @description `sequence-gap`, `topic-closed`, `upgrade-unfinished` */
             409: {
                 headers: {
                     [name: string]: unknown;
@@ -2604,21 +2681,21 @@ export interface operations {
     produceBatch: {
         parameters: {
             query?: {
-                /** @description all: wait for every replica that is in sync, too. */
+                /** @description `all` waits for every in-sync replica, in addition to a majority. */
                 acks?: "majority" | "all";
-                /** @description true: answer 307 with the address of the broker that leads all that the request is about, if there is one. */
+                /** @description `true` returns 307 if one other broker leads all partitions of the request. */
                 redirect?: "true" | "false";
             };
             header?: {
-                /** @description Makes sending the same request again safe for 10 minutes (the topic’s dedupWindowMs), unless the topic gets more partitions in between. The key of an ingest has no time limit: a partition remembers its last 10,000 producers and ingest keys. */
+                /** @description Makes retries of this request safe for 10 minutes (the topic’s `dedupWindowMs`), unless partitions are added in between. The key of an ingest does not expire by time: each partition remembers its last 10,000 producers and ingest keys. */
                 "idempotency-key"?: string;
-                /** @description With Producer-Epoch and Producer-Seq: the same for a sequence of records. */
+                /** @description Identifies a producer. With Producer-Epoch and Producer-Seq, it makes retries safe. */
                 "producer-id"?: string;
-                /** @description A higher one fences lower ones off. */
+                /** @description A higher epoch fences producers with the same id and a lower epoch. */
                 "producer-epoch"?: number;
-                /** @description Counts the producer’s records in one partition, from 0. */
+                /** @description The sequence number of the first record. It starts at 0 in each partition. */
                 "producer-seq"?: number;
-                /** @description The offset that the first record must get. */
+                /** @description Append only if the first record gets this offset. */
                 "expected-offset"?: number;
             };
             path: {
@@ -2651,16 +2728,16 @@ export interface operations {
             };
         };
         responses: {
-            /** @description Stored already, by an earlier try. */
+            /** @description An earlier attempt was already stored. */
             200: {
                 headers: {
-                    /** @description Names this request in the broker’s log. */
+                    /** @description Identifies this request in the broker’s log. */
                     "Request-Id": string;
-                    /** @description The broker that answered. */
+                    /** @description The responding broker. */
                     "Synod-Broker": string;
                     /** @description The broker that leads the partition. */
                     "Synod-Leader"?: string;
-                    /** @description true: an earlier request with this key was stored. */
+                    /** @description `true` if an earlier request with this key was already stored. */
                     "Idempotency-Replayed"?: string;
                     [name: string]: unknown;
                 };
@@ -2671,9 +2748,9 @@ export interface operations {
             /** @description Stored. */
             201: {
                 headers: {
-                    /** @description Names this request in the broker’s log. */
+                    /** @description Identifies this request in the broker’s log. */
                     "Request-Id": string;
-                    /** @description The broker that answered. */
+                    /** @description The responding broker. */
                     "Synod-Broker": string;
                     /** @description The broker that leads the partition. */
                     "Synod-Leader"?: string;
@@ -2683,14 +2760,14 @@ export interface operations {
                     "application/json": components["schemas"]["BatchReceipt"];
                 };
             };
-            /** @description Another broker leads all that the request is about. */
+            /** @description Another broker leads all partitions of the request. */
             307: {
                 headers: {
-                    /** @description Names this request in the broker’s log. */
+                    /** @description Identifies this request in the broker’s log. */
                     "Request-Id": string;
-                    /** @description The broker that answered. */
+                    /** @description The responding broker. */
                     "Synod-Broker": string;
-                    /** @description The same request there. */
+                    /** @description The same URL on that broker. */
                     Location: string;
                     [name: string]: unknown;
                 };
@@ -2723,7 +2800,7 @@ export interface operations {
                     "application/problem+json": components["schemas"]["Problem"];
                 };
             };
-            /** @description `sequence-gap`, `topic-closed` */
+            /** @description `sequence-gap`, `topic-closed`, `upgrade-unfinished` */
             409: {
                 headers: {
                     [name: string]: unknown;
@@ -2818,23 +2895,23 @@ export interface operations {
     ingestRecords: {
         parameters: {
             query?: {
-                /** @description all: wait for every replica that is in sync, too. */
+                /** @description `all` waits for every in-sync replica, in addition to a majority. */
                 acks?: "majority" | "all";
-                /** @description true: answer 307 with the address of the broker that leads all that the request is about, if there is one. */
+                /** @description `true` returns 307 if one other broker leads all partitions of the request. */
                 redirect?: "true" | "false";
-                /** @description false: answer only at the end, with the last line or with a problem and its status. For clients and proxies that cannot read while they send. */
+                /** @description `false` responds only at the end, with the last line or an error response. Use it with clients and proxies that cannot read while they send. */
                 receipts?: "true" | "false";
             };
             header?: {
-                /** @description Makes sending the same request again safe for 10 minutes (the topic’s dedupWindowMs), unless the topic gets more partitions in between. The key of an ingest has no time limit: a partition remembers its last 10,000 producers and ingest keys. */
+                /** @description Makes retries of this request safe for 10 minutes (the topic’s `dedupWindowMs`), unless partitions are added in between. The key of an ingest does not expire by time: each partition remembers its last 10,000 producers and ingest keys. */
                 "idempotency-key"?: string;
-                /** @description With Producer-Epoch and Producer-Seq: the same for a sequence of records. */
+                /** @description Identifies a producer. With Producer-Epoch and Producer-Seq, it makes retries safe. */
                 "producer-id"?: string;
-                /** @description A higher one fences lower ones off. */
+                /** @description A higher epoch fences producers with the same id and a lower epoch. */
                 "producer-epoch"?: number;
-                /** @description Counts the producer’s records in one partition, from 0. */
+                /** @description The sequence number of the first record. It starts at 0 in each partition. */
                 "producer-seq"?: number;
-                /** @description The offset that the first record must get. */
+                /** @description Append only if the first record gets this offset. */
                 "expected-offset"?: number;
             };
             path: {
@@ -2843,19 +2920,19 @@ export interface operations {
             };
             cookie?: never;
         };
-        /** @description Records as lines of JSON, each a RecordInput. */
+        /** @description One RecordInput per line. */
         requestBody: {
             content: {
                 "application/x-ndjson": string;
             };
         };
         responses: {
-            /** @description Receipts as lines of JSON, and a last line. */
+            /** @description One receipt per line, then a final line. */
             200: {
                 headers: {
-                    /** @description Names this request in the broker’s log. */
+                    /** @description Identifies this request in the broker’s log. */
                     "Request-Id": string;
-                    /** @description The broker that answered. */
+                    /** @description The responding broker. */
                     "Synod-Broker": string;
                     [name: string]: unknown;
                 };
@@ -2863,14 +2940,14 @@ export interface operations {
                     "application/x-ndjson": string;
                 };
             };
-            /** @description Another broker leads all that the request is about. */
+            /** @description Another broker leads all partitions of the request. */
             307: {
                 headers: {
-                    /** @description Names this request in the broker’s log. */
+                    /** @description Identifies this request in the broker’s log. */
                     "Request-Id": string;
-                    /** @description The broker that answered. */
+                    /** @description The responding broker. */
                     "Synod-Broker": string;
-                    /** @description The same request there. */
+                    /** @description The same URL on that broker. */
                     Location: string;
                     [name: string]: unknown;
                 };
@@ -2903,7 +2980,7 @@ export interface operations {
                     "application/problem+json": components["schemas"]["Problem"];
                 };
             };
-            /** @description `sequence-gap`, `topic-closed` */
+            /** @description `sequence-gap`, `topic-closed`, `upgrade-unfinished` */
             409: {
                 headers: {
                     [name: string]: unknown;
@@ -2998,31 +3075,31 @@ export interface operations {
     readPage: {
         parameters: {
             query?: {
-                /** @description An offset (one partition only), 0@17,1@12 (partition@next offset; the others from the earliest), earliest, latest, -N (the last N of each partition), time:RFC3339 (the first appended at or after) or cursor:… (where another read of the topic ended). */
+                /** @description The start position: an offset (single partition only), `0@17,1@12` (partition@offset; other partitions start at their earliest record), `earliest`, `latest`, `-N` (the last N records of each partition), `time:RFC3339` (the first record appended at or after that time), or `cursor:…` (where an earlier read ended). */
                 from?: string;
-                /** @description Where to end, in the forms of `from`: the page stops before that record. If both ends are offsets and the page is whole, it has an ETag and leaves out the high watermark. If one end is a cursor, which names the topic’s id, it is also `immutable`. */
+                /** @description The end position (exclusive), in any form of `from`. A complete page between two offsets has an ETag and omits the high watermark. If one end is a cursor, which contains the topic id, the page is also `immutable`. */
                 until?: string;
-                /** @description How fresh the read must be. local: this broker serves its committed records, including every write that it has acknowledged, and asks the leader if it lags by more than MaxLag. leader: the leader of the partition serves the read. linearizable: the leader first confirms its leadership with a majority, so the read includes every earlier acknowledged write. For streams and subscriptions, this applies only to the start position. */
+                /** @description How fresh the read must be. `local`: this broker serves its committed records, including every write that it has acknowledged, and asks the leader if it lags by more than `maxLagMs`. `leader`: the partition leader serves the read. `linearizable`: the leader first confirms its leadership with a majority, so the read includes every earlier acknowledged write. For streams and subscriptions, this applies only to the start position. */
                 consistency?: "local" | "leader" | "linearizable";
-                /** @description true: answer 307 with the address of the broker that leads all that the request is about, if there is one. */
+                /** @description `true` returns 307 if one other broker leads all partitions of the request. */
                 redirect?: "true" | "false";
-                /** @description How many records at most. */
+                /** @description The maximum number of records. */
                 limit?: number;
-                /** @description How many bytes of records at most, but at least one record. */
+                /** @description The maximum size of the records. The first record is returned even if it is larger. */
                 maxBytes?: number;
-                /** @description How long to wait for a record when there is none: 20s or 500ms; a plain number counts seconds. At most 60s. */
+                /** @description How long to wait if no record is available: `20s`, `500ms`, or a number of seconds. At most `60s`. */
                 wait?: string;
             };
             header?: {
-                /** @description Records that the answer must know of, as receipts tell them: partition@offset, with commas. Whatever was written is so read on any broker. */
+                /** @description A comma-separated list of partition@offset from receipts. The read waits for these records, so you can read your own writes on any broker. */
                 "read-after"?: string;
-                /** @description The ETag of an answer that is held already. */
+                /** @description The ETag of a cached response. */
                 "if-none-match"?: string;
             };
             path: {
                 /** @description The name of a topic. */
                 topic: string;
-                /** @description The number of a partition. */
+                /** @description The partition number, starting at 0. */
                 partition: number;
             };
             cookie?: never;
@@ -3032,11 +3109,11 @@ export interface operations {
             /** @description The page; it may be empty. */
             200: {
                 headers: {
-                    /** @description Names this request in the broker’s log. */
+                    /** @description Identifies this request in the broker’s log. */
                     "Request-Id": string;
-                    /** @description The broker that answered. */
+                    /** @description The responding broker. */
                     "Synod-Broker": string;
-                    /** @description Of an answer that never changes. */
+                    /** @description Present if the response never changes. */
                     ETag?: string;
                     "Cache-Control"?: string;
                     [name: string]: unknown;
@@ -3045,28 +3122,28 @@ export interface operations {
                     "application/json": components["schemas"]["Page"];
                 };
             };
-            /** @description The client holds the answer already. */
+            /** @description The cached response is still valid. */
             304: {
                 headers: {
-                    /** @description Names this request in the broker’s log. */
+                    /** @description Identifies this request in the broker’s log. */
                     "Request-Id": string;
-                    /** @description The broker that answered. */
+                    /** @description The responding broker. */
                     "Synod-Broker": string;
-                    /** @description Of an answer that never changes. */
+                    /** @description Present if the response never changes. */
                     ETag?: string;
                     "Cache-Control"?: string;
                     [name: string]: unknown;
                 };
                 content?: never;
             };
-            /** @description Another broker leads all that the request is about. */
+            /** @description Another broker leads all partitions of the request. */
             307: {
                 headers: {
-                    /** @description Names this request in the broker’s log. */
+                    /** @description Identifies this request in the broker’s log. */
                     "Request-Id": string;
-                    /** @description The broker that answered. */
+                    /** @description The responding broker. */
                     "Synod-Broker": string;
-                    /** @description The same request there. */
+                    /** @description The same URL on that broker. */
                     Location: string;
                     [name: string]: unknown;
                 };
@@ -3149,23 +3226,23 @@ export interface operations {
     readRecord: {
         parameters: {
             query?: {
-                /** @description How fresh the read must be. local: this broker serves its committed records, including every write that it has acknowledged, and asks the leader if it lags by more than MaxLag. leader: the leader of the partition serves the read. linearizable: the leader first confirms its leadership with a majority, so the read includes every earlier acknowledged write. For streams and subscriptions, this applies only to the start position. */
+                /** @description How fresh the read must be. `local`: this broker serves its committed records, including every write that it has acknowledged, and asks the leader if it lags by more than `maxLagMs`. `leader`: the partition leader serves the read. `linearizable`: the leader first confirms its leadership with a majority, so the read includes every earlier acknowledged write. For streams and subscriptions, this applies only to the start position. */
                 consistency?: "local" | "leader" | "linearizable";
-                /** @description true: answer 307 with the address of the broker that leads all that the request is about, if there is one. */
+                /** @description `true` returns 307 if one other broker leads all partitions of the request. */
                 redirect?: "true" | "false";
             };
             header?: {
-                /** @description Records that the answer must know of, as receipts tell them: partition@offset, with commas. Whatever was written is so read on any broker. */
+                /** @description A comma-separated list of partition@offset from receipts. The read waits for these records, so you can read your own writes on any broker. */
                 "read-after"?: string;
-                /** @description The ETag of an answer that is held already. */
+                /** @description The ETag of a cached response. */
                 "if-none-match"?: string;
             };
             path: {
                 /** @description The name of a topic. */
                 topic: string;
-                /** @description The number of a partition. */
+                /** @description The partition number, starting at 0. */
                 partition: number;
-                /** @description The number of a record. */
+                /** @description The offset of a record. */
                 offset: number;
             };
             cookie?: never;
@@ -3175,11 +3252,11 @@ export interface operations {
             /** @description The value. */
             200: {
                 headers: {
-                    /** @description Names this request in the broker’s log. */
+                    /** @description Identifies this request in the broker’s log. */
                     "Request-Id": string;
-                    /** @description The broker that answered. */
+                    /** @description The responding broker. */
                     "Synod-Broker": string;
-                    /** @description Of an answer that never changes. */
+                    /** @description Present if the response never changes. */
                     ETag?: string;
                     "Cache-Control"?: string;
                     "Record-Offset": string;
@@ -3187,6 +3264,10 @@ export interface operations {
                     "Record-Timestamp": string;
                     /** @description Percent-encoded. */
                     "Record-Key"?: string;
+                    /** @description Replaces Record-Key if the key is not UTF-8. */
+                    "Record-Key-Base64"?: string;
+                    /** @description Record headers whose values HTTP cannot carry, as `name=base64, name=base64`. */
+                    "Record-Headers-Base64"?: string;
                     [name: string]: unknown;
                 };
                 content: {
@@ -3196,36 +3277,36 @@ export interface operations {
             /** @description The record is a tombstone: it has no value. */
             204: {
                 headers: {
-                    /** @description Names this request in the broker’s log. */
+                    /** @description Identifies this request in the broker’s log. */
                     "Request-Id": string;
-                    /** @description The broker that answered. */
+                    /** @description The responding broker. */
                     "Synod-Broker": string;
                     [name: string]: unknown;
                 };
                 content?: never;
             };
-            /** @description The client holds the answer already. */
+            /** @description The cached response is still valid. */
             304: {
                 headers: {
-                    /** @description Names this request in the broker’s log. */
+                    /** @description Identifies this request in the broker’s log. */
                     "Request-Id": string;
-                    /** @description The broker that answered. */
+                    /** @description The responding broker. */
                     "Synod-Broker": string;
-                    /** @description Of an answer that never changes. */
+                    /** @description Present if the response never changes. */
                     ETag?: string;
                     "Cache-Control"?: string;
                     [name: string]: unknown;
                 };
                 content?: never;
             };
-            /** @description Another broker leads all that the request is about. */
+            /** @description Another broker leads all partitions of the request. */
             307: {
                 headers: {
-                    /** @description Names this request in the broker’s log. */
+                    /** @description Identifies this request in the broker’s log. */
                     "Request-Id": string;
-                    /** @description The broker that answered. */
+                    /** @description The responding broker. */
                     "Synod-Broker": string;
-                    /** @description The same request there. */
+                    /** @description The same URL on that broker. */
                     Location: string;
                     [name: string]: unknown;
                 };
@@ -3308,19 +3389,19 @@ export interface operations {
     streamTopic: {
         parameters: {
             query?: {
-                /** @description An offset (one partition only), 0@17,1@12 (partition@next offset; the others from the earliest), earliest, latest, -N (the last N of each partition), time:RFC3339 (the first appended at or after) or cursor:… (where another read of the topic ended). */
+                /** @description The start position: an offset (single partition only), `0@17,1@12` (partition@offset; other partitions start at their earliest record), `earliest`, `latest`, `-N` (the last N records of each partition), `time:RFC3339` (the first record appended at or after that time), or `cursor:…` (where an earlier read ended). */
                 from?: string;
-                /** @description false: end at what is readable now, and begin at the earliest record unless `from` says otherwise. */
+                /** @description `false` stops at the current end of the topic, and makes `earliest` the default for `from`. */
                 follow?: "true" | "false";
-                /** @description Only this partition. */
+                /** @description Read only this partition. */
                 partition?: number;
-                /** @description How fresh the read must be. local: this broker serves its committed records, including every write that it has acknowledged, and asks the leader if it lags by more than MaxLag. leader: the leader of the partition serves the read. linearizable: the leader first confirms its leadership with a majority, so the read includes every earlier acknowledged write. For streams and subscriptions, this applies only to the start position. */
+                /** @description How fresh the read must be. `local`: this broker serves its committed records, including every write that it has acknowledged, and asks the leader if it lags by more than `maxLagMs`. `leader`: the partition leader serves the read. `linearizable`: the leader first confirms its leadership with a majority, so the read includes every earlier acknowledged write. For streams and subscriptions, this applies only to the start position. */
                 consistency?: "local" | "leader" | "linearizable";
-                /** @description true: answer 307 with the address of the broker that leads all that the request is about, if there is one. */
+                /** @description `true` returns 307 if one other broker leads all partitions of the request. */
                 redirect?: "true" | "false";
             };
             header?: {
-                /** @description Records that the answer must know of, as receipts tell them: partition@offset, with commas. Whatever was written is so read on any broker. */
+                /** @description A comma-separated list of partition@offset from receipts. The read waits for these records, so you can read your own writes on any broker. */
                 "read-after"?: string;
             };
             path: {
@@ -3334,9 +3415,9 @@ export interface operations {
             /** @description The records. */
             200: {
                 headers: {
-                    /** @description Names this request in the broker’s log. */
+                    /** @description Identifies this request in the broker’s log. */
                     "Request-Id": string;
-                    /** @description The broker that answered. */
+                    /** @description The responding broker. */
                     "Synod-Broker": string;
                     [name: string]: unknown;
                 };
@@ -3344,14 +3425,14 @@ export interface operations {
                     "application/x-ndjson": string;
                 };
             };
-            /** @description Another broker leads all that the request is about. */
+            /** @description Another broker leads all partitions of the request. */
             307: {
                 headers: {
-                    /** @description Names this request in the broker’s log. */
+                    /** @description Identifies this request in the broker’s log. */
                     "Request-Id": string;
-                    /** @description The broker that answered. */
+                    /** @description The responding broker. */
                     "Synod-Broker": string;
-                    /** @description The same request there. */
+                    /** @description The same URL on that broker. */
                     Location: string;
                     [name: string]: unknown;
                 };
@@ -3434,21 +3515,21 @@ export interface operations {
     followEvents: {
         parameters: {
             query?: {
-                /** @description An offset (one partition only), 0@17,1@12 (partition@next offset; the others from the earliest), earliest, latest, -N (the last N of each partition), time:RFC3339 (the first appended at or after) or cursor:… (where another read of the topic ended). */
+                /** @description The start position: an offset (single partition only), `0@17,1@12` (partition@offset; other partitions start at their earliest record), `earliest`, `latest`, `-N` (the last N records of each partition), `time:RFC3339` (the first record appended at or after that time), or `cursor:…` (where an earlier read ended). */
                 from?: string;
-                /** @description Only this partition. */
+                /** @description Read only this partition. */
                 partition?: number;
-                /** @description How fresh the read must be. local: this broker serves its committed records, including every write that it has acknowledged, and asks the leader if it lags by more than MaxLag. leader: the leader of the partition serves the read. linearizable: the leader first confirms its leadership with a majority, so the read includes every earlier acknowledged write. For streams and subscriptions, this applies only to the start position. */
+                /** @description How fresh the read must be. `local`: this broker serves its committed records, including every write that it has acknowledged, and asks the leader if it lags by more than `maxLagMs`. `leader`: the partition leader serves the read. `linearizable`: the leader first confirms its leadership with a majority, so the read includes every earlier acknowledged write. For streams and subscriptions, this applies only to the start position. */
                 consistency?: "local" | "leader" | "linearizable";
-                /** @description true: answer 307 with the address of the broker that leads all that the request is about, if there is one. */
+                /** @description `true` returns 307 if one other broker leads all partitions of the request. */
                 redirect?: "true" | "false";
-                /** @description The same as the header Last-Event-ID, as EventSource polyfills send it. The header wins. */
+                /** @description Last-Event-ID for EventSource polyfills. The header takes precedence. */
                 lastEventId?: string;
             };
             header?: {
-                /** @description Records that the answer must know of, as receipts tell them: partition@offset, with commas. Whatever was written is so read on any broker. */
+                /** @description A comma-separated list of partition@offset from receipts. The read waits for these records, so you can read your own writes on any broker. */
                 "read-after"?: string;
-                /** @description The id of the last event that was seen; counts instead of `from`. */
+                /** @description The id of the last event received. Overrides `from`. */
                 "last-event-id"?: string;
             };
             path: {
@@ -3462,9 +3543,9 @@ export interface operations {
             /** @description The events. */
             200: {
                 headers: {
-                    /** @description Names this request in the broker’s log. */
+                    /** @description Identifies this request in the broker’s log. */
                     "Request-Id": string;
-                    /** @description The broker that answered. */
+                    /** @description The responding broker. */
                     "Synod-Broker": string;
                     [name: string]: unknown;
                 };
@@ -3472,14 +3553,14 @@ export interface operations {
                     "text/event-stream": string;
                 };
             };
-            /** @description Another broker leads all that the request is about. */
+            /** @description Another broker leads all partitions of the request. */
             307: {
                 headers: {
-                    /** @description Names this request in the broker’s log. */
+                    /** @description Identifies this request in the broker’s log. */
                     "Request-Id": string;
-                    /** @description The broker that answered. */
+                    /** @description The responding broker. */
                     "Synod-Broker": string;
-                    /** @description The same request there. */
+                    /** @description The same URL on that broker. */
                     Location: string;
                     [name: string]: unknown;
                 };
@@ -3562,23 +3643,23 @@ export interface operations {
     subscribeTopic: {
         parameters: {
             query?: {
-                /** @description An offset (one partition only), 0@17,1@12 (partition@next offset; the others from the earliest), earliest, latest, -N (the last N of each partition), time:RFC3339 (the first appended at or after) or cursor:… (where another read of the topic ended). */
+                /** @description The start position: an offset (single partition only), `0@17,1@12` (partition@offset; other partitions start at their earliest record), `earliest`, `latest`, `-N` (the last N records of each partition), `time:RFC3339` (the first record appended at or after that time), or `cursor:…` (where an earlier read ended). */
                 from?: string;
-                /** @description Only this partition. */
+                /** @description Read only this partition. */
                 partition?: number;
-                /** @description How fresh the read must be. local: this broker serves its committed records, including every write that it has acknowledged, and asks the leader if it lags by more than MaxLag. leader: the leader of the partition serves the read. linearizable: the leader first confirms its leadership with a majority, so the read includes every earlier acknowledged write. For streams and subscriptions, this applies only to the start position. */
+                /** @description How fresh the read must be. `local`: this broker serves its committed records, including every write that it has acknowledged, and asks the leader if it lags by more than `maxLagMs`. `leader`: the partition leader serves the read. `linearizable`: the leader first confirms its leadership with a majority, so the read includes every earlier acknowledged write. For streams and subscriptions, this applies only to the start position. */
                 consistency?: "local" | "leader" | "linearizable";
-                /** @description true: answer 307 with the address of the broker that leads all that the request is about, if there is one. */
+                /** @description `true` returns 307 if one other broker leads all partitions of the request. */
                 redirect?: "true" | "false";
-                /** @description Frames are arrays of up to so many records. */
+                /** @description Send arrays of up to this many records per frame. */
                 batch?: number;
-                /** @description The largest frame to send. A record that does not fit comes as a reference: its position, `omitted: true`, the `size` of its value, and the `href` to fetch it from. */
+                /** @description The maximum frame size. A larger record is replaced by a reference: its position, `omitted: true`, the `size` of its value, and the `href` to fetch it from. */
                 maxBytes?: number;
-                /** @description only: frames are the values alone. */
+                /** @description `only` sends the values without metadata. */
                 values?: "only";
             };
             header?: {
-                /** @description Records that the answer must know of, as receipts tell them: partition@offset, with commas. Whatever was written is so read on any broker. */
+                /** @description A comma-separated list of partition@offset from receipts. The read waits for these records, so you can read your own writes on any broker. */
                 "read-after"?: string;
             };
             path: {
@@ -3589,21 +3670,21 @@ export interface operations {
         };
         requestBody?: never;
         responses: {
-            /** @description The connection speaks WebSocket from here on. */
+            /** @description The connection is upgraded to WebSocket. */
             101: {
                 headers: {
                     [name: string]: unknown;
                 };
                 content?: never;
             };
-            /** @description Another broker leads all that the request is about. */
+            /** @description Another broker leads all partitions of the request. */
             307: {
                 headers: {
-                    /** @description Names this request in the broker’s log. */
+                    /** @description Identifies this request in the broker’s log. */
                     "Request-Id": string;
-                    /** @description The broker that answered. */
+                    /** @description The responding broker. */
                     "Synod-Broker": string;
-                    /** @description The same request there. */
+                    /** @description The same URL on that broker. */
                     Location: string;
                     [name: string]: unknown;
                 };
@@ -3701,7 +3782,7 @@ export interface operations {
         };
         requestBody?: never;
         responses: {
-            /** @description The connection speaks WebSocket from here on. */
+            /** @description The connection is upgraded to WebSocket. */
             101: {
                 headers: {
                     [name: string]: unknown;
@@ -3717,7 +3798,7 @@ export interface operations {
                     "application/problem+json": components["schemas"]["Problem"];
                 };
             };
-            /** @description `origin-not-allowed`, `origin-not-allowed` */
+            /** @description `origin-not-allowed` */
             403: {
                 headers: {
                     [name: string]: unknown;
@@ -3758,18 +3839,18 @@ export interface operations {
     getOffsets: {
         parameters: {
             query?: {
-                /** @description earliest, latest, an offset, -N for the last N records, time:RFC3339 for the first appended at or after, or cursor:… for where a read ended. */
+                /** @description The position to resolve: `earliest`, `latest`, an offset, `-N` (the last N records), `time:RFC3339` (the first record appended at or after that time), or `cursor:…`. */
                 at?: string;
-                /** @description true: the ends are not older than any answer that anybody got before this request. A majority is asked first. */
+                /** @description `true` checks with a majority first, so the result is at least as recent as every earlier response. */
                 linearizable?: "true" | "false";
-                /** @description true: answer 307 with the address of the broker that leads all that the request is about, if there is one. */
+                /** @description `true` returns 307 if one other broker leads all partitions of the request. */
                 redirect?: "true" | "false";
             };
             header?: never;
             path: {
                 /** @description The name of a topic. */
                 topic: string;
-                /** @description The number of a partition. */
+                /** @description The partition number, starting at 0. */
                 partition: number;
             };
             cookie?: never;
@@ -3779,9 +3860,9 @@ export interface operations {
             /** @description The offsets. */
             200: {
                 headers: {
-                    /** @description Names this request in the broker’s log. */
+                    /** @description Identifies this request in the broker’s log. */
                     "Request-Id": string;
-                    /** @description The broker that answered. */
+                    /** @description The responding broker. */
                     "Synod-Broker": string;
                     [name: string]: unknown;
                 };
@@ -3789,14 +3870,14 @@ export interface operations {
                     "application/json": components["schemas"]["Offsets"];
                 };
             };
-            /** @description Another broker leads all that the request is about. */
+            /** @description Another broker leads all partitions of the request. */
             307: {
                 headers: {
-                    /** @description Names this request in the broker’s log. */
+                    /** @description Identifies this request in the broker’s log. */
                     "Request-Id": string;
-                    /** @description The broker that answered. */
+                    /** @description The responding broker. */
                     "Synod-Broker": string;
-                    /** @description The same request there. */
+                    /** @description The same URL on that broker. */
                     Location: string;
                     [name: string]: unknown;
                 };
@@ -3874,19 +3955,19 @@ export interface operations {
             path: {
                 /** @description The name of a topic. */
                 topic: string;
-                /** @description The number of a partition. */
+                /** @description The partition number, starting at 0. */
                 partition: number;
             };
             cookie?: never;
         };
         requestBody?: never;
         responses: {
-            /** @description The state of its Paxos group. */
+            /** @description The state of the Paxos group. */
             200: {
                 headers: {
-                    /** @description Names this request in the broker’s log. */
+                    /** @description Identifies this request in the broker’s log. */
                     "Request-Id": string;
-                    /** @description The broker that answered. */
+                    /** @description The responding broker. */
                     "Synod-Broker": string;
                     [name: string]: unknown;
                 };
@@ -3957,7 +4038,7 @@ export interface operations {
             path: {
                 /** @description The name of a topic. */
                 topic: string;
-                /** @description The number of a partition. */
+                /** @description The partition number, starting at 0. */
                 partition: number;
             };
             cookie?: never;
@@ -3973,12 +4054,12 @@ export interface operations {
             };
         };
         responses: {
-            /** @description It has begun. */
+            /** @description The transfer has started. */
             202: {
                 headers: {
-                    /** @description Names this request in the broker’s log. */
+                    /** @description Identifies this request in the broker’s log. */
                     "Request-Id": string;
-                    /** @description The broker that answered. */
+                    /** @description The responding broker. */
                     "Synod-Broker": string;
                     [name: string]: unknown;
                 };
@@ -4078,148 +4159,6 @@ export interface operations {
             };
         };
     };
-    moveReplicas: {
-        parameters: {
-            query?: never;
-            header?: never;
-            path: {
-                /** @description The name of a topic. */
-                topic: string;
-                /** @description The number of a partition. */
-                partition: number;
-            };
-            cookie?: never;
-        };
-        requestBody: {
-            content: {
-                /**
-                 * @example {
-                 *       "brokers": [
-                 *         "2",
-                 *         "3"
-                 *       ]
-                 *     }
-                 */
-                "application/json": components["schemas"]["Replicas"];
-            };
-        };
-        responses: {
-            /** @description It has begun; look at it there. */
-            202: {
-                headers: {
-                    /** @description Names this request in the broker’s log. */
-                    "Request-Id": string;
-                    /** @description The broker that answered. */
-                    "Synod-Broker": string;
-                    /** @description Where the operation is. */
-                    Location: string;
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/json": components["schemas"]["Operation"];
-                };
-            };
-            /** @description `malformed-request`, `unknown-parameter`, `invalid-parameter`, `malformed-json`, `unknown-field`, `invalid-field` */
-            400: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `origin-not-allowed` */
-            403: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `topic-not-found`, `partition-not-found` */
-            404: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `reassignment-in-progress` */
-            409: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `topic-deleted` */
-            410: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `batch-too-large` */
-            413: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `unsupported-media-type` */
-            415: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `invalid-config`, `not-enough-brokers` */
-            422: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `no-leader`, `no-quorum` */
-            503: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `outcome-unknown` */
-            504: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `draining`, `internal` */
-            default: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-        };
-    };
     trimPartition: {
         parameters: {
             query?: never;
@@ -4227,7 +4166,7 @@ export interface operations {
             path: {
                 /** @description The name of a topic. */
                 topic: string;
-                /** @description The number of a partition. */
+                /** @description The partition number, starting at 0. */
                 partition: number;
             };
             cookie?: never;
@@ -4243,12 +4182,12 @@ export interface operations {
             };
         };
         responses: {
-            /** @description It is so. */
+            /** @description Trimmed. */
             200: {
                 headers: {
-                    /** @description Names this request in the broker’s log. */
+                    /** @description Identifies this request in the broker’s log. */
                     "Request-Id": string;
-                    /** @description The broker that answered. */
+                    /** @description The responding broker. */
                     "Synod-Broker": string;
                     [name: string]: unknown;
                 };
@@ -4360,9 +4299,9 @@ export interface operations {
             /** @description The cluster. */
             200: {
                 headers: {
-                    /** @description Names this request in the broker’s log. */
+                    /** @description Identifies this request in the broker’s log. */
                     "Request-Id": string;
-                    /** @description The broker that answered. */
+                    /** @description The responding broker. */
                     "Synod-Broker": string;
                     [name: string]: unknown;
                 };
@@ -4411,9 +4350,9 @@ export interface operations {
             /** @description The brokers. */
             200: {
                 headers: {
-                    /** @description Names this request in the broker’s log. */
+                    /** @description Identifies this request in the broker’s log. */
                     "Request-Id": string;
-                    /** @description The broker that answered. */
+                    /** @description The responding broker. */
                     "Synod-Broker": string;
                     [name: string]: unknown;
                 };
@@ -4465,9 +4404,9 @@ export interface operations {
             /** @description The broker. */
             200: {
                 headers: {
-                    /** @description Names this request in the broker’s log. */
+                    /** @description Identifies this request in the broker’s log. */
                     "Request-Id": string;
-                    /** @description The broker that answered. */
+                    /** @description The responding broker. */
                     "Synod-Broker": string;
                     [name: string]: unknown;
                 };
@@ -4516,7 +4455,7 @@ export interface operations {
     removeBroker: {
         parameters: {
             query?: {
-                /** @description The broker is gone for good. */
+                /** @description Confirms that the broker is permanently lost. */
                 force?: "true" | "false";
             };
             header?: never;
@@ -4528,14 +4467,14 @@ export interface operations {
         };
         requestBody?: never;
         responses: {
-            /** @description It has begun; look at it there. */
+            /** @description The operation has started. `Location` shows its progress. */
             202: {
                 headers: {
-                    /** @description Names this request in the broker’s log. */
+                    /** @description Identifies this request in the broker’s log. */
                     "Request-Id": string;
-                    /** @description The broker that answered. */
+                    /** @description The responding broker. */
                     "Synod-Broker": string;
-                    /** @description Where the operation is. */
+                    /** @description The URL of the operation. */
                     Location: string;
                     [name: string]: unknown;
                 };
@@ -4617,6 +4556,391 @@ export interface operations {
             };
         };
     };
+    getLive: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description The check passed. */
+            200: {
+                headers: {
+                    /** @description Identifies this request in the broker’s log. */
+                    "Request-Id": string;
+                    /** @description The responding broker. */
+                    "Synod-Broker": string;
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Health"];
+                };
+            };
+            /** @description `malformed-request`, `unknown-parameter`, `invalid-parameter` */
+            400: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `origin-not-allowed` */
+            403: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description The check failed. See `reason`. */
+            503: {
+                headers: {
+                    /** @description Identifies this request in the broker’s log. */
+                    "Request-Id": string;
+                    /** @description The responding broker. */
+                    "Synod-Broker": string;
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Health"];
+                };
+            };
+            /** @description Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `draining`, `internal` */
+            default: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    getReady: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description The check passed. */
+            200: {
+                headers: {
+                    /** @description Identifies this request in the broker’s log. */
+                    "Request-Id": string;
+                    /** @description The responding broker. */
+                    "Synod-Broker": string;
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Health"];
+                };
+            };
+            /** @description `malformed-request`, `unknown-parameter`, `invalid-parameter` */
+            400: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `origin-not-allowed` */
+            403: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description The check failed. See `reason`. */
+            503: {
+                headers: {
+                    /** @description Identifies this request in the broker’s log. */
+                    "Request-Id": string;
+                    /** @description The responding broker. */
+                    "Synod-Broker": string;
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Health"];
+                };
+            };
+            /** @description Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `draining`, `internal` */
+            default: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    getStarted: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description The check passed. */
+            200: {
+                headers: {
+                    /** @description Identifies this request in the broker’s log. */
+                    "Request-Id": string;
+                    /** @description The responding broker. */
+                    "Synod-Broker": string;
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Health"];
+                };
+            };
+            /** @description `malformed-request`, `unknown-parameter`, `invalid-parameter` */
+            400: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `origin-not-allowed` */
+            403: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description The check failed. See `reason`. */
+            503: {
+                headers: {
+                    /** @description Identifies this request in the broker’s log. */
+                    "Request-Id": string;
+                    /** @description The responding broker. */
+                    "Synod-Broker": string;
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Health"];
+                };
+            };
+            /** @description Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `draining`, `internal` */
+            default: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    getMetrics: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description The metrics. */
+            200: {
+                headers: {
+                    /** @description Identifies this request in the broker’s log. */
+                    "Request-Id": string;
+                    /** @description The responding broker. */
+                    "Synod-Broker": string;
+                    [name: string]: unknown;
+                };
+                content: {
+                    "text/plain": string;
+                };
+            };
+            /** @description `malformed-request`, `unknown-parameter`, `invalid-parameter` */
+            400: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `origin-not-allowed` */
+            403: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `draining`, `internal` */
+            default: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    moveReplicas: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                /** @description The name of a topic. */
+                topic: string;
+                /** @description The partition number, starting at 0. */
+                partition: number;
+            };
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                /**
+                 * @example {
+                 *       "brokers": [
+                 *         "2",
+                 *         "3"
+                 *       ]
+                 *     }
+                 */
+                "application/json": components["schemas"]["Replicas"];
+            };
+        };
+        responses: {
+            /** @description The operation has started. `Location` shows its progress. */
+            202: {
+                headers: {
+                    /** @description Identifies this request in the broker’s log. */
+                    "Request-Id": string;
+                    /** @description The responding broker. */
+                    "Synod-Broker": string;
+                    /** @description The URL of the operation. */
+                    Location: string;
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Operation"];
+                };
+            };
+            /** @description `malformed-request`, `unknown-parameter`, `invalid-parameter`, `malformed-json`, `unknown-field`, `invalid-field` */
+            400: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `origin-not-allowed` */
+            403: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `topic-not-found`, `partition-not-found` */
+            404: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `reassignment-in-progress` */
+            409: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `topic-deleted` */
+            410: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `batch-too-large` */
+            413: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `unsupported-media-type` */
+            415: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `invalid-config`, `not-enough-brokers` */
+            422: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `no-leader`, `no-quorum` */
+            503: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `outcome-unknown` */
+            504: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `draining`, `internal` */
+            default: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
     drainBroker: {
         parameters: {
             query?: never;
@@ -4629,14 +4953,14 @@ export interface operations {
         };
         requestBody?: never;
         responses: {
-            /** @description It has begun; look at it there. */
+            /** @description The operation has started. `Location` shows its progress. */
             202: {
                 headers: {
-                    /** @description Names this request in the broker’s log. */
+                    /** @description Identifies this request in the broker’s log. */
                     "Request-Id": string;
-                    /** @description The broker that answered. */
+                    /** @description The responding broker. */
                     "Synod-Broker": string;
-                    /** @description Where the operation is. */
+                    /** @description The URL of the operation. */
                     Location: string;
                     [name: string]: unknown;
                 };
@@ -4730,12 +5054,12 @@ export interface operations {
         };
         requestBody?: never;
         responses: {
-            /** @description It may hold replicas again. */
+            /** @description The broker can hold replicas again. */
             204: {
                 headers: {
-                    /** @description Names this request in the broker’s log. */
+                    /** @description Identifies this request in the broker’s log. */
                     "Request-Id": string;
-                    /** @description The broker that answered. */
+                    /** @description The responding broker. */
                     "Synod-Broker": string;
                     [name: string]: unknown;
                 };
@@ -4806,10 +5130,86 @@ export interface operations {
             };
         };
     };
+    finishUpgrade: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description The cluster uses that level. */
+            204: {
+                headers: {
+                    /** @description Identifies this request in the broker’s log. */
+                    "Request-Id": string;
+                    /** @description The responding broker. */
+                    "Synod-Broker": string;
+                    [name: string]: unknown;
+                };
+                content?: never;
+            };
+            /** @description `malformed-request`, `unknown-parameter`, `invalid-parameter` */
+            400: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `origin-not-allowed` */
+            403: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `upgrade-unfinished` */
+            409: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `no-leader`, `no-quorum` */
+            503: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `outcome-unknown` */
+            504: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `draining`, `internal` */
+            default: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
     listOperations: {
         parameters: {
             query?: {
-                /** @description How many at most. */
+                /** @description The maximum number of items. */
                 limit?: number;
             };
             header?: never;
@@ -4821,9 +5221,9 @@ export interface operations {
             /** @description The operations. */
             200: {
                 headers: {
-                    /** @description Names this request in the broker’s log. */
+                    /** @description Identifies this request in the broker’s log. */
                     "Request-Id": string;
-                    /** @description The broker that answered. */
+                    /** @description The responding broker. */
                     "Synod-Broker": string;
                     [name: string]: unknown;
                 };
@@ -4875,9 +5275,9 @@ export interface operations {
             /** @description The operation. */
             200: {
                 headers: {
-                    /** @description Names this request in the broker’s log. */
+                    /** @description Identifies this request in the broker’s log. */
                     "Request-Id": string;
-                    /** @description The broker that answered. */
+                    /** @description The responding broker. */
                     "Synod-Broker": string;
                     [name: string]: unknown;
                 };
@@ -4953,12 +5353,12 @@ export interface operations {
         };
         requestBody?: never;
         responses: {
-            /** @description As it is now. */
+            /** @description The current state of the operation. */
             200: {
                 headers: {
-                    /** @description Names this request in the broker’s log. */
+                    /** @description Identifies this request in the broker’s log. */
                     "Request-Id": string;
-                    /** @description The broker that answered. */
+                    /** @description The responding broker. */
                     "Synod-Broker": string;
                     [name: string]: unknown;
                 };
@@ -5031,249 +5431,6 @@ export interface operations {
             };
         };
     };
-    getLive: {
-        parameters: {
-            query?: never;
-            header?: never;
-            path?: never;
-            cookie?: never;
-        };
-        requestBody?: never;
-        responses: {
-            /** @description Yes. */
-            200: {
-                headers: {
-                    /** @description Names this request in the broker’s log. */
-                    "Request-Id": string;
-                    /** @description The broker that answered. */
-                    "Synod-Broker": string;
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/json": components["schemas"]["Health"];
-                };
-            };
-            /** @description `malformed-request`, `unknown-parameter`, `invalid-parameter` */
-            400: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `origin-not-allowed` */
-            403: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description No; the reason says why. */
-            503: {
-                headers: {
-                    /** @description Names this request in the broker’s log. */
-                    "Request-Id": string;
-                    /** @description The broker that answered. */
-                    "Synod-Broker": string;
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/json": components["schemas"]["Health"];
-                };
-            };
-            /** @description Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `draining`, `internal` */
-            default: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-        };
-    };
-    getReady: {
-        parameters: {
-            query?: never;
-            header?: never;
-            path?: never;
-            cookie?: never;
-        };
-        requestBody?: never;
-        responses: {
-            /** @description Yes. */
-            200: {
-                headers: {
-                    /** @description Names this request in the broker’s log. */
-                    "Request-Id": string;
-                    /** @description The broker that answered. */
-                    "Synod-Broker": string;
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/json": components["schemas"]["Health"];
-                };
-            };
-            /** @description `malformed-request`, `unknown-parameter`, `invalid-parameter` */
-            400: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `origin-not-allowed` */
-            403: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description No; the reason says why. */
-            503: {
-                headers: {
-                    /** @description Names this request in the broker’s log. */
-                    "Request-Id": string;
-                    /** @description The broker that answered. */
-                    "Synod-Broker": string;
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/json": components["schemas"]["Health"];
-                };
-            };
-            /** @description Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `draining`, `internal` */
-            default: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-        };
-    };
-    getStarted: {
-        parameters: {
-            query?: never;
-            header?: never;
-            path?: never;
-            cookie?: never;
-        };
-        requestBody?: never;
-        responses: {
-            /** @description Yes. */
-            200: {
-                headers: {
-                    /** @description Names this request in the broker’s log. */
-                    "Request-Id": string;
-                    /** @description The broker that answered. */
-                    "Synod-Broker": string;
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/json": components["schemas"]["Health"];
-                };
-            };
-            /** @description `malformed-request`, `unknown-parameter`, `invalid-parameter` */
-            400: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `origin-not-allowed` */
-            403: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description No; the reason says why. */
-            503: {
-                headers: {
-                    /** @description Names this request in the broker’s log. */
-                    "Request-Id": string;
-                    /** @description The broker that answered. */
-                    "Synod-Broker": string;
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/json": components["schemas"]["Health"];
-                };
-            };
-            /** @description Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `draining`, `internal` */
-            default: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-        };
-    };
-    getMetrics: {
-        parameters: {
-            query?: never;
-            header?: never;
-            path?: never;
-            cookie?: never;
-        };
-        requestBody?: never;
-        responses: {
-            /** @description The metrics. */
-            200: {
-                headers: {
-                    /** @description Names this request in the broker’s log. */
-                    "Request-Id": string;
-                    /** @description The broker that answered. */
-                    "Synod-Broker": string;
-                    [name: string]: unknown;
-                };
-                content: {
-                    "text/plain": string;
-                };
-            };
-            /** @description `malformed-request`, `unknown-parameter`, `invalid-parameter` */
-            400: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description `origin-not-allowed` */
-            403: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-            /** @description Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `draining`, `internal` */
-            default: {
-                headers: {
-                    [name: string]: unknown;
-                };
-                content: {
-                    "application/problem+json": components["schemas"]["Problem"];
-                };
-            };
-        };
-    };
     getOpenapiJson: {
         parameters: {
             query?: never;
@@ -5286,9 +5443,9 @@ export interface operations {
             /** @description The document. */
             200: {
                 headers: {
-                    /** @description Names this request in the broker’s log. */
+                    /** @description Identifies this request in the broker’s log. */
                     "Request-Id": string;
-                    /** @description The broker that answered. */
+                    /** @description The responding broker. */
                     "Synod-Broker": string;
                     [name: string]: unknown;
                 };
@@ -5339,9 +5496,9 @@ export interface operations {
             /** @description The document. */
             200: {
                 headers: {
-                    /** @description Names this request in the broker’s log. */
+                    /** @description Identifies this request in the broker’s log. */
                     "Request-Id": string;
-                    /** @description The broker that answered. */
+                    /** @description The responding broker. */
                     "Synod-Broker": string;
                     [name: string]: unknown;
                 };
@@ -5390,9 +5547,9 @@ export interface operations {
             /** @description The document. */
             200: {
                 headers: {
-                    /** @description Names this request in the broker’s log. */
+                    /** @description Identifies this request in the broker’s log. */
                     "Request-Id": string;
-                    /** @description The broker that answered. */
+                    /** @description The responding broker. */
                     "Synod-Broker": string;
                     [name: string]: unknown;
                 };

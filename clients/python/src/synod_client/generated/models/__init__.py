@@ -8,9 +8,11 @@ from .binary_produce_frame_type import BinaryProduceFrameType
 from .binary_record import BinaryRecord
 from .binary_record_form import BinaryRecordForm
 from .binary_record_headers import BinaryRecordHeaders
+from .binary_record_headers_base_64 import BinaryRecordHeadersBase64
 from .binary_record_input import BinaryRecordInput
 from .binary_record_input_form import BinaryRecordInputForm
 from .binary_record_input_headers import BinaryRecordInputHeaders
+from .binary_record_input_headers_base_64 import BinaryRecordInputHeadersBase64
 from .binary_records_frame import BinaryRecordsFrame
 from .broker import Broker
 from .broker_disk import BrokerDisk
@@ -33,6 +35,8 @@ from .get_offsets_linearizable import GetOffsetsLinearizable
 from .get_offsets_redirect import GetOffsetsRedirect
 from .get_openapi_json_response_200 import GetOpenapiJsonResponse200
 from .get_topic_linearizable import GetTopicLinearizable
+from .goaway_frame import GoawayFrame
+from .goaway_frame_type import GoawayFrameType
 from .health import Health
 from .health_status import HealthStatus
 from .heartbeat_frame import HeartbeatFrame
@@ -41,8 +45,6 @@ from .ingest_records_acks import IngestRecordsAcks
 from .ingest_records_receipts import IngestRecordsReceipts
 from .ingest_records_redirect import IngestRecordsRedirect
 from .leader_move import LeaderMove
-from .moving_frame import MovingFrame
-from .moving_frame_type import MovingFrameType
 from .offsets import Offsets
 from .operation import Operation
 from .operation_kind import OperationKind
@@ -77,8 +79,10 @@ from .read_topic_redirect import ReadTopicRedirect
 from .receipt import Receipt
 from .record import Record
 from .record_headers import RecordHeaders
+from .record_headers_base_64 import RecordHeadersBase64
 from .record_input import RecordInput
 from .record_input_headers import RecordInputHeaders
+from .record_input_headers_base_64 import RecordInputHeadersBase64
 from .records_frame import RecordsFrame
 from .records_frame_type import RecordsFrameType
 from .remove_broker_force import RemoveBrokerForce
@@ -110,8 +114,10 @@ from .topic_config import TopicConfig
 from .topic_config_change import TopicConfigChange
 from .topic_config_change_cleanup import TopicConfigChangeCleanup
 from .topic_config_change_on_full import TopicConfigChangeOnFull
+from .topic_config_change_partitioner import TopicConfigChangePartitioner
 from .topic_config_cleanup import TopicConfigCleanup
 from .topic_config_on_full import TopicConfigOnFull
+from .topic_config_partitioner import TopicConfigPartitioner
 from .topic_list import TopicList
 from .topic_page import TopicPage
 from .topic_spec import TopicSpec
@@ -133,9 +139,11 @@ __all__ = (
     "BinaryRecord",
     "BinaryRecordForm",
     "BinaryRecordHeaders",
+    "BinaryRecordHeadersBase64",
     "BinaryRecordInput",
     "BinaryRecordInputForm",
     "BinaryRecordInputHeaders",
+    "BinaryRecordInputHeadersBase64",
     "BinaryRecordsFrame",
     "Broker",
     "BrokerDisk",
@@ -158,6 +166,8 @@ __all__ = (
     "GetOffsetsRedirect",
     "GetOpenapiJsonResponse200",
     "GetTopicLinearizable",
+    "GoawayFrame",
+    "GoawayFrameType",
     "Health",
     "HealthStatus",
     "HeartbeatFrame",
@@ -166,8 +176,6 @@ __all__ = (
     "IngestRecordsReceipts",
     "IngestRecordsRedirect",
     "LeaderMove",
-    "MovingFrame",
-    "MovingFrameType",
     "Offsets",
     "Operation",
     "OperationKind",
@@ -202,8 +210,10 @@ __all__ = (
     "Receipt",
     "Record",
     "RecordHeaders",
+    "RecordHeadersBase64",
     "RecordInput",
     "RecordInputHeaders",
+    "RecordInputHeadersBase64",
     "RecordsFrame",
     "RecordsFrameType",
     "RemoveBrokerForce",
@@ -235,8 +245,10 @@ __all__ = (
     "TopicConfigChange",
     "TopicConfigChangeCleanup",
     "TopicConfigChangeOnFull",
+    "TopicConfigChangePartitioner",
     "TopicConfigCleanup",
     "TopicConfigOnFull",
+    "TopicConfigPartitioner",
     "TopicList",
     "TopicPage",
     "TopicSpec",

@@ -21,11 +21,11 @@ class BinaryProduceFrame:
     """`produce` in synod.v1.bin.
 
     Attributes:
-        id (str): The client’s own name for this request; the answer has it too.
+        id (str): A request id that the client chooses. The response repeats it.
         records (list[BinaryRecordInput]):
         topic (str): The name of a topic. Example: orders.
         type_ (BinaryProduceFrameType):
-        producer (BinaryProduceFrameProducer | Unset): Makes sending again safe; all records go to one partition.
+        producer (BinaryProduceFrameProducer | Unset): Makes retries safe. All records must go to one partition.
     """
 
     id: str

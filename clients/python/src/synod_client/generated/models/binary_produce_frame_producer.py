@@ -10,10 +10,10 @@ T = TypeVar("T", bound="BinaryProduceFrameProducer")
 
 @_attrs_define
 class BinaryProduceFrameProducer:
-    """Makes sending again safe; all records go to one partition.
+    """Makes retries safe. All records must go to one partition.
 
     Attributes:
-        epoch (int): A higher one fences off the lower ones.
+        epoch (int): A higher epoch fences all lower ones.
         id (str):
         seq (int): Counts the producer’s records in the partition, from 0.
     """

@@ -11,6 +11,7 @@ from ..types import UNSET, Unset
 
 if TYPE_CHECKING:
     from ..models.binary_record_headers import BinaryRecordHeaders
+    from ..models.binary_record_headers_base_64 import BinaryRecordHeadersBase64
 
 
 T = TypeVar("T", bound="BinaryRecord")
@@ -21,15 +22,17 @@ class BinaryRecord:
     """A record whose value follows the header.
 
     Attributes:
-        offset (int): The number of a record in its partition, from 0, without gaps.
-        partition (int): The number of a partition, from 0.
-        timestamp (datetime.datetime): The producer’s own time if it gave one, else when the record was appended.
-            Example: 2026-01-31 12:00:00+00:00.
+        offset (int): The position of a record in its partition. Offsets start at 0 and have no gaps.
+        partition (int): The partition number, starting at 0.
+        timestamp (datetime.datetime): The producer’s timestamp, or else the time of the append. Example: 2026-01-31
+            12:00:00+00:00.
         topic (str): The name of a topic. Example: orders.
-        content_type (str | Unset): As the producer named it.
-        form (BinaryRecordForm | Unset): What the value is; bytes if left out.
-        headers (BinaryRecordHeaders | Unset): Names in lower case. Example: {'trace': 'abc'}.
+        content_type (str | Unset): The content type that the producer sent.
+        form (BinaryRecordForm | Unset): The kind of the value. Default: bytes.
+        headers (BinaryRecordHeaders | Unset): Names keep their case. Example: {'trace': 'abc'}.
+        headers_base_64 (BinaryRecordHeadersBase64 | Unset): The headers whose values are not UTF-8, in base64.
         key (str | Unset):
+        key_base_64 (str | Unset): Replaces `key` if the key is not UTF-8.
         size (int | Unset): Bytes of the value, which follows the header; a tombstone has none.
     """
 
@@ -40,7 +43,9 @@ class BinaryRecord:
     content_type: str | Unset = UNSET
     form: BinaryRecordForm | Unset = UNSET
     headers: BinaryRecordHeaders | Unset = UNSET
+    headers_base_64: BinaryRecordHeadersBase64 | Unset = UNSET
     key: str | Unset = UNSET
+    key_base_64: str | Unset = UNSET
     size: int | Unset = UNSET
 
     def to_dict(self) -> dict[str, Any]:
@@ -62,7 +67,13 @@ class BinaryRecord:
         if not isinstance(self.headers, Unset):
             headers = self.headers.to_dict()
 
+        headers_base_64: dict[str, Any] | Unset = UNSET
+        if not isinstance(self.headers_base_64, Unset):
+            headers_base_64 = self.headers_base_64.to_dict()
+
         key = self.key
+
+        key_base_64 = self.key_base_64
 
         size = self.size
 
@@ -82,8 +93,12 @@ class BinaryRecord:
             field_dict["form"] = form
         if headers is not UNSET:
             field_dict["headers"] = headers
+        if headers_base_64 is not UNSET:
+            field_dict["headersBase64"] = headers_base_64
         if key is not UNSET:
             field_dict["key"] = key
+        if key_base_64 is not UNSET:
+            field_dict["keyBase64"] = key_base_64
         if size is not UNSET:
             field_dict["size"] = size
 
@@ -92,6 +107,7 @@ class BinaryRecord:
     @classmethod
     def from_dict(cls, src_dict: Mapping[str, Any]) -> Self:
         from ..models.binary_record_headers import BinaryRecordHeaders
+        from ..models.binary_record_headers_base_64 import BinaryRecordHeadersBase64
 
         d = dict(src_dict)
         offset = d.pop("offset")
@@ -118,7 +134,16 @@ class BinaryRecord:
         else:
             headers = BinaryRecordHeaders.from_dict(_headers)
 
+        _headers_base_64 = d.pop("headersBase64", UNSET)
+        headers_base_64: BinaryRecordHeadersBase64 | Unset
+        if isinstance(_headers_base_64, Unset):
+            headers_base_64 = UNSET
+        else:
+            headers_base_64 = BinaryRecordHeadersBase64.from_dict(_headers_base_64)
+
         key = d.pop("key", UNSET)
+
+        key_base_64 = d.pop("keyBase64", UNSET)
 
         size = d.pop("size", UNSET)
 
@@ -130,7 +155,9 @@ class BinaryRecord:
             content_type=content_type,
             form=form,
             headers=headers,
+            headers_base_64=headers_base_64,
             key=key,
+            key_base_64=key_base_64,
             size=size,
         )
 

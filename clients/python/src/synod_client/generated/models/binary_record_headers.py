@@ -11,7 +11,7 @@ T = TypeVar("T", bound="BinaryRecordHeaders")
 
 @_attrs_define
 class BinaryRecordHeaders:
-    """Names in lower case.
+    """Names keep their case.
 
     Example:
         {'trace': 'abc'}

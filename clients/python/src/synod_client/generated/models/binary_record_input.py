@@ -11,6 +11,9 @@ from ..types import UNSET, Unset
 
 if TYPE_CHECKING:
     from ..models.binary_record_input_headers import BinaryRecordInputHeaders
+    from ..models.binary_record_input_headers_base_64 import (
+        BinaryRecordInputHeadersBase64,
+    )
 
 
 T = TypeVar("T", bound="BinaryRecordInput")
@@ -21,17 +24,22 @@ class BinaryRecordInput:
     """A record whose value follows the header.
 
     Attributes:
-        form (BinaryRecordInputForm | Unset): What the value is; bytes if left out.
-        headers (BinaryRecordInputHeaders | Unset): Names in lower case. Example: {'trace': 'abc'}.
-        key (str | Unset): Records of one key are in one partition, in order.
-        partition (int | Unset): The number of a partition, from 0.
+        form (BinaryRecordInputForm | Unset): The kind of the value. Default: bytes.
+        headers (BinaryRecordInputHeaders | Unset): Names keep their case. Example: {'trace': 'abc'}.
+        headers_base_64 (BinaryRecordInputHeadersBase64 | Unset): More headers, with values of any bytes in base64.
+        key (str | Unset): Records with the same key stay in one partition, in order.
+        key_base_64 (str | Unset): Instead of `key`: any bytes, in base64.
+        partition (int | Unset): The partition number, starting at 0.
         size (int | Unset): Bytes of the value, which follows the header; a tombstone has none.
-        timestamp (datetime.datetime | Unset): The producer’s own time; only shown. Example: 2026-01-31 12:00:00+00:00.
+        timestamp (datetime.datetime | Unset): The producer’s timestamp. Readers see it, but the broker does not use it.
+            Example: 2026-01-31 12:00:00+00:00.
     """
 
     form: BinaryRecordInputForm | Unset = UNSET
     headers: BinaryRecordInputHeaders | Unset = UNSET
+    headers_base_64: BinaryRecordInputHeadersBase64 | Unset = UNSET
     key: str | Unset = UNSET
+    key_base_64: str | Unset = UNSET
     partition: int | Unset = UNSET
     size: int | Unset = UNSET
     timestamp: datetime.datetime | Unset = UNSET
@@ -45,7 +53,13 @@ class BinaryRecordInput:
         if not isinstance(self.headers, Unset):
             headers = self.headers.to_dict()
 
+        headers_base_64: dict[str, Any] | Unset = UNSET
+        if not isinstance(self.headers_base_64, Unset):
+            headers_base_64 = self.headers_base_64.to_dict()
+
         key = self.key
+
+        key_base_64 = self.key_base_64
 
         partition = self.partition
 
@@ -62,8 +76,12 @@ class BinaryRecordInput:
             field_dict["form"] = form
         if headers is not UNSET:
             field_dict["headers"] = headers
+        if headers_base_64 is not UNSET:
+            field_dict["headersBase64"] = headers_base_64
         if key is not UNSET:
             field_dict["key"] = key
+        if key_base_64 is not UNSET:
+            field_dict["keyBase64"] = key_base_64
         if partition is not UNSET:
             field_dict["partition"] = partition
         if size is not UNSET:
@@ -76,6 +94,9 @@ class BinaryRecordInput:
     @classmethod
     def from_dict(cls, src_dict: Mapping[str, Any]) -> Self:
         from ..models.binary_record_input_headers import BinaryRecordInputHeaders
+        from ..models.binary_record_input_headers_base_64 import (
+            BinaryRecordInputHeadersBase64,
+        )
 
         d = dict(src_dict)
         _form = d.pop("form", UNSET)
@@ -92,7 +113,16 @@ class BinaryRecordInput:
         else:
             headers = BinaryRecordInputHeaders.from_dict(_headers)
 
+        _headers_base_64 = d.pop("headersBase64", UNSET)
+        headers_base_64: BinaryRecordInputHeadersBase64 | Unset
+        if isinstance(_headers_base_64, Unset):
+            headers_base_64 = UNSET
+        else:
+            headers_base_64 = BinaryRecordInputHeadersBase64.from_dict(_headers_base_64)
+
         key = d.pop("key", UNSET)
+
+        key_base_64 = d.pop("keyBase64", UNSET)
 
         partition = d.pop("partition", UNSET)
 
@@ -108,7 +138,9 @@ class BinaryRecordInput:
         binary_record_input = cls(
             form=form,
             headers=headers,
+            headers_base_64=headers_base_64,
             key=key,
+            key_base_64=key_base_64,
             partition=partition,
             size=size,
             timestamp=timestamp,

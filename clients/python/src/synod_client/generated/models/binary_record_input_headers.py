@@ -11,7 +11,7 @@ T = TypeVar("T", bound="BinaryRecordInputHeaders")
 
 @_attrs_define
 class BinaryRecordInputHeaders:
-    """Names in lower case.
+    """Names keep their case.
 
     Example:
         {'trace': 'abc'}

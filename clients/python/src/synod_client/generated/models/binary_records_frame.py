@@ -20,10 +20,10 @@ class BinaryRecordsFrame:
     """`records` in synod.v1.bin.
 
     Attributes:
-        cursor (str): The place where this read ended: go on with `from=cursor:…`. At most 8 KiB.
-        epoch (int): Begins at 0 and grows when the subscription begins anew at another place.
+        cursor (str): The position after this read. Continue with `from=cursor:…`. At most 8 KiB.
+        epoch (int): Starts at 0 and increases whenever a seek or reset moves the subscription.
         records (list[Record]):
-        sid (str): The client’s own name for a subscription of this socket. Example: a.
+        sid (str): A subscription id that the client chooses. It must be unique within the session. Example: a.
         type_ (RecordsFrameType):
     """
 

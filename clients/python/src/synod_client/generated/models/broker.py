@@ -22,24 +22,25 @@ T = TypeVar("T", bound="Broker")
 class Broker:
     """
     Attributes:
-        failure_domain (str): Replicas of one partition avoid the same one.
+        failure_domain (str): A rack or zone. The replicas of a partition are spread across failure domains.
+        feature_level_max (int): The highest feature level that the broker supports.
         id (str): The broker’s id. Example: 1.
-        leader_count (int): Partitions that it leads.
-        membership (BrokerMembership): A broker that is drained gets no new replicas.
-        replica_count (int): Partitions that it holds.
-        state (BrokerState): An outsider is there and takes part in no vote: its disk forgot something, or is another
-            one.
-        url (str): Where clients reach it.
+        leader_count (int): The number of partitions that the broker leads.
+        membership (BrokerMembership): A draining broker receives no new replicas.
+        replica_count (int): The number of replicas that the broker holds.
+        state (BrokerState): `fenced`: reachable, but excluded from voting because its store lost data or was replaced.
+        url (str): The broker’s URL for clients.
         version (str):
-        disk (BrokerDisk | Unset): Whether its disk accepts writes. Left out for a dead broker.
-        disk_free_bytes (int | Unset): Only known of the broker that answers.
-        lag (BrokerLag | Unset): How far its replica that is furthest behind is behind, of the partitions that the
-            broker that answers leads. Left out when it leads none that this one holds.
-        pending_store (str | Unset): The store that waits to take over the votes of the lost one.
-        reason (str | Unset): Why it is an outsider.
+        disk (BrokerDisk | Unset): Whether the broker’s disk accepts writes. Omitted for a dead broker.
+        disk_free_bytes (int | Unset): Reported only for the responding broker.
+        lag (BrokerLag | Unset): The lag of this broker’s slowest replica, among the partitions that the responding
+            broker leads. Omitted if there are no such replicas.
+        pending_store (str | Unset): The new store that is waiting to replace the broker’s lost store.
+        reason (str | Unset): Why the broker is fenced.
     """
 
     failure_domain: str
+    feature_level_max: int
     id: str
     leader_count: int
     membership: BrokerMembership
@@ -56,6 +57,8 @@ class Broker:
 
     def to_dict(self) -> dict[str, Any]:
         failure_domain = self.failure_domain
+
+        feature_level_max = self.feature_level_max
 
         id = self.id
 
@@ -90,6 +93,7 @@ class Broker:
         field_dict.update(
             {
                 "failureDomain": failure_domain,
+                "featureLevelMax": feature_level_max,
                 "id": id,
                 "leaderCount": leader_count,
                 "membership": membership,
@@ -118,6 +122,8 @@ class Broker:
 
         d = dict(src_dict)
         failure_domain = d.pop("failureDomain")
+
+        feature_level_max = d.pop("featureLevelMax")
 
         id = d.pop("id")
 
@@ -155,6 +161,7 @@ class Broker:
 
         broker = cls(
             failure_domain=failure_domain,
+            feature_level_max=feature_level_max,
             id=id,
             leader_count=leader_count,
             membership=membership,

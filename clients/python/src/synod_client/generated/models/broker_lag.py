@@ -11,12 +11,12 @@ T = TypeVar("T", bound="BrokerLag")
 
 @_attrs_define
 class BrokerLag:
-    """How far its replica that is furthest behind is behind, of the partitions that the broker that answers leads. Left
-    out when it leads none that this one holds.
+    """The lag of this broker’s slowest replica, among the partitions that the responding broker leads. Omitted if there
+    are no such replicas.
 
         Attributes:
-            ms (int): In time.
-            slots (int): In entries of a log.
+            ms (int): In milliseconds.
+            slots (int): In log entries.
     """
 
     ms: int

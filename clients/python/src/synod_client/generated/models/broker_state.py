@@ -5,7 +5,7 @@ class BrokerState(StrEnum):
     ALIVE = "alive"
     DEAD = "dead"
     DRAINING = "draining"
-    OUTSIDER = "outsider"
+    FENCED = "fenced"
 
     def __str__(self) -> str:
         return str(self.value)

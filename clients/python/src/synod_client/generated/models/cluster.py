@@ -15,22 +15,25 @@ T = TypeVar("T", bound="Cluster")
 class Cluster:
     """
     Attributes:
-        alive_count (int): Those that are alive.
-        broker (str): Who answers. Example: 1.
-        broker_count (int): Brokers of the cluster.
+        alive_count (int): The number of live brokers.
+        broker (str): The responding broker. Example: 1.
+        broker_count (int): The number of brokers.
+        fenced_brokers (list[str]): Brokers that are reachable but excluded from voting. `GET /v1/brokers` gives the
+            reasons.
         id (str): The cluster’s id.
-        outsiders (list[str]): Brokers that are there and take part in no vote; the list of brokers says why.
-        version (str): The version of who answers.
-        controller (str | Unset): Who leads the metadata; left out while nobody does. Example: 1.
+        version (str): The version of the responding broker.
+        controller (str | Unset): The leader of the metadata group. Omitted while there is none. Example: 1.
+        feature_level (int | Unset): The active feature level. Absent while the broker is starting.
     """
 
     alive_count: int
     broker: str
     broker_count: int
+    fenced_brokers: list[str]
     id: str
-    outsiders: list[str]
     version: str
     controller: str | Unset = UNSET
+    feature_level: int | Unset = UNSET
     additional_properties: dict[str, Any] = _attrs_field(init=False, factory=dict)
 
     def to_dict(self) -> dict[str, Any]:
@@ -40,13 +43,15 @@ class Cluster:
 
         broker_count = self.broker_count
 
-        id = self.id
+        fenced_brokers = self.fenced_brokers
 
-        outsiders = self.outsiders
+        id = self.id
 
         version = self.version
 
         controller = self.controller
+
+        feature_level = self.feature_level
 
         field_dict: dict[str, Any] = {}
         field_dict.update(self.additional_properties)
@@ -55,13 +60,15 @@ class Cluster:
                 "aliveCount": alive_count,
                 "broker": broker,
                 "brokerCount": broker_count,
+                "fencedBrokers": fenced_brokers,
                 "id": id,
-                "outsiders": outsiders,
                 "version": version,
             }
         )
         if controller is not UNSET:
             field_dict["controller"] = controller
+        if feature_level is not UNSET:
+            field_dict["featureLevel"] = feature_level
 
         return field_dict
 
@@ -74,22 +81,25 @@ class Cluster:
 
         broker_count = d.pop("brokerCount")
 
-        id = d.pop("id")
+        fenced_brokers = cast(list[str], d.pop("fencedBrokers"))
 
-        outsiders = cast(list[str], d.pop("outsiders"))
+        id = d.pop("id")
 
         version = d.pop("version")
 
         controller = d.pop("controller", UNSET)
 
+        feature_level = d.pop("featureLevel", UNSET)
+
         cluster = cls(
             alive_count=alive_count,
             broker=broker,
             broker_count=broker_count,
+            fenced_brokers=fenced_brokers,
             id=id,
-            outsiders=outsiders,
             version=version,
             controller=controller,
+            feature_level=feature_level,
         )
 
         cluster.additional_properties = d

@@ -12,12 +12,12 @@ T = TypeVar("T", bound="CreditFrame")
 
 @_attrs_define
 class CreditFrame:
-    """Adds to what may be sent. Of no effect on a subscription that has ended.
+    """Adds credit to a subscription. Ignored if the subscription has ended.
 
     Attributes:
-        bytes_ (int): Bytes of keys and values that may be sent besides.
-        records (int): Records that may be sent besides.
-        sid (str): The client’s own name for a subscription of this socket. Example: a.
+        bytes_ (int): Additional bytes of keys and values that the broker may send.
+        records (int): Additional records that the broker may send.
+        sid (str): A subscription id that the client chooses. It must be unique within the session. Example: a.
         type_ (CreditFrameType):
     """
 

@@ -12,11 +12,11 @@ T = TypeVar("T", bound="EndFrame")
 
 @_attrs_define
 class EndFrame:
-    """The subscription has ended as asked; no frame of it follows.
+    """The subscription has ended as requested. No more frames follow for it.
 
     Attributes:
-        id (str): The client’s own name for this request; the answer has it too.
-        sid (str): The client’s own name for a subscription of this socket. Example: a.
+        id (str): A request id that the client chooses. The response repeats it.
+        sid (str): A subscription id that the client chooses. It must be unique within the session. Example: a.
         type_ (EndFrameType):
     """
 

@@ -49,6 +49,7 @@ class ErrorCode(StrEnum):
     UNKNOWN_PARAMETER = "unknown-parameter"
     UNSUPPORTED_MEDIA_TYPE = "unsupported-media-type"
     UPGRADE_REQUIRED = "upgrade-required"
+    UPGRADE_UNFINISHED = "upgrade-unfinished"
     WOULD_LOSE_QUORUM = "would-lose-quorum"
 
     def __str__(self) -> str:

@@ -17,13 +17,13 @@ T = TypeVar("T", bound="ErrorFrame")
 
 @_attrs_define
 class ErrorFrame:
-    """With `id`: that request failed. With `sid`: that subscription has ended, all others go on.
+    """With `id`: that request failed. With `sid`: that subscription has ended, and all others continue.
 
     Attributes:
-        problem (Problem): What went wrong (RFC 9457). Further members give facts, such as `highWatermark`.
+        problem (Problem): An error (RFC 9457). Some codes add fields, such as `highWatermark`.
         type_ (ErrorFrameType):
-        id (str | Unset): The client’s own name for this request; the answer has it too.
-        sid (str | Unset): The client’s own name for a subscription of this socket. Example: a.
+        id (str | Unset): A request id that the client chooses. The response repeats it.
+        sid (str | Unset): A subscription id that the client chooses. It must be unique within the session. Example: a.
     """
 
     problem: Problem

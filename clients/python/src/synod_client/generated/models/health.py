@@ -17,8 +17,8 @@ class Health:
     """
     Attributes:
         status (HealthStatus):
-        clock_warning (str | Unset): From `/readyz`: what is, or recently was, wrong with the broker’s clock.
-        reason (str | Unset): Why not.
+        clock_warning (str | Unset): Only from `/readyz`: a current or recent problem with the broker’s clock.
+        reason (str | Unset): Why the broker is unavailable.
     """
 
     status: HealthStatus

@@ -16,7 +16,7 @@ T = TypeVar("T", bound="HeartbeatFrame")
 
 @_attrs_define
 class HeartbeatFrame:
-    """Says that the broker lives, and where each subscription is.
+    """Shows that the broker is alive, and reports the progress of each subscription.
 
     Attributes:
         subs (list[SubscriptionState]):

@@ -12,7 +12,7 @@ T = TypeVar("T", bound="LeaderMove")
 class LeaderMove:
     """
     Attributes:
-        broker (str): The broker that is to lead; it holds a replica. Example: 2.
+        broker (str): The new leader. It must hold a replica. Example: 2.
     """
 
     broker: str

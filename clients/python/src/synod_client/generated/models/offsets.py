@@ -15,11 +15,11 @@ T = TypeVar("T", bound="Offsets")
 class Offsets:
     """
     Attributes:
-        earliest (int): The first offset that is still there.
+        earliest (int): The first retained offset.
         latest (int): The offset that the next record gets.
-        partition (int): The number of a partition, from 0.
+        partition (int): The partition number, starting at 0.
         topic (str): The name of a topic. Example: orders.
-        offset (int | Unset): The offset that `at` means; left out without `at`.
+        offset (int | Unset): The offset that `at` resolves to. Omitted without `at`.
     """
 
     earliest: int

@@ -19,19 +19,20 @@ class Operation:
     """
     Attributes:
         id (str): The operation’s id. Example: op7.
-        kind (OperationKind): What is done.
-        started_at (datetime.datetime): When it was asked for. Example: 2026-01-31 12:00:00+00:00.
+        kind (OperationKind): The kind of change.
+        started_at (datetime.datetime): When the operation was requested. Example: 2026-01-31 12:00:00+00:00.
         state (OperationState):
-        steps_done (int): How far it is.
-        steps_total (int): Of how many steps: replicas of a broker, or phases of a move.
-        broker (str | Unset): The broker whose replicas go to others, whose store is replaced, or that goes on alone.
+        steps_done (int): The number of completed steps.
+        steps_total (int): The total number of steps: the replicas of a broker, or the phases of a move.
+        broker (str | Unset): The broker whose replicas are moved, whose store is replaced, or that continues alone.
             Example: 1.
-        ended_at (datetime.datetime | Unset): Left out while it runs. Example: 2026-01-31 12:00:00+00:00.
-        partition (int | Unset): The number of a partition, from 0.
-        problem (str | Unset): Why it failed, was cancelled or waits; of unsafe-recover who did it, and what may be
-            lost.
-        replicas (list[str] | Unset): The replicas that the partition is to have, the preferred leader first.
-        store (str | Unset): The store that is given the votes of the one that was lost, or that goes on alone.
+        ended_at (datetime.datetime | Unset): Omitted while the operation is running. Example: 2026-01-31
+            12:00:00+00:00.
+        partition (int | Unset): The partition number, starting at 0.
+        problem (str | Unset): Why the operation failed, was cancelled or is waiting. For `unsafe-recover`: the
+            operator, and the data that may be lost.
+        replicas (list[str] | Unset): The target replicas, preferred leader first.
+        store (str | Unset): The store that replaces the lost store, or that continues alone.
         topic (str | Unset): The name of a topic. Example: orders.
     """
 

@@ -17,7 +17,7 @@ T = TypeVar("T", bound="OperationList")
 class OperationList:
     """
     Attributes:
-        items (list[Operation]): The newest first.
+        items (list[Operation]): Newest first.
     """
 
     items: list[Operation]

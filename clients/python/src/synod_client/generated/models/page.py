@@ -19,12 +19,12 @@ T = TypeVar("T", bound="Page")
 class Page:
     """
     Attributes:
-        cursor (str): The place where this read ended: go on with `from=cursor:…`. At most 8 KiB.
+        cursor (str): The position after this read. Continue with `from=cursor:…`. At most 8 KiB.
         next_offset (int): Where the next page begins.
         records (list[Record]):
         up_to_date (bool): There was nothing more to read.
-        high_watermark (int | Unset): The first offset that is not yet readable; left out of a page that never changes.
-        log_start (int | Unset): The first offset that is still there; left out of a page that never changes.
+        high_watermark (int | Unset): The first offset that is not yet readable. Omitted if the page has an ETag.
+        log_start (int | Unset): The first retained offset. Omitted if the page has an ETag.
     """
 
     cursor: str

@@ -15,12 +15,12 @@ T = TypeVar("T", bound="Partition")
 class Partition:
     """
     Attributes:
-        partition (int): The number of a partition, from 0.
+        partition (int): The partition number, starting at 0.
         replicas (list[str]): The brokers that hold the partition.
         high_watermark (int | Unset): The first offset that is not yet readable.
-        in_sync (list[str] | Unset): Those that are within MaxLag; left out when not known.
-        leader (str | Unset): The broker that leads; left out while there is none. Example: 1.
-        log_start (int | Unset): The first offset that is still there.
+        in_sync (list[str] | Unset): The replicas that lag by at most `maxLagMs`. Omitted if unknown.
+        leader (str | Unset): Omitted while there is no leader. Example: 1.
+        log_start (int | Unset): The first retained offset.
         size_bytes (int | Unset): Bytes on the leader’s disk.
     """
 

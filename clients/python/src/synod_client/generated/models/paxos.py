@@ -22,16 +22,16 @@ class Paxos:
     Attributes:
         accepted (str): The ballot of the last accepted entry.
         accepted_slot (int): The last slot accepted.
-        answered_by (str): The broker whose view this is. Example: 1.
-        ballot (str): The ballot in force.
+        answered_by (str): The broker that reported this state. Example: 1.
+        ballot (str): The current ballot.
         chosen (int): The highest slot known to be chosen.
         high_watermark (int): The first offset that is not yet readable.
-        partition (int): The number of a partition, from 0.
+        partition (int): The partition number, starting at 0.
         promised (str): The highest ballot promised.
         replicas (list[Replica]):
         role (PaxosRole):
         topic (str): The name of a topic. Example: orders.
-        leader (str | Unset): Left out while there is none. Example: 1.
+        leader (str | Unset): Omitted while there is no leader. Example: 1.
     """
 
     accepted: str

@@ -13,11 +13,11 @@ T = TypeVar("T", bound="PingFrame")
 
 @_attrs_define
 class PingFrame:
-    """Asks for a `pong`; browsers cannot send pings of the protocol.
+    """Requests a `pong`. For browsers, which cannot send WebSocket pings.
 
     Attributes:
         type_ (PingFrameType):
-        id (str | Unset): The client’s own name for this request; the answer has it too.
+        id (str | Unset): A request id that the client chooses. The response repeats it.
     """
 
     type_: PingFrameType

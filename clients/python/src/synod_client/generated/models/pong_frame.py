@@ -16,7 +16,7 @@ class PongFrame:
     """
     Attributes:
         type_ (PongFrameType):
-        id (str | Unset): The client’s own name for this request; the answer has it too.
+        id (str | Unset): A request id that the client chooses. The response repeats it.
     """
 
     type_: PongFrameType

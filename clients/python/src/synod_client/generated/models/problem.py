@@ -19,21 +19,21 @@ T = TypeVar("T", bound="Problem")
 
 @_attrs_define
 class Problem:
-    """What went wrong (RFC 9457). Further members give facts, such as `highWatermark`.
+    """An error (RFC 9457). Some codes add fields, such as `highWatermark`.
 
     Attributes:
-        code (ErrorCode): What went wrong, for programs.
-        detail (str): What went wrong this time; names the offending value.
+        code (ErrorCode): The machine-readable error code.
+        detail (str): What went wrong in this request, including the offending value.
         hint (str): What to try next.
         instance (str): The path of the request.
-        request_id (str): The same as in the header Request-Id.
-        retryable (bool): Sending the same request again may succeed and does no harm.
+        request_id (str): The value of the Request-Id header.
+        retryable (bool): Whether retrying the same request is safe and may succeed.
         side_effects (ProblemSideEffects): Whether something may have been stored or changed.
         status (int): The HTTP status.
         title (str): What the code means.
-        type_ (str): An address that stands for the code. Example: /problems/topic-not-found.
-        errors (list[ProblemErrorsItem] | Unset): Each fault of a body, with a JSON pointer to its place.
-        retry_after_ms (int | Unset): When trying again may help.
+        type_ (str): The URL of the page that explains the code. Example: /problems/topic-not-found.
+        errors (list[ProblemErrorsItem] | Unset): All errors in the request body, each with a JSON pointer.
+        retry_after_ms (int | Unset): How long to wait before retrying.
     """
 
     code: ErrorCode

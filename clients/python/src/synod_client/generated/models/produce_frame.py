@@ -18,14 +18,14 @@ T = TypeVar("T", bound="ProduceFrame")
 
 @_attrs_define
 class ProduceFrame:
-    """Stores records; `produced` or `error` answers it.
+    """Stores records. The response is `produced` or `error`.
 
     Attributes:
-        id (str): The client’s own name for this request; the answer has it too.
+        id (str): A request id that the client chooses. The response repeats it.
         records (list[RecordInput]):
         topic (str): The name of a topic. Example: orders.
         type_ (ProduceFrameType):
-        producer (ProduceFrameProducer | Unset): Makes sending again safe; all records go to one partition.
+        producer (ProduceFrameProducer | Unset): Makes retries safe. All records must go to one partition.
     """
 
     id: str

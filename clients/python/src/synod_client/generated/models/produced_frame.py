@@ -16,10 +16,10 @@ T = TypeVar("T", bound="ProducedFrame")
 
 @_attrs_define
 class ProducedFrame:
-    """All records are durable on a majority; receipts in their order.
+    """All records are durable on a majority. The receipts are in record order.
 
     Attributes:
-        id (str): The client’s own name for this request; the answer has it too.
+        id (str): A request id that the client chooses. The response repeats it.
         results (list[Receipt]):
         type_ (ProducedFrameType):
     """

@@ -16,11 +16,11 @@ T = TypeVar("T", bound="Receipt")
 class Receipt:
     """
     Attributes:
-        duplicate (bool): Stored already by an earlier try.
-        partition (int): The number of a partition, from 0.
-        timestamp (datetime.datetime): The time that readers see. Example: 2026-01-31 12:00:00+00:00.
+        duplicate (bool): An earlier attempt was already stored.
+        partition (int): The partition number, starting at 0.
+        timestamp (datetime.datetime): The timestamp that readers see. Example: 2026-01-31 12:00:00+00:00.
         topic (str): The name of a topic. Example: orders.
-        offset (int | Unset): Left out for a duplicate so old that its place is no longer remembered.
+        offset (int | Unset): Omitted for a duplicate whose offset the broker no longer remembers.
     """
 
     duplicate: bool

@@ -11,6 +11,7 @@ from ..types import UNSET, Unset
 
 if TYPE_CHECKING:
     from ..models.record_headers import RecordHeaders
+    from ..models.record_headers_base_64 import RecordHeadersBase64
 
 
 T = TypeVar("T", bound="Record")
@@ -21,16 +22,18 @@ class Record:
     """A tombstone has none of value, text and base64.
 
     Attributes:
-        offset (int): The number of a record in its partition, from 0, without gaps.
-        partition (int): The number of a partition, from 0.
-        timestamp (datetime.datetime): The producer’s own time if it gave one, else when the record was appended.
-            Example: 2026-01-31 12:00:00+00:00.
+        offset (int): The position of a record in its partition. Offsets start at 0 and have no gaps.
+        partition (int): The partition number, starting at 0.
+        timestamp (datetime.datetime): The producer’s timestamp, or else the time of the append. Example: 2026-01-31
+            12:00:00+00:00.
         topic (str): The name of a topic. Example: orders.
-        base64 (str | Unset): The value, if it is neither.
-        content_type (str | Unset): As the producer named it.
-        headers (RecordHeaders | Unset): Names in lower case. Example: {'trace': 'abc'}.
+        base64 (str | Unset): The value, if it is binary.
+        content_type (str | Unset): The content type that the producer sent.
+        headers (RecordHeaders | Unset): Names keep their case. Example: {'trace': 'abc'}.
+        headers_base_64 (RecordHeadersBase64 | Unset): The headers whose values are not UTF-8, in base64.
         key (str | Unset):
-        text (str | Unset): The value, if it is a text.
+        key_base_64 (str | Unset): Replaces `key` if the key is not UTF-8.
+        text (str | Unset): The value, if it is text.
         value (Any | Unset): The value, if it was produced as JSON.
     """
 
@@ -41,7 +44,9 @@ class Record:
     base64: str | Unset = UNSET
     content_type: str | Unset = UNSET
     headers: RecordHeaders | Unset = UNSET
+    headers_base_64: RecordHeadersBase64 | Unset = UNSET
     key: str | Unset = UNSET
+    key_base_64: str | Unset = UNSET
     text: str | Unset = UNSET
     value: Any | Unset = UNSET
     additional_properties: dict[str, Any] = _attrs_field(init=False, factory=dict)
@@ -63,7 +68,13 @@ class Record:
         if not isinstance(self.headers, Unset):
             headers = self.headers.to_dict()
 
+        headers_base_64: dict[str, Any] | Unset = UNSET
+        if not isinstance(self.headers_base_64, Unset):
+            headers_base_64 = self.headers_base_64.to_dict()
+
         key = self.key
+
+        key_base_64 = self.key_base_64
 
         text = self.text
 
@@ -85,8 +96,12 @@ class Record:
             field_dict["contentType"] = content_type
         if headers is not UNSET:
             field_dict["headers"] = headers
+        if headers_base_64 is not UNSET:
+            field_dict["headersBase64"] = headers_base_64
         if key is not UNSET:
             field_dict["key"] = key
+        if key_base_64 is not UNSET:
+            field_dict["keyBase64"] = key_base_64
         if text is not UNSET:
             field_dict["text"] = text
         if value is not UNSET:
@@ -97,6 +112,7 @@ class Record:
     @classmethod
     def from_dict(cls, src_dict: Mapping[str, Any]) -> Self:
         from ..models.record_headers import RecordHeaders
+        from ..models.record_headers_base_64 import RecordHeadersBase64
 
         d = dict(src_dict)
         offset = d.pop("offset")
@@ -118,7 +134,16 @@ class Record:
         else:
             headers = RecordHeaders.from_dict(_headers)
 
+        _headers_base_64 = d.pop("headersBase64", UNSET)
+        headers_base_64: RecordHeadersBase64 | Unset
+        if isinstance(_headers_base_64, Unset):
+            headers_base_64 = UNSET
+        else:
+            headers_base_64 = RecordHeadersBase64.from_dict(_headers_base_64)
+
         key = d.pop("key", UNSET)
+
+        key_base_64 = d.pop("keyBase64", UNSET)
 
         text = d.pop("text", UNSET)
 
@@ -132,7 +157,9 @@ class Record:
             base64=base64,
             content_type=content_type,
             headers=headers,
+            headers_base_64=headers_base_64,
             key=key,
+            key_base_64=key_base_64,
             text=text,
             value=value,
         )

@@ -11,7 +11,7 @@ T = TypeVar("T", bound="RecordHeaders")
 
 @_attrs_define
 class RecordHeaders:
-    """Names in lower case.
+    """Names keep their case.
 
     Example:
         {'trace': 'abc'}

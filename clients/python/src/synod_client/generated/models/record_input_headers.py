@@ -11,7 +11,7 @@ T = TypeVar("T", bound="RecordInputHeaders")
 
 @_attrs_define
 class RecordInputHeaders:
-    """Names in lower case.
+    """Names keep their case.
 
     Example:
         {'trace': 'abc'}

@@ -16,13 +16,13 @@ T = TypeVar("T", bound="RecordsFrame")
 
 @_attrs_define
 class RecordsFrame:
-    """Records of one partition in the order of their offsets, none skipped or repeated in an epoch.
+    """Records of one partition in offset order. Within an epoch, none is skipped or repeated.
 
     Attributes:
-        cursor (str): The place where this read ended: go on with `from=cursor:…`. At most 8 KiB.
-        epoch (int): Begins at 0 and grows when the subscription begins anew at another place.
+        cursor (str): The position after this read. Continue with `from=cursor:…`. At most 8 KiB.
+        epoch (int): Starts at 0 and increases whenever a seek or reset moves the subscription.
         records (list[Record]):
-        sid (str): The client’s own name for a subscription of this socket. Example: a.
+        sid (str): A subscription id that the client chooses. It must be unique within the session. Example: a.
         type_ (RecordsFrameType):
     """
 

@@ -15,11 +15,11 @@ T = TypeVar("T", bound="Replica")
 class Replica:
     """
     Attributes:
-        accepted_slot (int): The last slot that it accepted.
-        broker (str): The broker that holds it. Example: 1.
+        accepted_slot (int): The last slot that the replica accepted.
+        broker (str): The broker that holds the replica. Example: 1.
         in_sync (bool):
-        lag_ms (int): How far it is behind.
-        lag_slots (int): The same in entries.
+        lag_ms (int): The lag behind the leader, in milliseconds.
+        lag_slots (int): The lag behind the leader, in log entries.
         state (ReplicaState):
     """
 

@@ -12,7 +12,7 @@ T = TypeVar("T", bound="Replicas")
 class Replicas:
     """
     Attributes:
-        brokers (list[str]): The brokers that are to hold the partition, the preferred leader first.
+        brokers (list[str]): The brokers that should hold the partition, preferred leader first.
     """
 
     brokers: list[str]

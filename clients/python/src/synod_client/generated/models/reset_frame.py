@@ -17,15 +17,15 @@ T = TypeVar("T", bound="ResetFrame")
 
 @_attrs_define
 class ResetFrame:
-    """What came next is gone: a new epoch begins at the first record that is there.
+    """The next records were trimmed. The subscription continues at the earliest remaining record.
 
     Attributes:
-        cursor (str): The place where this read ended: go on with `from=cursor:…`. At most 8 KiB.
-        epoch (int): Begins at 0 and grows when the subscription begins anew at another place.
+        cursor (str): The position after this read. Continue with `from=cursor:…`. At most 8 KiB.
+        epoch (int): Starts at 0 and increases whenever a seek or reset moves the subscription.
         lost (int): Records that were trimmed before they were sent.
         reason (ResetFrameReason):
         resume_from (list[SessionPosition]):
-        sid (str): The client’s own name for a subscription of this socket. Example: a.
+        sid (str): A subscription id that the client chooses. It must be unique within the session. Example: a.
         type_ (ResetFrameType):
     """
 

@@ -13,13 +13,13 @@ T = TypeVar("T", bound="SeekFrame")
 
 @_attrs_define
 class SeekFrame:
-    """Goes on at another place, in a new epoch, with the credit that is left.
+    """Moves a subscription to another position. It starts a new epoch and keeps its remaining credit.
 
     Attributes:
-        id (str): The client’s own name for this request; the answer has it too.
-        sid (str): The client’s own name for a subscription of this socket. Example: a.
+        id (str): A request id that the client chooses. The response repeats it.
+        sid (str): A subscription id that the client chooses. It must be unique within the session. Example: a.
         type_ (SeekFrameType):
-        cursor (str | Unset): The place where this read ended: go on with `from=cursor:…`. At most 8 KiB.
+        cursor (str | Unset): The position after this read. Continue with `from=cursor:…`. At most 8 KiB.
         from_ (str | Unset): Where to start, as in the query of a stream; `latest` if neither this nor a cursor is
             given.
     """

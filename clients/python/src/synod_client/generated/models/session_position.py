@@ -13,7 +13,7 @@ class SessionPosition:
     """
     Attributes:
         next_offset (int): The offset of the next record.
-        partition (int): The number of a partition, from 0.
+        partition (int): The partition number, starting at 0.
     """
 
     next_offset: int

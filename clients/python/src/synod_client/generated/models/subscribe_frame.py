@@ -17,18 +17,18 @@ T = TypeVar("T", bound="SubscribeFrame")
 
 @_attrs_define
 class SubscribeFrame:
-    """Begins a subscription; `subscribed` or `error` answers it.
+    """Starts a subscription. The response is `subscribed` or `error`.
 
     Attributes:
         credit (SessionCredit):
-        id (str): The client’s own name for this request; the answer has it too.
-        sid (str): The client’s own name for a subscription of this socket. Example: a.
+        id (str): A request id that the client chooses. The response repeats it.
+        sid (str): A subscription id that the client chooses. It must be unique within the session. Example: a.
         topic (str): The name of a topic. Example: orders.
         type_ (SubscribeFrameType):
-        cursor (str | Unset): The place where this read ended: go on with `from=cursor:…`. At most 8 KiB.
+        cursor (str | Unset): The position after this read. Continue with `from=cursor:…`. At most 8 KiB.
         from_ (str | Unset): Where to start, as in the query of a stream; `latest` if neither this nor a cursor is
             given.
-        partitions (list[int] | Unset): All of them, later ones too, if left out.
+        partitions (list[int] | Unset): Default: all partitions, including those added later.
     """
 
     credit: SessionCredit

@@ -16,14 +16,14 @@ T = TypeVar("T", bound="SubscribedFrame")
 
 @_attrs_define
 class SubscribedFrame:
-    """The start is fixed: records come from these positions.
+    """The subscription has started. Records follow from these positions.
 
     Attributes:
-        cursor (str): The place where this read ended: go on with `from=cursor:…`. At most 8 KiB.
-        epoch (int): Begins at 0 and grows when the subscription begins anew at another place.
-        id (str): The client’s own name for this request; the answer has it too.
+        cursor (str): The position after this read. Continue with `from=cursor:…`. At most 8 KiB.
+        epoch (int): Starts at 0 and increases whenever a seek or reset moves the subscription.
+        id (str): A request id that the client chooses. The response repeats it.
         positions (list[SessionPosition]):
-        sid (str): The client’s own name for a subscription of this socket. Example: a.
+        sid (str): A subscription id that the client chooses. It must be unique within the session. Example: a.
         type_ (SubscribedFrameType):
     """
 

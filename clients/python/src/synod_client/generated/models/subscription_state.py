@@ -17,9 +17,9 @@ class SubscriptionState:
     """
     Attributes:
         credit_left (SubscriptionStateCreditLeft):
-        high_watermark (int): The first offset not yet readable when last read, summed over its partitions.
+        high_watermark (int): The sum of its partitions’ high watermarks, as of their last read.
         lag (int): Records that are known and not yet sent.
-        sid (str): The client’s own name for a subscription of this socket. Example: a.
+        sid (str): A subscription id that the client chooses. It must be unique within the session. Example: a.
     """
 
     credit_left: SubscriptionStateCreditLeft

@@ -12,7 +12,7 @@ T = TypeVar("T", bound="SubscriptionStateCreditLeft")
 class SubscriptionStateCreditLeft:
     """
     Attributes:
-        bytes_ (int): Below 0 after a record that was larger than what was left: grants pay for it first.
+        bytes_ (int): Negative after a record that exceeded the remaining credit. Later grants repay that first.
         records (int): Records that may still be sent.
     """
 

@@ -21,7 +21,7 @@ class Topic:
     Attributes:
         config (TopicConfig):
         created_at (datetime.datetime): When the topic was created. Example: 2026-01-31 12:00:00+00:00.
-        id (str): A topic that is deleted and made anew has another id.
+        id (str): Changes if the topic is deleted and created again.
         name (str): The name of a topic. Example: orders.
         partitions (list[Partition]):
     """

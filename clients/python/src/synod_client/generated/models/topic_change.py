@@ -18,10 +18,9 @@ T = TypeVar("T", bound="TopicChange")
 class TopicChange:
     """
     Attributes:
-        config (TopicConfigChange | Unset): The settings to set; what is left out stays as it is, or has its default in
-            a new topic.
-        partitions (int | Unset): The new number of partitions, never fewer than now. Keys move, and retries from before
-            are not recognised.
+        config (TopicConfigChange | Unset): Omitted settings keep their values, or get their defaults in a new topic.
+        partitions (int | Unset): The new number of partitions, which can only grow. Keys then map to different
+            partitions, and retries of earlier requests are not deduplicated.
     """
 
     config: TopicConfigChange | Unset = UNSET

@@ -8,6 +8,7 @@ from attrs import field as _attrs_field
 
 from ..models.topic_config_cleanup import TopicConfigCleanup
 from ..models.topic_config_on_full import TopicConfigOnFull
+from ..models.topic_config_partitioner import TopicConfigPartitioner
 
 T = TypeVar("T", bound="TopicConfig")
 
@@ -27,6 +28,8 @@ class TopicConfig:
             replicas.
         on_full (TopicConfigOnFull): Whether a partition that has reached retentionBytes trims its oldest records, or
             rejects new ones with `topic-full`.
+        partitioner (TopicConfigPartitioner): The hash that maps a key to a partition. `crc32` matches librdkafka, and
+            `murmur2` matches Kafka’s Java client. Cannot be changed once the topic exists.
         record_bytes_max (int): The largest record: key, value and headers together.
         retention_bytes (int | None): The size of a partition at which its oldest records are trimmed. null: never.
         retention_ms (int | None): The age at which records are trimmed. null: never.
@@ -40,6 +43,7 @@ class TopicConfig:
     max_lag_slots: int
     min_in_sync: int | None
     on_full: TopicConfigOnFull
+    partitioner: TopicConfigPartitioner
     record_bytes_max: int
     retention_bytes: int | None
     retention_ms: int | None
@@ -63,6 +67,8 @@ class TopicConfig:
 
         on_full = self.on_full.value
 
+        partitioner = self.partitioner.value
+
         record_bytes_max = self.record_bytes_max
 
         retention_bytes: int | None
@@ -83,6 +89,7 @@ class TopicConfig:
                 "maxLagSlots": max_lag_slots,
                 "minInSync": min_in_sync,
                 "onFull": on_full,
+                "partitioner": partitioner,
                 "recordBytesMax": record_bytes_max,
                 "retentionBytes": retention_bytes,
                 "retentionMs": retention_ms,
@@ -115,6 +122,8 @@ class TopicConfig:
 
         on_full = TopicConfigOnFull(d.pop("onFull"))
 
+        partitioner = TopicConfigPartitioner(d.pop("partitioner"))
+
         record_bytes_max = d.pop("recordBytesMax")
 
         def _parse_retention_bytes(data: object) -> int | None:
@@ -140,6 +149,7 @@ class TopicConfig:
             max_lag_slots=max_lag_slots,
             min_in_sync=min_in_sync,
             on_full=on_full,
+            partitioner=partitioner,
             record_bytes_max=record_bytes_max,
             retention_bytes=retention_bytes,
             retention_ms=retention_ms,

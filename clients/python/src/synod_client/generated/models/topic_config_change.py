@@ -7,6 +7,7 @@ from attrs import define as _attrs_define
 
 from ..models.topic_config_change_cleanup import TopicConfigChangeCleanup
 from ..models.topic_config_change_on_full import TopicConfigChangeOnFull
+from ..models.topic_config_change_partitioner import TopicConfigChangePartitioner
 from ..types import UNSET, Unset
 
 T = TypeVar("T", bound="TopicConfigChange")
@@ -14,7 +15,7 @@ T = TypeVar("T", bound="TopicConfigChange")
 
 @_attrs_define
 class TopicConfigChange:
-    """The settings to set; what is left out stays as it is, or has its default in a new topic.
+    """Omitted settings keep their values, or get their defaults in a new topic.
 
     Attributes:
         cleanup (TopicConfigChangeCleanup | Unset): `none` turns retention off: only an explicit trim removes records.
@@ -29,6 +30,8 @@ class TopicConfigChange:
             replicas.
         on_full (TopicConfigChangeOnFull | Unset): Whether a partition that has reached retentionBytes trims its oldest
             records, or rejects new ones with `topic-full`.
+        partitioner (TopicConfigChangePartitioner | Unset): The hash that maps a key to a partition. `crc32` matches
+            librdkafka, and `murmur2` matches Kafka’s Java client. Cannot be changed once the topic exists.
         record_bytes_max (int | Unset): The largest record: key, value and headers together.
         retention_bytes (int | None | Unset): The size of a partition at which its oldest records are trimmed. null:
             never.
@@ -43,6 +46,7 @@ class TopicConfigChange:
     max_lag_slots: int | Unset = UNSET
     min_in_sync: int | None | Unset = UNSET
     on_full: TopicConfigChangeOnFull | Unset = UNSET
+    partitioner: TopicConfigChangePartitioner | Unset = UNSET
     record_bytes_max: int | Unset = UNSET
     retention_bytes: int | None | Unset = UNSET
     retention_ms: int | None | Unset = UNSET
@@ -71,6 +75,10 @@ class TopicConfigChange:
         on_full: str | Unset = UNSET
         if not isinstance(self.on_full, Unset):
             on_full = self.on_full.value
+
+        partitioner: str | Unset = UNSET
+        if not isinstance(self.partitioner, Unset):
+            partitioner = self.partitioner.value
 
         record_bytes_max = self.record_bytes_max
 
@@ -105,6 +113,8 @@ class TopicConfigChange:
             field_dict["minInSync"] = min_in_sync
         if on_full is not UNSET:
             field_dict["onFull"] = on_full
+        if partitioner is not UNSET:
+            field_dict["partitioner"] = partitioner
         if record_bytes_max is not UNSET:
             field_dict["recordBytesMax"] = record_bytes_max
         if retention_bytes is not UNSET:
@@ -150,6 +160,13 @@ class TopicConfigChange:
         else:
             on_full = TopicConfigChangeOnFull(_on_full)
 
+        _partitioner = d.pop("partitioner", UNSET)
+        partitioner: TopicConfigChangePartitioner | Unset
+        if isinstance(_partitioner, Unset):
+            partitioner = UNSET
+        else:
+            partitioner = TopicConfigChangePartitioner(_partitioner)
+
         record_bytes_max = d.pop("recordBytesMax", UNSET)
 
         def _parse_retention_bytes(data: object) -> int | None | Unset:
@@ -179,6 +196,7 @@ class TopicConfigChange:
             max_lag_slots=max_lag_slots,
             min_in_sync=min_in_sync,
             on_full=on_full,
+            partitioner=partitioner,
             record_bytes_max=record_bytes_max,
             retention_bytes=retention_bytes,
             retention_ms=retention_ms,

@@ -20,7 +20,7 @@ class TopicList:
     """
     Attributes:
         items (list[TopicSummary]):
-        next_page_token (str | Unset): Send it as pageToken for the next page; left out on the last.
+        next_page_token (str | Unset): The `pageToken` for the next page. Omitted on the last page.
     """
 
     items: list[TopicSummary]

@@ -17,7 +17,7 @@ T = TypeVar("T", bound="TopicPage")
 class TopicPage:
     """
     Attributes:
-        cursor (str): The place where this read ended: go on with `from=cursor:…`. At most 8 KiB.
+        cursor (str): The position after this read. Continue with `from=cursor:…`. At most 8 KiB.
         records (list[Record]):
         up_to_date (bool): There was nothing more to read in any partition.
     """

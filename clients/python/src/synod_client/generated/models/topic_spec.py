@@ -18,10 +18,9 @@ T = TypeVar("T", bound="TopicSpec")
 class TopicSpec:
     """
     Attributes:
-        config (TopicConfigChange | Unset): The settings to set; what is left out stays as it is, or has its default in
-            a new topic.
-        partitions (int | Unset): How many partitions; 1 if left out.
-        replication_factor (int | Unset): How many brokers hold each partition; 3 if left out, or all brokers if fewer.
+        config (TopicConfigChange | Unset): Omitted settings keep their values, or get their defaults in a new topic.
+        partitions (int | Unset): The number of partitions. Default: 1.
+        replication_factor (int | Unset): Replicas per partition. Default: 3, or all brokers if there are fewer.
     """
 
     config: TopicConfigChange | Unset = UNSET

@@ -22,8 +22,8 @@ class TopicSummary:
         created_at (datetime.datetime): When the topic was created. Example: 2026-01-31 12:00:00+00:00.
         id (str):
         name (str): The name of a topic. Example: orders.
-        partition_count (int): How many partitions it has.
-        replication_factor (int): How many brokers hold each partition.
+        partition_count (int): The number of partitions.
+        replication_factor (int): Replicas per partition.
     """
 
     config: TopicConfig

@@ -12,7 +12,7 @@ T = TypeVar("T", bound="Trim")
 class Trim:
     """
     Attributes:
-        before_offset (int): The first offset that is still to be shown; at most the high watermark.
+        before_offset (int): The first offset to keep. At most the high watermark.
     """
 
     before_offset: int

@@ -13,8 +13,8 @@ T = TypeVar("T", bound="Trimmed")
 class Trimmed:
     """
     Attributes:
-        log_start (int): The first offset that is still there.
-        partition (int): The number of a partition, from 0.
+        log_start (int): The first retained offset.
+        partition (int): The partition number, starting at 0.
         topic (str): The name of a topic. Example: orders.
     """
 

@@ -12,11 +12,11 @@ T = TypeVar("T", bound="UnsubscribeFrame")
 
 @_attrs_define
 class UnsubscribeFrame:
-    """Ends a subscription; `end` answers it.
+    """Ends a subscription. The response is `end`.
 
     Attributes:
-        id (str): The client’s own name for this request; the answer has it too.
-        sid (str): The client’s own name for a subscription of this socket. Example: a.
+        id (str): A request id that the client chooses. The response repeats it.
+        sid (str): A subscription id that the client chooses. It must be unique within the session. Example: a.
         type_ (UnsubscribeFrameType):
     """
 

@@ -20,9 +20,9 @@ class WelcomeFrame:
 
     Attributes:
         broker (str):
-        heartbeat_ms (int): How often a `heartbeat` comes.
+        heartbeat_ms (int): The interval between `heartbeat` frames.
         limits (WelcomeFrameLimits):
-        session (str): Names this socket in the broker’s log.
+        session (str): Identifies this session in the broker’s log.
         type_ (WelcomeFrameType):
     """
 

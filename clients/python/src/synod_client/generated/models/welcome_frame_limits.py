@@ -13,9 +13,9 @@ class WelcomeFrameLimits:
     """
     Attributes:
         frame_bytes (int): The largest frame that the client may send.
-        record_bytes (int): Key, value and headers of one record.
+        record_bytes (int): The largest record: key, value and headers together.
         server_frame_bytes (int): The largest frame that the broker sends. The client has to accept this size.
-        subscriptions (int): Subscriptions at the same time.
+        subscriptions (int): The maximum number of concurrent subscriptions.
     """
 
     frame_bytes: int

@@ -70,7 +70,7 @@ def sync_detailed(
 ) -> Response[Broker | Problem]:
     """Show a broker
 
-     One of the list of brokers.
+     Returns one entry of the broker list.
 
     Args:
         broker (str): The id of a broker. Example: 1.
@@ -101,7 +101,7 @@ def sync(
 ) -> Broker | Problem | None:
     """Show a broker
 
-     One of the list of brokers.
+     Returns one entry of the broker list.
 
     Args:
         broker (str): The id of a broker. Example: 1.
@@ -127,7 +127,7 @@ async def asyncio_detailed(
 ) -> Response[Broker | Problem]:
     """Show a broker
 
-     One of the list of brokers.
+     Returns one entry of the broker list.
 
     Args:
         broker (str): The id of a broker. Example: 1.
@@ -156,7 +156,7 @@ async def asyncio(
 ) -> Broker | Problem | None:
     """Show a broker
 
-     One of the list of brokers.
+     Returns one entry of the broker list.
 
     Args:
         broker (str): The id of a broker. Example: 1.

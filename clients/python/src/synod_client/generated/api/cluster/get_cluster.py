@@ -57,9 +57,9 @@ def sync_detailed(
     *,
     client: AuthenticatedClient | Client,
 ) -> Response[Cluster | Problem]:
-    """Show the cluster and who controls it
+    """Show the cluster and its controller
 
-     As far as the broker that answers knows.
+     Returns the view of the responding broker.
 
     Raises:
         errors.UnexpectedStatus: If the server returns an undocumented status code and Client.raise_on_unexpected_status is True.
@@ -82,9 +82,9 @@ def sync(
     *,
     client: AuthenticatedClient | Client,
 ) -> Cluster | Problem | None:
-    """Show the cluster and who controls it
+    """Show the cluster and its controller
 
-     As far as the broker that answers knows.
+     Returns the view of the responding broker.
 
     Raises:
         errors.UnexpectedStatus: If the server returns an undocumented status code and Client.raise_on_unexpected_status is True.
@@ -103,9 +103,9 @@ async def asyncio_detailed(
     *,
     client: AuthenticatedClient | Client,
 ) -> Response[Cluster | Problem]:
-    """Show the cluster and who controls it
+    """Show the cluster and its controller
 
-     As far as the broker that answers knows.
+     Returns the view of the responding broker.
 
     Raises:
         errors.UnexpectedStatus: If the server returns an undocumented status code and Client.raise_on_unexpected_status is True.
@@ -126,9 +126,9 @@ async def asyncio(
     *,
     client: AuthenticatedClient | Client,
 ) -> Cluster | Problem | None:
-    """Show the cluster and who controls it
+    """Show the cluster and its controller
 
-     As far as the broker that answers knows.
+     Returns the view of the responding broker.
 
     Raises:
         errors.UnexpectedStatus: If the server returns an undocumented status code and Client.raise_on_unexpected_status is True.

@@ -59,7 +59,7 @@ def sync_detailed(
 ) -> Response[BrokerList | Problem]:
     """List the brokers
 
-     Every member, in the order of their ids; one that was removed is none any more.
+     Lists all members, sorted by id. Removed brokers are not included.
 
     Raises:
         errors.UnexpectedStatus: If the server returns an undocumented status code and Client.raise_on_unexpected_status is True.
@@ -84,7 +84,7 @@ def sync(
 ) -> BrokerList | Problem | None:
     """List the brokers
 
-     Every member, in the order of their ids; one that was removed is none any more.
+     Lists all members, sorted by id. Removed brokers are not included.
 
     Raises:
         errors.UnexpectedStatus: If the server returns an undocumented status code and Client.raise_on_unexpected_status is True.
@@ -105,7 +105,7 @@ async def asyncio_detailed(
 ) -> Response[BrokerList | Problem]:
     """List the brokers
 
-     Every member, in the order of their ids; one that was removed is none any more.
+     Lists all members, sorted by id. Removed brokers are not included.
 
     Raises:
         errors.UnexpectedStatus: If the server returns an undocumented status code and Client.raise_on_unexpected_status is True.
@@ -128,7 +128,7 @@ async def asyncio(
 ) -> BrokerList | Problem | None:
     """List the brokers
 
-     Every member, in the order of their ids; one that was removed is none any more.
+     Lists all members, sorted by id. Removed brokers are not included.
 
     Raises:
         errors.UnexpectedStatus: If the server returns an undocumented status code and Client.raise_on_unexpected_status is True.

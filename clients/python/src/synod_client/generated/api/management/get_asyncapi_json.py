@@ -59,7 +59,7 @@ def sync_detailed(
 ) -> Response[GetAsyncapiJsonResponse200 | Problem]:
     """Show the AsyncAPI document of WebSocket sessions
 
-     The frames of `/v1/ws`.
+     Describes the frames of `/v1/ws`.
 
     Raises:
         errors.UnexpectedStatus: If the server returns an undocumented status code and Client.raise_on_unexpected_status is True.
@@ -84,7 +84,7 @@ def sync(
 ) -> GetAsyncapiJsonResponse200 | Problem | None:
     """Show the AsyncAPI document of WebSocket sessions
 
-     The frames of `/v1/ws`.
+     Describes the frames of `/v1/ws`.
 
     Raises:
         errors.UnexpectedStatus: If the server returns an undocumented status code and Client.raise_on_unexpected_status is True.
@@ -105,7 +105,7 @@ async def asyncio_detailed(
 ) -> Response[GetAsyncapiJsonResponse200 | Problem]:
     """Show the AsyncAPI document of WebSocket sessions
 
-     The frames of `/v1/ws`.
+     Describes the frames of `/v1/ws`.
 
     Raises:
         errors.UnexpectedStatus: If the server returns an undocumented status code and Client.raise_on_unexpected_status is True.
@@ -128,7 +128,7 @@ async def asyncio(
 ) -> GetAsyncapiJsonResponse200 | Problem | None:
     """Show the AsyncAPI document of WebSocket sessions
 
-     The frames of `/v1/ws`.
+     Describes the frames of `/v1/ws`.
 
     Raises:
         errors.UnexpectedStatus: If the server returns an undocumented status code and Client.raise_on_unexpected_status is True.

@@ -62,9 +62,9 @@ def sync_detailed(
     *,
     client: AuthenticatedClient | Client,
 ) -> Response[Health | Problem]:
-    """Whether the broker is alive
+    """Check whether the broker is alive
 
-     For whoever restarts what is dead: a broker that is slow or alone is alive.
+     The liveness probe. A slow or isolated broker still counts as alive.
 
     Raises:
         errors.UnexpectedStatus: If the server returns an undocumented status code and Client.raise_on_unexpected_status is True.
@@ -87,9 +87,9 @@ def sync(
     *,
     client: AuthenticatedClient | Client,
 ) -> Health | Problem | None:
-    """Whether the broker is alive
+    """Check whether the broker is alive
 
-     For whoever restarts what is dead: a broker that is slow or alone is alive.
+     The liveness probe. A slow or isolated broker still counts as alive.
 
     Raises:
         errors.UnexpectedStatus: If the server returns an undocumented status code and Client.raise_on_unexpected_status is True.
@@ -108,9 +108,9 @@ async def asyncio_detailed(
     *,
     client: AuthenticatedClient | Client,
 ) -> Response[Health | Problem]:
-    """Whether the broker is alive
+    """Check whether the broker is alive
 
-     For whoever restarts what is dead: a broker that is slow or alone is alive.
+     The liveness probe. A slow or isolated broker still counts as alive.
 
     Raises:
         errors.UnexpectedStatus: If the server returns an undocumented status code and Client.raise_on_unexpected_status is True.
@@ -131,9 +131,9 @@ async def asyncio(
     *,
     client: AuthenticatedClient | Client,
 ) -> Health | Problem | None:
-    """Whether the broker is alive
+    """Check whether the broker is alive
 
-     For whoever restarts what is dead: a broker that is slow or alone is alive.
+     The liveness probe. A slow or isolated broker still counts as alive.
 
     Raises:
         errors.UnexpectedStatus: If the server returns an undocumented status code and Client.raise_on_unexpected_status is True.

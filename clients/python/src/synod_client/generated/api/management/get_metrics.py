@@ -55,9 +55,9 @@ def sync_detailed(
     *,
     client: AuthenticatedClient | Client,
 ) -> Response[Problem | str]:
-    """Show metrics in the text format of Prometheus
+    """Show metrics in the Prometheus text format
 
-     Counters, gauges and histograms of this broker alone.
+     Returns the counters, gauges and histograms of this broker only.
 
     Raises:
         errors.UnexpectedStatus: If the server returns an undocumented status code and Client.raise_on_unexpected_status is True.
@@ -80,9 +80,9 @@ def sync(
     *,
     client: AuthenticatedClient | Client,
 ) -> Problem | str | None:
-    """Show metrics in the text format of Prometheus
+    """Show metrics in the Prometheus text format
 
-     Counters, gauges and histograms of this broker alone.
+     Returns the counters, gauges and histograms of this broker only.
 
     Raises:
         errors.UnexpectedStatus: If the server returns an undocumented status code and Client.raise_on_unexpected_status is True.
@@ -101,9 +101,9 @@ async def asyncio_detailed(
     *,
     client: AuthenticatedClient | Client,
 ) -> Response[Problem | str]:
-    """Show metrics in the text format of Prometheus
+    """Show metrics in the Prometheus text format
 
-     Counters, gauges and histograms of this broker alone.
+     Returns the counters, gauges and histograms of this broker only.
 
     Raises:
         errors.UnexpectedStatus: If the server returns an undocumented status code and Client.raise_on_unexpected_status is True.
@@ -124,9 +124,9 @@ async def asyncio(
     *,
     client: AuthenticatedClient | Client,
 ) -> Problem | str | None:
-    """Show metrics in the text format of Prometheus
+    """Show metrics in the Prometheus text format
 
-     Counters, gauges and histograms of this broker alone.
+     Returns the counters, gauges and histograms of this broker only.
 
     Raises:
         errors.UnexpectedStatus: If the server returns an undocumented status code and Client.raise_on_unexpected_status is True.

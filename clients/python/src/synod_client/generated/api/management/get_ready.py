@@ -62,10 +62,10 @@ def sync_detailed(
     *,
     client: AuthenticatedClient | Client,
 ) -> Response[Health | Problem]:
-    """Whether the broker takes requests
+    """Check whether the broker accepts requests
 
-     It has recovered and heard from a controller, and it is not about to stop. Losing the majority does
-    not count: reads go on.
+     The readiness probe. It passes if the broker has recovered, has reached a controller, and is not
+    shutting down. It still passes without a majority, because reads continue.
 
     Raises:
         errors.UnexpectedStatus: If the server returns an undocumented status code and Client.raise_on_unexpected_status is True.
@@ -88,10 +88,10 @@ def sync(
     *,
     client: AuthenticatedClient | Client,
 ) -> Health | Problem | None:
-    """Whether the broker takes requests
+    """Check whether the broker accepts requests
 
-     It has recovered and heard from a controller, and it is not about to stop. Losing the majority does
-    not count: reads go on.
+     The readiness probe. It passes if the broker has recovered, has reached a controller, and is not
+    shutting down. It still passes without a majority, because reads continue.
 
     Raises:
         errors.UnexpectedStatus: If the server returns an undocumented status code and Client.raise_on_unexpected_status is True.
@@ -110,10 +110,10 @@ async def asyncio_detailed(
     *,
     client: AuthenticatedClient | Client,
 ) -> Response[Health | Problem]:
-    """Whether the broker takes requests
+    """Check whether the broker accepts requests
 
-     It has recovered and heard from a controller, and it is not about to stop. Losing the majority does
-    not count: reads go on.
+     The readiness probe. It passes if the broker has recovered, has reached a controller, and is not
+    shutting down. It still passes without a majority, because reads continue.
 
     Raises:
         errors.UnexpectedStatus: If the server returns an undocumented status code and Client.raise_on_unexpected_status is True.
@@ -134,10 +134,10 @@ async def asyncio(
     *,
     client: AuthenticatedClient | Client,
 ) -> Health | Problem | None:
-    """Whether the broker takes requests
+    """Check whether the broker accepts requests
 
-     It has recovered and heard from a controller, and it is not about to stop. Losing the majority does
-    not count: reads go on.
+     The readiness probe. It passes if the broker has recovered, has reached a controller, and is not
+    shutting down. It still passes without a majority, because reads continue.
 
     Raises:
         errors.UnexpectedStatus: If the server returns an undocumented status code and Client.raise_on_unexpected_status is True.

@@ -62,9 +62,9 @@ def sync_detailed(
     *,
     client: AuthenticatedClient | Client,
 ) -> Response[Health | Problem]:
-    """Whether the broker has started
+    """Check whether the broker has started
 
-     Until then it recovers what is on its disk, which may take a while.
+     The startup probe. It fails while the broker recovers its data from disk, which can take a while.
 
     Raises:
         errors.UnexpectedStatus: If the server returns an undocumented status code and Client.raise_on_unexpected_status is True.
@@ -87,9 +87,9 @@ def sync(
     *,
     client: AuthenticatedClient | Client,
 ) -> Health | Problem | None:
-    """Whether the broker has started
+    """Check whether the broker has started
 
-     Until then it recovers what is on its disk, which may take a while.
+     The startup probe. It fails while the broker recovers its data from disk, which can take a while.
 
     Raises:
         errors.UnexpectedStatus: If the server returns an undocumented status code and Client.raise_on_unexpected_status is True.
@@ -108,9 +108,9 @@ async def asyncio_detailed(
     *,
     client: AuthenticatedClient | Client,
 ) -> Response[Health | Problem]:
-    """Whether the broker has started
+    """Check whether the broker has started
 
-     Until then it recovers what is on its disk, which may take a while.
+     The startup probe. It fails while the broker recovers its data from disk, which can take a while.
 
     Raises:
         errors.UnexpectedStatus: If the server returns an undocumented status code and Client.raise_on_unexpected_status is True.
@@ -131,9 +131,9 @@ async def asyncio(
     *,
     client: AuthenticatedClient | Client,
 ) -> Health | Problem | None:
-    """Whether the broker has started
+    """Check whether the broker has started
 
-     Until then it recovers what is on its disk, which may take a while.
+     The startup probe. It fails while the broker recovers its data from disk, which can take a while.
 
     Raises:
         errors.UnexpectedStatus: If the server returns an undocumented status code and Client.raise_on_unexpected_status is True.

@@ -83,11 +83,11 @@ def sync_detailed(
     *,
     client: AuthenticatedClient | Client,
 ) -> Response[Operation | Problem]:
-    """Call a long change off
+    """Cancel an operation
 
-     What has moved stays where it is. The move of a partition whose new replicas are about to vote is
-    turned round: it is cancelled when the replicas of before vote again. A broker that was drained or
-    removed may get replicas again.
+     Replicas that have already moved stay where they are. A move whose new replicas are about to vote is
+    reverted, and counts as cancelled once the previous replicas vote again. A broker that was being
+    drained or removed can receive replicas again.
 
     Args:
         operation (str): The id of an operation. Example: op7.
@@ -116,11 +116,11 @@ def sync(
     *,
     client: AuthenticatedClient | Client,
 ) -> Operation | Problem | None:
-    """Call a long change off
+    """Cancel an operation
 
-     What has moved stays where it is. The move of a partition whose new replicas are about to vote is
-    turned round: it is cancelled when the replicas of before vote again. A broker that was drained or
-    removed may get replicas again.
+     Replicas that have already moved stay where they are. A move whose new replicas are about to vote is
+    reverted, and counts as cancelled once the previous replicas vote again. A broker that was being
+    drained or removed can receive replicas again.
 
     Args:
         operation (str): The id of an operation. Example: op7.
@@ -144,11 +144,11 @@ async def asyncio_detailed(
     *,
     client: AuthenticatedClient | Client,
 ) -> Response[Operation | Problem]:
-    """Call a long change off
+    """Cancel an operation
 
-     What has moved stays where it is. The move of a partition whose new replicas are about to vote is
-    turned round: it is cancelled when the replicas of before vote again. A broker that was drained or
-    removed may get replicas again.
+     Replicas that have already moved stay where they are. A move whose new replicas are about to vote is
+    reverted, and counts as cancelled once the previous replicas vote again. A broker that was being
+    drained or removed can receive replicas again.
 
     Args:
         operation (str): The id of an operation. Example: op7.
@@ -175,11 +175,11 @@ async def asyncio(
     *,
     client: AuthenticatedClient | Client,
 ) -> Operation | Problem | None:
-    """Call a long change off
+    """Cancel an operation
 
-     What has moved stays where it is. The move of a partition whose new replicas are about to vote is
-    turned round: it is cancelled when the replicas of before vote again. A broker that was drained or
-    removed may get replicas again.
+     Replicas that have already moved stay where they are. A move whose new replicas are about to vote is
+    reverted, and counts as cancelled once the previous replicas vote again. A broker that was being
+    drained or removed can receive replicas again.
 
     Args:
         operation (str): The id of an operation. Example: op7.

@@ -88,10 +88,10 @@ def sync_detailed(
     *,
     client: AuthenticatedClient | Client,
 ) -> Response[Operation | Problem]:
-    """Move everything off a broker
+    """Move all replicas off a broker
 
-     It stays a member, gets no new replicas, and can be stopped for good or taken back. Refused while
-    other brokers could not hold what it holds.
+     The broker remains a member but receives no new replicas. You can then shut it down permanently or
+    return it to service. The request is rejected if the other brokers cannot take its replicas.
 
     Args:
         broker (str): The id of a broker. Example: 1.
@@ -120,10 +120,10 @@ def sync(
     *,
     client: AuthenticatedClient | Client,
 ) -> Operation | Problem | None:
-    """Move everything off a broker
+    """Move all replicas off a broker
 
-     It stays a member, gets no new replicas, and can be stopped for good or taken back. Refused while
-    other brokers could not hold what it holds.
+     The broker remains a member but receives no new replicas. You can then shut it down permanently or
+    return it to service. The request is rejected if the other brokers cannot take its replicas.
 
     Args:
         broker (str): The id of a broker. Example: 1.
@@ -147,10 +147,10 @@ async def asyncio_detailed(
     *,
     client: AuthenticatedClient | Client,
 ) -> Response[Operation | Problem]:
-    """Move everything off a broker
+    """Move all replicas off a broker
 
-     It stays a member, gets no new replicas, and can be stopped for good or taken back. Refused while
-    other brokers could not hold what it holds.
+     The broker remains a member but receives no new replicas. You can then shut it down permanently or
+    return it to service. The request is rejected if the other brokers cannot take its replicas.
 
     Args:
         broker (str): The id of a broker. Example: 1.
@@ -177,10 +177,10 @@ async def asyncio(
     *,
     client: AuthenticatedClient | Client,
 ) -> Operation | Problem | None:
-    """Move everything off a broker
+    """Move all replicas off a broker
 
-     It stays a member, gets no new replicas, and can be stopped for good or taken back. Refused while
-    other brokers could not hold what it holds.
+     The broker remains a member but receives no new replicas. You can then shut it down permanently or
+    return it to service. The request is rejected if the other brokers cannot take its replicas.
 
     Args:
         broker (str): The id of a broker. Example: 1.

@@ -78,9 +78,9 @@ def sync_detailed(
     *,
     client: AuthenticatedClient | Client,
 ) -> Response[Operation | Problem]:
-    """Show how far a long change is
+    """Show the progress of an operation
 
-     The last thousand that ended are remembered.
+     The cluster keeps the last 1,000 finished operations.
 
     Args:
         operation (str): The id of an operation. Example: op7.
@@ -109,9 +109,9 @@ def sync(
     *,
     client: AuthenticatedClient | Client,
 ) -> Operation | Problem | None:
-    """Show how far a long change is
+    """Show the progress of an operation
 
-     The last thousand that ended are remembered.
+     The cluster keeps the last 1,000 finished operations.
 
     Args:
         operation (str): The id of an operation. Example: op7.
@@ -135,9 +135,9 @@ async def asyncio_detailed(
     *,
     client: AuthenticatedClient | Client,
 ) -> Response[Operation | Problem]:
-    """Show how far a long change is
+    """Show the progress of an operation
 
-     The last thousand that ended are remembered.
+     The cluster keeps the last 1,000 finished operations.
 
     Args:
         operation (str): The id of an operation. Example: op7.
@@ -164,9 +164,9 @@ async def asyncio(
     *,
     client: AuthenticatedClient | Client,
 ) -> Operation | Problem | None:
-    """Show how far a long change is
+    """Show the progress of an operation
 
-     The last thousand that ended are remembered.
+     The cluster keeps the last 1,000 finished operations.
 
     Args:
         operation (str): The id of an operation. Example: op7.

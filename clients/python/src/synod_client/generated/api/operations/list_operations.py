@@ -68,12 +68,12 @@ def sync_detailed(
     client: AuthenticatedClient | Client,
     limit: int | Unset = 100,
 ) -> Response[OperationList | Problem]:
-    """List long changes, those that run and the last ones that ended
+    """List running and recent operations
 
-     The newest first, as far as the broker that answers knows.
+     Operations are long-running changes. Lists those that the responding broker knows, newest first.
 
     Args:
-        limit (int | Unset): How many at most. Default: 100.
+        limit (int | Unset): The maximum number of items. Default: 100.
 
     Raises:
         errors.UnexpectedStatus: If the server returns an undocumented status code and Client.raise_on_unexpected_status is True.
@@ -99,12 +99,12 @@ def sync(
     client: AuthenticatedClient | Client,
     limit: int | Unset = 100,
 ) -> OperationList | Problem | None:
-    """List long changes, those that run and the last ones that ended
+    """List running and recent operations
 
-     The newest first, as far as the broker that answers knows.
+     Operations are long-running changes. Lists those that the responding broker knows, newest first.
 
     Args:
-        limit (int | Unset): How many at most. Default: 100.
+        limit (int | Unset): The maximum number of items. Default: 100.
 
     Raises:
         errors.UnexpectedStatus: If the server returns an undocumented status code and Client.raise_on_unexpected_status is True.
@@ -125,12 +125,12 @@ async def asyncio_detailed(
     client: AuthenticatedClient | Client,
     limit: int | Unset = 100,
 ) -> Response[OperationList | Problem]:
-    """List long changes, those that run and the last ones that ended
+    """List running and recent operations
 
-     The newest first, as far as the broker that answers knows.
+     Operations are long-running changes. Lists those that the responding broker knows, newest first.
 
     Args:
-        limit (int | Unset): How many at most. Default: 100.
+        limit (int | Unset): The maximum number of items. Default: 100.
 
     Raises:
         errors.UnexpectedStatus: If the server returns an undocumented status code and Client.raise_on_unexpected_status is True.
@@ -154,12 +154,12 @@ async def asyncio(
     client: AuthenticatedClient | Client,
     limit: int | Unset = 100,
 ) -> OperationList | Problem | None:
-    """List long changes, those that run and the last ones that ended
+    """List running and recent operations
 
-     The newest first, as far as the broker that answers knows.
+     Operations are long-running changes. Lists those that the responding broker knows, newest first.
 
     Args:
-        limit (int | Unset): How many at most. Default: 100.
+        limit (int | Unset): The maximum number of items. Default: 100.
 
     Raises:
         errors.UnexpectedStatus: If the server returns an undocumented status code and Client.raise_on_unexpected_status is True.

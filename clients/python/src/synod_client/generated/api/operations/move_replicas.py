@@ -118,13 +118,13 @@ def sync_detailed(
 ) -> Response[Operation | Problem]:
     """Move a partition to other brokers
 
-     The new ones copy it first, without a vote; then they take over at once, and the old ones free their
-    data. Reading and producing go on. The same brokers in another order only change who leads by
-    preference.
+     The new replicas first copy the partition as learners. Then they all become voters in one step, and
+    the old replicas delete their data. Reads and writes continue meanwhile. Listing the same brokers in
+    a different order only changes the preferred leader.
 
     Args:
         topic (str): The name of a topic. Example: orders.
-        partition (int): The number of a partition. Example: 0.
+        partition (int): The partition number, starting at 0. Example: 0.
         body (Replicas):
 
     Raises:
@@ -157,13 +157,13 @@ def sync(
 ) -> Operation | Problem | None:
     """Move a partition to other brokers
 
-     The new ones copy it first, without a vote; then they take over at once, and the old ones free their
-    data. Reading and producing go on. The same brokers in another order only change who leads by
-    preference.
+     The new replicas first copy the partition as learners. Then they all become voters in one step, and
+    the old replicas delete their data. Reads and writes continue meanwhile. Listing the same brokers in
+    a different order only changes the preferred leader.
 
     Args:
         topic (str): The name of a topic. Example: orders.
-        partition (int): The number of a partition. Example: 0.
+        partition (int): The partition number, starting at 0. Example: 0.
         body (Replicas):
 
     Raises:
@@ -191,13 +191,13 @@ async def asyncio_detailed(
 ) -> Response[Operation | Problem]:
     """Move a partition to other brokers
 
-     The new ones copy it first, without a vote; then they take over at once, and the old ones free their
-    data. Reading and producing go on. The same brokers in another order only change who leads by
-    preference.
+     The new replicas first copy the partition as learners. Then they all become voters in one step, and
+    the old replicas delete their data. Reads and writes continue meanwhile. Listing the same brokers in
+    a different order only changes the preferred leader.
 
     Args:
         topic (str): The name of a topic. Example: orders.
-        partition (int): The number of a partition. Example: 0.
+        partition (int): The partition number, starting at 0. Example: 0.
         body (Replicas):
 
     Raises:
@@ -228,13 +228,13 @@ async def asyncio(
 ) -> Operation | Problem | None:
     """Move a partition to other brokers
 
-     The new ones copy it first, without a vote; then they take over at once, and the old ones free their
-    data. Reading and producing go on. The same brokers in another order only change who leads by
-    preference.
+     The new replicas first copy the partition as learners. Then they all become voters in one step, and
+    the old replicas delete their data. Reads and writes continue meanwhile. Listing the same brokers in
+    a different order only changes the preferred leader.
 
     Args:
         topic (str): The name of a topic. Example: orders.
-        partition (int): The number of a partition. Example: 0.
+        partition (int): The partition number, starting at 0. Example: 0.
         body (Replicas):
 
     Raises:

@@ -105,13 +105,13 @@ def sync_detailed(
 ) -> Response[Operation | Problem]:
     """Remove a broker from the cluster
 
-     All that it holds moves to others first; then it stops by itself. One that is gone for good needs
-    `force`: partitions then go on from their other replicas, with fewer of them where no other broker
-    is left, and only while a majority of each is alive.
+     Moves all replicas to other brokers; then the broker shuts down. A permanently lost broker needs
+    `force`: its partitions recover from their other replicas, which requires a live majority of each.
+    If no spare broker exists, they keep fewer replicas.
 
     Args:
         broker (str): The id of a broker. Example: 1.
-        force (RemoveBrokerForce | Unset): The broker is gone for good.
+        force (RemoveBrokerForce | Unset): Confirms that the broker is permanently lost.
 
     Raises:
         errors.UnexpectedStatus: If the server returns an undocumented status code and Client.raise_on_unexpected_status is True.
@@ -141,13 +141,13 @@ def sync(
 ) -> Operation | Problem | None:
     """Remove a broker from the cluster
 
-     All that it holds moves to others first; then it stops by itself. One that is gone for good needs
-    `force`: partitions then go on from their other replicas, with fewer of them where no other broker
-    is left, and only while a majority of each is alive.
+     Moves all replicas to other brokers; then the broker shuts down. A permanently lost broker needs
+    `force`: its partitions recover from their other replicas, which requires a live majority of each.
+    If no spare broker exists, they keep fewer replicas.
 
     Args:
         broker (str): The id of a broker. Example: 1.
-        force (RemoveBrokerForce | Unset): The broker is gone for good.
+        force (RemoveBrokerForce | Unset): Confirms that the broker is permanently lost.
 
     Raises:
         errors.UnexpectedStatus: If the server returns an undocumented status code and Client.raise_on_unexpected_status is True.
@@ -172,13 +172,13 @@ async def asyncio_detailed(
 ) -> Response[Operation | Problem]:
     """Remove a broker from the cluster
 
-     All that it holds moves to others first; then it stops by itself. One that is gone for good needs
-    `force`: partitions then go on from their other replicas, with fewer of them where no other broker
-    is left, and only while a majority of each is alive.
+     Moves all replicas to other brokers; then the broker shuts down. A permanently lost broker needs
+    `force`: its partitions recover from their other replicas, which requires a live majority of each.
+    If no spare broker exists, they keep fewer replicas.
 
     Args:
         broker (str): The id of a broker. Example: 1.
-        force (RemoveBrokerForce | Unset): The broker is gone for good.
+        force (RemoveBrokerForce | Unset): Confirms that the broker is permanently lost.
 
     Raises:
         errors.UnexpectedStatus: If the server returns an undocumented status code and Client.raise_on_unexpected_status is True.
@@ -206,13 +206,13 @@ async def asyncio(
 ) -> Operation | Problem | None:
     """Remove a broker from the cluster
 
-     All that it holds moves to others first; then it stops by itself. One that is gone for good needs
-    `force`: partitions then go on from their other replicas, with fewer of them where no other broker
-    is left, and only while a majority of each is alive.
+     Moves all replicas to other brokers; then the broker shuts down. A permanently lost broker needs
+    `force`: its partitions recover from their other replicas, which requires a live majority of each.
+    If no spare broker exists, they keep fewer replicas.
 
     Args:
         broker (str): The id of a broker. Example: 1.
-        force (RemoveBrokerForce | Unset): The broker is gone for good.
+        force (RemoveBrokerForce | Unset): Confirms that the broker is permanently lost.
 
     Raises:
         errors.UnexpectedStatus: If the server returns an undocumented status code and Client.raise_on_unexpected_status is True.

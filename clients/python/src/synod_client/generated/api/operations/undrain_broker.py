@@ -81,9 +81,9 @@ def sync_detailed(
     *,
     client: AuthenticatedClient | Client,
 ) -> Response[Any | Problem]:
-    """Take a drained broker back
+    """Return a drained broker to service
 
-     New replicas may be placed on it again. Does nothing if it is not drained.
+     Allows new replicas on the broker again. Does nothing if the broker is not drained.
 
     Args:
         broker (str): The id of a broker. Example: 1.
@@ -112,9 +112,9 @@ def sync(
     *,
     client: AuthenticatedClient | Client,
 ) -> Any | Problem | None:
-    """Take a drained broker back
+    """Return a drained broker to service
 
-     New replicas may be placed on it again. Does nothing if it is not drained.
+     Allows new replicas on the broker again. Does nothing if the broker is not drained.
 
     Args:
         broker (str): The id of a broker. Example: 1.
@@ -138,9 +138,9 @@ async def asyncio_detailed(
     *,
     client: AuthenticatedClient | Client,
 ) -> Response[Any | Problem]:
-    """Take a drained broker back
+    """Return a drained broker to service
 
-     New replicas may be placed on it again. Does nothing if it is not drained.
+     Allows new replicas on the broker again. Does nothing if the broker is not drained.
 
     Args:
         broker (str): The id of a broker. Example: 1.
@@ -167,9 +167,9 @@ async def asyncio(
     *,
     client: AuthenticatedClient | Client,
 ) -> Any | Problem | None:
-    """Take a drained broker back
+    """Return a drained broker to service
 
-     New replicas may be placed on it again. Does nothing if it is not drained.
+     Allows new replicas on the broker again. Does nothing if the broker is not drained.
 
     Args:
         broker (str): The id of a broker. Example: 1.

@@ -139,36 +139,35 @@ def sync_detailed(
 ) -> Response[Any | Problem | str]:
     """Read records as they arrive, as server-sent events
 
-     For EventSource: each event is one `Record` as JSON, its id the cursor after it. Nothing is skipped
-    or repeated when the browser connects again. A comment comes every 15 seconds. If the records at the
-    cursor are gone, an event `reset` gives the `reason` and, after a trim, how many were `lost`; the
-    first record that is left follows. A failure ends the stream with an event `problem`. If `Accept`
-    names `text/event-stream`, a transient failure or a missing topic is reported that way from the
-    start, with status 200: any other status would stop an EventSource for good.
+     For EventSource. Each event is a `Record`, and its id is the cursor after that record, so a browser
+    that reconnects neither skips nor repeats records. The broker sends a comment after every 15 idle
+    seconds. If the records at the cursor are gone, a `reset` event gives the `reason` (and after a
+    trim, the number `lost`), and the stream continues at the earliest record. A failure ends the stream
+    with a `problem` event. If `Accept` includes `text/event-stream`, a transient failure or a missing
+    topic is always reported that way, with status 200, because any other status stops an EventSource
+    permanently.
 
     Args:
         topic (str): The name of a topic. Example: orders.
-        from_ (str | Unset): An offset (one partition only), 0@17,1@12 (partition@next offset; the
-            others from the earliest), earliest, latest, -N (the last N of each partition),
-            time:RFC3339 (the first appended at or after) or cursor:… (where another read of the topic
-            ended). Example: earliest.
-        partition (int | Unset): Only this partition.
-        consistency (FollowEventsConsistency | Unset): How fresh the read must be. local: this
+        from_ (str | Unset): The start position: an offset (single partition only), `0@17,1@12`
+            (partition@offset; other partitions start at their earliest record), `earliest`, `latest`,
+            `-N` (the last N records of each partition), `time:RFC3339` (the first record appended at
+            or after that time), or `cursor:…` (where an earlier read ended). Example: earliest.
+        partition (int | Unset): Read only this partition.
+        consistency (FollowEventsConsistency | Unset): How fresh the read must be. `local`: this
             broker serves its committed records, including every write that it has acknowledged, and
-            asks the leader if it lags by more than MaxLag. leader: the leader of the partition serves
-            the read. linearizable: the leader first confirms its leadership with a majority, so the
+            asks the leader if it lags by more than `maxLagMs`. `leader`: the partition leader serves
+            the read. `linearizable`: the leader first confirms its leadership with a majority, so the
             read includes every earlier acknowledged write. For streams and subscriptions, this
             applies only to the start position. Default: FollowEventsConsistency.LOCAL.
-        redirect (FollowEventsRedirect | Unset): true: answer 307 with the address of the broker
-            that leads all that the request is about, if there is one. Default:
-            FollowEventsRedirect.FALSE.
-        last_event_id_query (str | Unset): The same as the header Last-Event-ID, as EventSource
-            polyfills send it. The header wins.
-        read_after (str | Unset): Records that the answer must know of, as receipts tell them:
-            partition@offset, with commas. Whatever was written is so read on any broker. Example:
+        redirect (FollowEventsRedirect | Unset): `true` returns 307 if one other broker leads all
+            partitions of the request. Default: FollowEventsRedirect.FALSE.
+        last_event_id_query (str | Unset): Last-Event-ID for EventSource polyfills. The header
+            takes precedence.
+        read_after (str | Unset): A comma-separated list of partition@offset from receipts. The
+            read waits for these records, so you can read your own writes on any broker. Example:
             0@17.
-        last_event_id_header (str | Unset): The id of the last event that was seen; counts instead
-            of `from`.
+        last_event_id_header (str | Unset): The id of the last event received. Overrides `from`.
 
     Raises:
         errors.UnexpectedStatus: If the server returns an undocumented status code and Client.raise_on_unexpected_status is True.
@@ -210,36 +209,35 @@ def sync(
 ) -> Any | Problem | str | None:
     """Read records as they arrive, as server-sent events
 
-     For EventSource: each event is one `Record` as JSON, its id the cursor after it. Nothing is skipped
-    or repeated when the browser connects again. A comment comes every 15 seconds. If the records at the
-    cursor are gone, an event `reset` gives the `reason` and, after a trim, how many were `lost`; the
-    first record that is left follows. A failure ends the stream with an event `problem`. If `Accept`
-    names `text/event-stream`, a transient failure or a missing topic is reported that way from the
-    start, with status 200: any other status would stop an EventSource for good.
+     For EventSource. Each event is a `Record`, and its id is the cursor after that record, so a browser
+    that reconnects neither skips nor repeats records. The broker sends a comment after every 15 idle
+    seconds. If the records at the cursor are gone, a `reset` event gives the `reason` (and after a
+    trim, the number `lost`), and the stream continues at the earliest record. A failure ends the stream
+    with a `problem` event. If `Accept` includes `text/event-stream`, a transient failure or a missing
+    topic is always reported that way, with status 200, because any other status stops an EventSource
+    permanently.
 
     Args:
         topic (str): The name of a topic. Example: orders.
-        from_ (str | Unset): An offset (one partition only), 0@17,1@12 (partition@next offset; the
-            others from the earliest), earliest, latest, -N (the last N of each partition),
-            time:RFC3339 (the first appended at or after) or cursor:… (where another read of the topic
-            ended). Example: earliest.
-        partition (int | Unset): Only this partition.
-        consistency (FollowEventsConsistency | Unset): How fresh the read must be. local: this
+        from_ (str | Unset): The start position: an offset (single partition only), `0@17,1@12`
+            (partition@offset; other partitions start at their earliest record), `earliest`, `latest`,
+            `-N` (the last N records of each partition), `time:RFC3339` (the first record appended at
+            or after that time), or `cursor:…` (where an earlier read ended). Example: earliest.
+        partition (int | Unset): Read only this partition.
+        consistency (FollowEventsConsistency | Unset): How fresh the read must be. `local`: this
             broker serves its committed records, including every write that it has acknowledged, and
-            asks the leader if it lags by more than MaxLag. leader: the leader of the partition serves
-            the read. linearizable: the leader first confirms its leadership with a majority, so the
+            asks the leader if it lags by more than `maxLagMs`. `leader`: the partition leader serves
+            the read. `linearizable`: the leader first confirms its leadership with a majority, so the
             read includes every earlier acknowledged write. For streams and subscriptions, this
             applies only to the start position. Default: FollowEventsConsistency.LOCAL.
-        redirect (FollowEventsRedirect | Unset): true: answer 307 with the address of the broker
-            that leads all that the request is about, if there is one. Default:
-            FollowEventsRedirect.FALSE.
-        last_event_id_query (str | Unset): The same as the header Last-Event-ID, as EventSource
-            polyfills send it. The header wins.
-        read_after (str | Unset): Records that the answer must know of, as receipts tell them:
-            partition@offset, with commas. Whatever was written is so read on any broker. Example:
+        redirect (FollowEventsRedirect | Unset): `true` returns 307 if one other broker leads all
+            partitions of the request. Default: FollowEventsRedirect.FALSE.
+        last_event_id_query (str | Unset): Last-Event-ID for EventSource polyfills. The header
+            takes precedence.
+        read_after (str | Unset): A comma-separated list of partition@offset from receipts. The
+            read waits for these records, so you can read your own writes on any broker. Example:
             0@17.
-        last_event_id_header (str | Unset): The id of the last event that was seen; counts instead
-            of `from`.
+        last_event_id_header (str | Unset): The id of the last event received. Overrides `from`.
 
     Raises:
         errors.UnexpectedStatus: If the server returns an undocumented status code and Client.raise_on_unexpected_status is True.
@@ -276,36 +274,35 @@ async def asyncio_detailed(
 ) -> Response[Any | Problem | str]:
     """Read records as they arrive, as server-sent events
 
-     For EventSource: each event is one `Record` as JSON, its id the cursor after it. Nothing is skipped
-    or repeated when the browser connects again. A comment comes every 15 seconds. If the records at the
-    cursor are gone, an event `reset` gives the `reason` and, after a trim, how many were `lost`; the
-    first record that is left follows. A failure ends the stream with an event `problem`. If `Accept`
-    names `text/event-stream`, a transient failure or a missing topic is reported that way from the
-    start, with status 200: any other status would stop an EventSource for good.
+     For EventSource. Each event is a `Record`, and its id is the cursor after that record, so a browser
+    that reconnects neither skips nor repeats records. The broker sends a comment after every 15 idle
+    seconds. If the records at the cursor are gone, a `reset` event gives the `reason` (and after a
+    trim, the number `lost`), and the stream continues at the earliest record. A failure ends the stream
+    with a `problem` event. If `Accept` includes `text/event-stream`, a transient failure or a missing
+    topic is always reported that way, with status 200, because any other status stops an EventSource
+    permanently.
 
     Args:
         topic (str): The name of a topic. Example: orders.
-        from_ (str | Unset): An offset (one partition only), 0@17,1@12 (partition@next offset; the
-            others from the earliest), earliest, latest, -N (the last N of each partition),
-            time:RFC3339 (the first appended at or after) or cursor:… (where another read of the topic
-            ended). Example: earliest.
-        partition (int | Unset): Only this partition.
-        consistency (FollowEventsConsistency | Unset): How fresh the read must be. local: this
+        from_ (str | Unset): The start position: an offset (single partition only), `0@17,1@12`
+            (partition@offset; other partitions start at their earliest record), `earliest`, `latest`,
+            `-N` (the last N records of each partition), `time:RFC3339` (the first record appended at
+            or after that time), or `cursor:…` (where an earlier read ended). Example: earliest.
+        partition (int | Unset): Read only this partition.
+        consistency (FollowEventsConsistency | Unset): How fresh the read must be. `local`: this
             broker serves its committed records, including every write that it has acknowledged, and
-            asks the leader if it lags by more than MaxLag. leader: the leader of the partition serves
-            the read. linearizable: the leader first confirms its leadership with a majority, so the
+            asks the leader if it lags by more than `maxLagMs`. `leader`: the partition leader serves
+            the read. `linearizable`: the leader first confirms its leadership with a majority, so the
             read includes every earlier acknowledged write. For streams and subscriptions, this
             applies only to the start position. Default: FollowEventsConsistency.LOCAL.
-        redirect (FollowEventsRedirect | Unset): true: answer 307 with the address of the broker
-            that leads all that the request is about, if there is one. Default:
-            FollowEventsRedirect.FALSE.
-        last_event_id_query (str | Unset): The same as the header Last-Event-ID, as EventSource
-            polyfills send it. The header wins.
-        read_after (str | Unset): Records that the answer must know of, as receipts tell them:
-            partition@offset, with commas. Whatever was written is so read on any broker. Example:
+        redirect (FollowEventsRedirect | Unset): `true` returns 307 if one other broker leads all
+            partitions of the request. Default: FollowEventsRedirect.FALSE.
+        last_event_id_query (str | Unset): Last-Event-ID for EventSource polyfills. The header
+            takes precedence.
+        read_after (str | Unset): A comma-separated list of partition@offset from receipts. The
+            read waits for these records, so you can read your own writes on any broker. Example:
             0@17.
-        last_event_id_header (str | Unset): The id of the last event that was seen; counts instead
-            of `from`.
+        last_event_id_header (str | Unset): The id of the last event received. Overrides `from`.
 
     Raises:
         errors.UnexpectedStatus: If the server returns an undocumented status code and Client.raise_on_unexpected_status is True.
@@ -345,36 +342,35 @@ async def asyncio(
 ) -> Any | Problem | str | None:
     """Read records as they arrive, as server-sent events
 
-     For EventSource: each event is one `Record` as JSON, its id the cursor after it. Nothing is skipped
-    or repeated when the browser connects again. A comment comes every 15 seconds. If the records at the
-    cursor are gone, an event `reset` gives the `reason` and, after a trim, how many were `lost`; the
-    first record that is left follows. A failure ends the stream with an event `problem`. If `Accept`
-    names `text/event-stream`, a transient failure or a missing topic is reported that way from the
-    start, with status 200: any other status would stop an EventSource for good.
+     For EventSource. Each event is a `Record`, and its id is the cursor after that record, so a browser
+    that reconnects neither skips nor repeats records. The broker sends a comment after every 15 idle
+    seconds. If the records at the cursor are gone, a `reset` event gives the `reason` (and after a
+    trim, the number `lost`), and the stream continues at the earliest record. A failure ends the stream
+    with a `problem` event. If `Accept` includes `text/event-stream`, a transient failure or a missing
+    topic is always reported that way, with status 200, because any other status stops an EventSource
+    permanently.
 
     Args:
         topic (str): The name of a topic. Example: orders.
-        from_ (str | Unset): An offset (one partition only), 0@17,1@12 (partition@next offset; the
-            others from the earliest), earliest, latest, -N (the last N of each partition),
-            time:RFC3339 (the first appended at or after) or cursor:… (where another read of the topic
-            ended). Example: earliest.
-        partition (int | Unset): Only this partition.
-        consistency (FollowEventsConsistency | Unset): How fresh the read must be. local: this
+        from_ (str | Unset): The start position: an offset (single partition only), `0@17,1@12`
+            (partition@offset; other partitions start at their earliest record), `earliest`, `latest`,
+            `-N` (the last N records of each partition), `time:RFC3339` (the first record appended at
+            or after that time), or `cursor:…` (where an earlier read ended). Example: earliest.
+        partition (int | Unset): Read only this partition.
+        consistency (FollowEventsConsistency | Unset): How fresh the read must be. `local`: this
             broker serves its committed records, including every write that it has acknowledged, and
-            asks the leader if it lags by more than MaxLag. leader: the leader of the partition serves
-            the read. linearizable: the leader first confirms its leadership with a majority, so the
+            asks the leader if it lags by more than `maxLagMs`. `leader`: the partition leader serves
+            the read. `linearizable`: the leader first confirms its leadership with a majority, so the
             read includes every earlier acknowledged write. For streams and subscriptions, this
             applies only to the start position. Default: FollowEventsConsistency.LOCAL.
-        redirect (FollowEventsRedirect | Unset): true: answer 307 with the address of the broker
-            that leads all that the request is about, if there is one. Default:
-            FollowEventsRedirect.FALSE.
-        last_event_id_query (str | Unset): The same as the header Last-Event-ID, as EventSource
-            polyfills send it. The header wins.
-        read_after (str | Unset): Records that the answer must know of, as receipts tell them:
-            partition@offset, with commas. Whatever was written is so read on any broker. Example:
+        redirect (FollowEventsRedirect | Unset): `true` returns 307 if one other broker leads all
+            partitions of the request. Default: FollowEventsRedirect.FALSE.
+        last_event_id_query (str | Unset): Last-Event-ID for EventSource polyfills. The header
+            takes precedence.
+        read_after (str | Unset): A comma-separated list of partition@offset from receipts. The
+            read waits for these records, so you can read your own writes on any broker. Example:
             0@17.
-        last_event_id_header (str | Unset): The id of the last event that was seen; counts instead
-            of `from`.
+        last_event_id_header (str | Unset): The id of the last event received. Overrides `from`.
 
     Raises:
         errors.UnexpectedStatus: If the server returns an undocumented status code and Client.raise_on_unexpected_status is True.

@@ -179,38 +179,38 @@ def sync_detailed(
     producer_seq: int | Unset = UNSET,
     expected_offset: int | Unset = UNSET,
 ) -> Response[Any | Problem | str]:
-    """Append records without an end, one a line
+    """Append a stream of records, one per line
 
-     Each line of the body is a record as in a batch; blank lines are skipped. Each line of the answer is
-    the receipt of the record whose turn it is, sent when a majority has it on disk. The last line is
-    `{"end":true,"accepted":n}` or `{"problem":{…}}` with `accepted`, the number of receipts, and
-    `line`, the first line without one; after a problem the connection breaks. A problem before the
-    first receipt is the whole response, with its own status. Read the receipts while you send: when
-    neither side takes what the other has to say, the broker stops reading. Producer-Seq and Expected-
-    Offset count on over the lines, which then go to one partition. With an Idempotency-Key the whole
-    may be sent again from its first line: lines that are stored are answered with their receipts,
-    further ones are stored, and a line that is another one than before ends it with `idempotency-key-
-    reused`.
+     Each request line is a record, as in a batch. Blank lines are skipped. The response has one receipt
+    per record, in order, sent once a majority has the record on disk. The last line is
+    `{"end":true,"accepted":n}` or `{"problem":{…}}`. A problem includes `accepted` (the number of
+    receipts) and `line` (the first line without a receipt), and the broker then aborts the connection.
+    A problem before the first receipt is a normal error response. Read the receipts while you send, or
+    the broker stops reading. Producer-Seq and Expected-Offset increase with each line and require all
+    lines to go to one partition. With an Idempotency-Key you can retry from the first line: stored
+    lines return their receipts, new lines are stored, and a changed line ends the ingest with
+    `idempotency-key-reused`.
 
     Args:
         topic (str): The name of a topic. Example: orders.
-        acks (IngestRecordsAcks | Unset): all: wait for every replica that is in sync, too.
-            Default: IngestRecordsAcks.MAJORITY.
-        redirect (IngestRecordsRedirect | Unset): true: answer 307 with the address of the broker
-            that leads all that the request is about, if there is one. Default:
-            IngestRecordsRedirect.FALSE.
-        receipts (IngestRecordsReceipts | Unset): false: answer only at the end, with the last
-            line or with a problem and its status. For clients and proxies that cannot read while they
+        acks (IngestRecordsAcks | Unset): `all` waits for every in-sync replica, in addition to a
+            majority. Default: IngestRecordsAcks.MAJORITY.
+        redirect (IngestRecordsRedirect | Unset): `true` returns 307 if one other broker leads all
+            partitions of the request. Default: IngestRecordsRedirect.FALSE.
+        receipts (IngestRecordsReceipts | Unset): `false` responds only at the end, with the last
+            line or an error response. Use it with clients and proxies that cannot read while they
             send. Default: IngestRecordsReceipts.TRUE.
-        idempotency_key (str | Unset): Makes sending the same request again safe for 10 minutes
-            (the topic’s dedupWindowMs), unless the topic gets more partitions in between. The key of
-            an ingest has no time limit: a partition remembers its last 10,000 producers and ingest
+        idempotency_key (str | Unset): Makes retries of this request safe for 10 minutes (the
+            topic’s `dedupWindowMs`), unless partitions are added in between. The key of an ingest
+            does not expire by time: each partition remembers its last 10,000 producers and ingest
             keys.
-        producer_id (str | Unset): With Producer-Epoch and Producer-Seq: the same for a sequence
-            of records.
-        producer_epoch (int | Unset): A higher one fences lower ones off.
-        producer_seq (int | Unset): Counts the producer’s records in one partition, from 0.
-        expected_offset (int | Unset): The offset that the first record must get.
+        producer_id (str | Unset): Identifies a producer. With Producer-Epoch and Producer-Seq, it
+            makes retries safe.
+        producer_epoch (int | Unset): A higher epoch fences producers with the same id and a lower
+            epoch.
+        producer_seq (int | Unset): The sequence number of the first record. It starts at 0 in
+            each partition.
+        expected_offset (int | Unset): Append only if the first record gets this offset.
         body (str):  Example: {"key":"ada","value":{"amount":12}}
             {"text":"hello"}
             .
@@ -257,38 +257,38 @@ def sync(
     producer_seq: int | Unset = UNSET,
     expected_offset: int | Unset = UNSET,
 ) -> Any | Problem | str | None:
-    """Append records without an end, one a line
+    """Append a stream of records, one per line
 
-     Each line of the body is a record as in a batch; blank lines are skipped. Each line of the answer is
-    the receipt of the record whose turn it is, sent when a majority has it on disk. The last line is
-    `{"end":true,"accepted":n}` or `{"problem":{…}}` with `accepted`, the number of receipts, and
-    `line`, the first line without one; after a problem the connection breaks. A problem before the
-    first receipt is the whole response, with its own status. Read the receipts while you send: when
-    neither side takes what the other has to say, the broker stops reading. Producer-Seq and Expected-
-    Offset count on over the lines, which then go to one partition. With an Idempotency-Key the whole
-    may be sent again from its first line: lines that are stored are answered with their receipts,
-    further ones are stored, and a line that is another one than before ends it with `idempotency-key-
-    reused`.
+     Each request line is a record, as in a batch. Blank lines are skipped. The response has one receipt
+    per record, in order, sent once a majority has the record on disk. The last line is
+    `{"end":true,"accepted":n}` or `{"problem":{…}}`. A problem includes `accepted` (the number of
+    receipts) and `line` (the first line without a receipt), and the broker then aborts the connection.
+    A problem before the first receipt is a normal error response. Read the receipts while you send, or
+    the broker stops reading. Producer-Seq and Expected-Offset increase with each line and require all
+    lines to go to one partition. With an Idempotency-Key you can retry from the first line: stored
+    lines return their receipts, new lines are stored, and a changed line ends the ingest with
+    `idempotency-key-reused`.
 
     Args:
         topic (str): The name of a topic. Example: orders.
-        acks (IngestRecordsAcks | Unset): all: wait for every replica that is in sync, too.
-            Default: IngestRecordsAcks.MAJORITY.
-        redirect (IngestRecordsRedirect | Unset): true: answer 307 with the address of the broker
-            that leads all that the request is about, if there is one. Default:
-            IngestRecordsRedirect.FALSE.
-        receipts (IngestRecordsReceipts | Unset): false: answer only at the end, with the last
-            line or with a problem and its status. For clients and proxies that cannot read while they
+        acks (IngestRecordsAcks | Unset): `all` waits for every in-sync replica, in addition to a
+            majority. Default: IngestRecordsAcks.MAJORITY.
+        redirect (IngestRecordsRedirect | Unset): `true` returns 307 if one other broker leads all
+            partitions of the request. Default: IngestRecordsRedirect.FALSE.
+        receipts (IngestRecordsReceipts | Unset): `false` responds only at the end, with the last
+            line or an error response. Use it with clients and proxies that cannot read while they
             send. Default: IngestRecordsReceipts.TRUE.
-        idempotency_key (str | Unset): Makes sending the same request again safe for 10 minutes
-            (the topic’s dedupWindowMs), unless the topic gets more partitions in between. The key of
-            an ingest has no time limit: a partition remembers its last 10,000 producers and ingest
+        idempotency_key (str | Unset): Makes retries of this request safe for 10 minutes (the
+            topic’s `dedupWindowMs`), unless partitions are added in between. The key of an ingest
+            does not expire by time: each partition remembers its last 10,000 producers and ingest
             keys.
-        producer_id (str | Unset): With Producer-Epoch and Producer-Seq: the same for a sequence
-            of records.
-        producer_epoch (int | Unset): A higher one fences lower ones off.
-        producer_seq (int | Unset): Counts the producer’s records in one partition, from 0.
-        expected_offset (int | Unset): The offset that the first record must get.
+        producer_id (str | Unset): Identifies a producer. With Producer-Epoch and Producer-Seq, it
+            makes retries safe.
+        producer_epoch (int | Unset): A higher epoch fences producers with the same id and a lower
+            epoch.
+        producer_seq (int | Unset): The sequence number of the first record. It starts at 0 in
+            each partition.
+        expected_offset (int | Unset): Append only if the first record gets this offset.
         body (str):  Example: {"key":"ada","value":{"amount":12}}
             {"text":"hello"}
             .
@@ -330,38 +330,38 @@ async def asyncio_detailed(
     producer_seq: int | Unset = UNSET,
     expected_offset: int | Unset = UNSET,
 ) -> Response[Any | Problem | str]:
-    """Append records without an end, one a line
+    """Append a stream of records, one per line
 
-     Each line of the body is a record as in a batch; blank lines are skipped. Each line of the answer is
-    the receipt of the record whose turn it is, sent when a majority has it on disk. The last line is
-    `{"end":true,"accepted":n}` or `{"problem":{…}}` with `accepted`, the number of receipts, and
-    `line`, the first line without one; after a problem the connection breaks. A problem before the
-    first receipt is the whole response, with its own status. Read the receipts while you send: when
-    neither side takes what the other has to say, the broker stops reading. Producer-Seq and Expected-
-    Offset count on over the lines, which then go to one partition. With an Idempotency-Key the whole
-    may be sent again from its first line: lines that are stored are answered with their receipts,
-    further ones are stored, and a line that is another one than before ends it with `idempotency-key-
-    reused`.
+     Each request line is a record, as in a batch. Blank lines are skipped. The response has one receipt
+    per record, in order, sent once a majority has the record on disk. The last line is
+    `{"end":true,"accepted":n}` or `{"problem":{…}}`. A problem includes `accepted` (the number of
+    receipts) and `line` (the first line without a receipt), and the broker then aborts the connection.
+    A problem before the first receipt is a normal error response. Read the receipts while you send, or
+    the broker stops reading. Producer-Seq and Expected-Offset increase with each line and require all
+    lines to go to one partition. With an Idempotency-Key you can retry from the first line: stored
+    lines return their receipts, new lines are stored, and a changed line ends the ingest with
+    `idempotency-key-reused`.
 
     Args:
         topic (str): The name of a topic. Example: orders.
-        acks (IngestRecordsAcks | Unset): all: wait for every replica that is in sync, too.
-            Default: IngestRecordsAcks.MAJORITY.
-        redirect (IngestRecordsRedirect | Unset): true: answer 307 with the address of the broker
-            that leads all that the request is about, if there is one. Default:
-            IngestRecordsRedirect.FALSE.
-        receipts (IngestRecordsReceipts | Unset): false: answer only at the end, with the last
-            line or with a problem and its status. For clients and proxies that cannot read while they
+        acks (IngestRecordsAcks | Unset): `all` waits for every in-sync replica, in addition to a
+            majority. Default: IngestRecordsAcks.MAJORITY.
+        redirect (IngestRecordsRedirect | Unset): `true` returns 307 if one other broker leads all
+            partitions of the request. Default: IngestRecordsRedirect.FALSE.
+        receipts (IngestRecordsReceipts | Unset): `false` responds only at the end, with the last
+            line or an error response. Use it with clients and proxies that cannot read while they
             send. Default: IngestRecordsReceipts.TRUE.
-        idempotency_key (str | Unset): Makes sending the same request again safe for 10 minutes
-            (the topic’s dedupWindowMs), unless the topic gets more partitions in between. The key of
-            an ingest has no time limit: a partition remembers its last 10,000 producers and ingest
+        idempotency_key (str | Unset): Makes retries of this request safe for 10 minutes (the
+            topic’s `dedupWindowMs`), unless partitions are added in between. The key of an ingest
+            does not expire by time: each partition remembers its last 10,000 producers and ingest
             keys.
-        producer_id (str | Unset): With Producer-Epoch and Producer-Seq: the same for a sequence
-            of records.
-        producer_epoch (int | Unset): A higher one fences lower ones off.
-        producer_seq (int | Unset): Counts the producer’s records in one partition, from 0.
-        expected_offset (int | Unset): The offset that the first record must get.
+        producer_id (str | Unset): Identifies a producer. With Producer-Epoch and Producer-Seq, it
+            makes retries safe.
+        producer_epoch (int | Unset): A higher epoch fences producers with the same id and a lower
+            epoch.
+        producer_seq (int | Unset): The sequence number of the first record. It starts at 0 in
+            each partition.
+        expected_offset (int | Unset): Append only if the first record gets this offset.
         body (str):  Example: {"key":"ada","value":{"amount":12}}
             {"text":"hello"}
             .
@@ -406,38 +406,38 @@ async def asyncio(
     producer_seq: int | Unset = UNSET,
     expected_offset: int | Unset = UNSET,
 ) -> Any | Problem | str | None:
-    """Append records without an end, one a line
+    """Append a stream of records, one per line
 
-     Each line of the body is a record as in a batch; blank lines are skipped. Each line of the answer is
-    the receipt of the record whose turn it is, sent when a majority has it on disk. The last line is
-    `{"end":true,"accepted":n}` or `{"problem":{…}}` with `accepted`, the number of receipts, and
-    `line`, the first line without one; after a problem the connection breaks. A problem before the
-    first receipt is the whole response, with its own status. Read the receipts while you send: when
-    neither side takes what the other has to say, the broker stops reading. Producer-Seq and Expected-
-    Offset count on over the lines, which then go to one partition. With an Idempotency-Key the whole
-    may be sent again from its first line: lines that are stored are answered with their receipts,
-    further ones are stored, and a line that is another one than before ends it with `idempotency-key-
-    reused`.
+     Each request line is a record, as in a batch. Blank lines are skipped. The response has one receipt
+    per record, in order, sent once a majority has the record on disk. The last line is
+    `{"end":true,"accepted":n}` or `{"problem":{…}}`. A problem includes `accepted` (the number of
+    receipts) and `line` (the first line without a receipt), and the broker then aborts the connection.
+    A problem before the first receipt is a normal error response. Read the receipts while you send, or
+    the broker stops reading. Producer-Seq and Expected-Offset increase with each line and require all
+    lines to go to one partition. With an Idempotency-Key you can retry from the first line: stored
+    lines return their receipts, new lines are stored, and a changed line ends the ingest with
+    `idempotency-key-reused`.
 
     Args:
         topic (str): The name of a topic. Example: orders.
-        acks (IngestRecordsAcks | Unset): all: wait for every replica that is in sync, too.
-            Default: IngestRecordsAcks.MAJORITY.
-        redirect (IngestRecordsRedirect | Unset): true: answer 307 with the address of the broker
-            that leads all that the request is about, if there is one. Default:
-            IngestRecordsRedirect.FALSE.
-        receipts (IngestRecordsReceipts | Unset): false: answer only at the end, with the last
-            line or with a problem and its status. For clients and proxies that cannot read while they
+        acks (IngestRecordsAcks | Unset): `all` waits for every in-sync replica, in addition to a
+            majority. Default: IngestRecordsAcks.MAJORITY.
+        redirect (IngestRecordsRedirect | Unset): `true` returns 307 if one other broker leads all
+            partitions of the request. Default: IngestRecordsRedirect.FALSE.
+        receipts (IngestRecordsReceipts | Unset): `false` responds only at the end, with the last
+            line or an error response. Use it with clients and proxies that cannot read while they
             send. Default: IngestRecordsReceipts.TRUE.
-        idempotency_key (str | Unset): Makes sending the same request again safe for 10 minutes
-            (the topic’s dedupWindowMs), unless the topic gets more partitions in between. The key of
-            an ingest has no time limit: a partition remembers its last 10,000 producers and ingest
+        idempotency_key (str | Unset): Makes retries of this request safe for 10 minutes (the
+            topic’s `dedupWindowMs`), unless partitions are added in between. The key of an ingest
+            does not expire by time: each partition remembers its last 10,000 producers and ingest
             keys.
-        producer_id (str | Unset): With Producer-Epoch and Producer-Seq: the same for a sequence
-            of records.
-        producer_epoch (int | Unset): A higher one fences lower ones off.
-        producer_seq (int | Unset): Counts the producer’s records in one partition, from 0.
-        expected_offset (int | Unset): The offset that the first record must get.
+        producer_id (str | Unset): Identifies a producer. With Producer-Epoch and Producer-Seq, it
+            makes retries safe.
+        producer_epoch (int | Unset): A higher epoch fences producers with the same id and a lower
+            epoch.
+        producer_seq (int | Unset): The sequence number of the first record. It starts at 0 in
+            each partition.
+        expected_offset (int | Unset): Append only if the first record gets this offset.
         body (str):  Example: {"key":"ada","value":{"amount":12}}
             {"text":"hello"}
             .

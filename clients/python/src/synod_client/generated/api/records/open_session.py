@@ -67,8 +67,8 @@ def sync_detailed(
 ) -> Response[Any | Problem]:
     """Open a WebSocket session: many subscriptions and produces on one socket
 
-     A plain GET is answered 426. `GET /asyncapi.json` describes the frames; the subprotocol is
-    `synod.v1.json`, the default, or `synod.v1.bin`.
+     A plain GET returns 426. `GET /asyncapi.json` describes the frames. The subprotocol is
+    `synod.v1.json` (the default) or `synod.v1.bin`.
 
     Raises:
         errors.UnexpectedStatus: If the server returns an undocumented status code and Client.raise_on_unexpected_status is True.
@@ -93,8 +93,8 @@ def sync(
 ) -> Any | Problem | None:
     """Open a WebSocket session: many subscriptions and produces on one socket
 
-     A plain GET is answered 426. `GET /asyncapi.json` describes the frames; the subprotocol is
-    `synod.v1.json`, the default, or `synod.v1.bin`.
+     A plain GET returns 426. `GET /asyncapi.json` describes the frames. The subprotocol is
+    `synod.v1.json` (the default) or `synod.v1.bin`.
 
     Raises:
         errors.UnexpectedStatus: If the server returns an undocumented status code and Client.raise_on_unexpected_status is True.
@@ -115,8 +115,8 @@ async def asyncio_detailed(
 ) -> Response[Any | Problem]:
     """Open a WebSocket session: many subscriptions and produces on one socket
 
-     A plain GET is answered 426. `GET /asyncapi.json` describes the frames; the subprotocol is
-    `synod.v1.json`, the default, or `synod.v1.bin`.
+     A plain GET returns 426. `GET /asyncapi.json` describes the frames. The subprotocol is
+    `synod.v1.json` (the default) or `synod.v1.bin`.
 
     Raises:
         errors.UnexpectedStatus: If the server returns an undocumented status code and Client.raise_on_unexpected_status is True.
@@ -139,8 +139,8 @@ async def asyncio(
 ) -> Any | Problem | None:
     """Open a WebSocket session: many subscriptions and produces on one socket
 
-     A plain GET is answered 426. `GET /asyncapi.json` describes the frames; the subprotocol is
-    `synod.v1.json`, the default, or `synod.v1.bin`.
+     A plain GET returns 426. `GET /asyncapi.json` describes the frames. The subprotocol is
+    `synod.v1.json` (the default) or `synod.v1.bin`.
 
     Raises:
         errors.UnexpectedStatus: If the server returns an undocumented status code and Client.raise_on_unexpected_status is True.

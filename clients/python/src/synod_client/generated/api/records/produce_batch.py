@@ -181,26 +181,26 @@ def sync_detailed(
 ) -> Response[Any | BatchReceipt | Problem]:
     """Append up to 1,000 records
 
-     Records for one partition are stored together or not at all. If some partitions stored their part
-    and others did not, the answer is a problem `partial-append` with `results`: a receipt or a problem
-    for each record.
+     The records for each partition are stored atomically. If only some partitions succeed, the response
+    is the problem `partial-append`, whose `results` hold a receipt or a problem for each record.
 
     Args:
         topic (str): The name of a topic. Example: orders.
-        acks (ProduceBatchAcks | Unset): all: wait for every replica that is in sync, too.
-            Default: ProduceBatchAcks.MAJORITY.
-        redirect (ProduceBatchRedirect | Unset): true: answer 307 with the address of the broker
-            that leads all that the request is about, if there is one. Default:
-            ProduceBatchRedirect.FALSE.
-        idempotency_key (str | Unset): Makes sending the same request again safe for 10 minutes
-            (the topic’s dedupWindowMs), unless the topic gets more partitions in between. The key of
-            an ingest has no time limit: a partition remembers its last 10,000 producers and ingest
+        acks (ProduceBatchAcks | Unset): `all` waits for every in-sync replica, in addition to a
+            majority. Default: ProduceBatchAcks.MAJORITY.
+        redirect (ProduceBatchRedirect | Unset): `true` returns 307 if one other broker leads all
+            partitions of the request. Default: ProduceBatchRedirect.FALSE.
+        idempotency_key (str | Unset): Makes retries of this request safe for 10 minutes (the
+            topic’s `dedupWindowMs`), unless partitions are added in between. The key of an ingest
+            does not expire by time: each partition remembers its last 10,000 producers and ingest
             keys.
-        producer_id (str | Unset): With Producer-Epoch and Producer-Seq: the same for a sequence
-            of records.
-        producer_epoch (int | Unset): A higher one fences lower ones off.
-        producer_seq (int | Unset): Counts the producer’s records in one partition, from 0.
-        expected_offset (int | Unset): The offset that the first record must get.
+        producer_id (str | Unset): Identifies a producer. With Producer-Epoch and Producer-Seq, it
+            makes retries safe.
+        producer_epoch (int | Unset): A higher epoch fences producers with the same id and a lower
+            epoch.
+        producer_seq (int | Unset): The sequence number of the first record. It starts at 0 in
+            each partition.
+        expected_offset (int | Unset): Append only if the first record gets this offset.
         body (Batch):
 
     Raises:
@@ -245,26 +245,26 @@ def sync(
 ) -> Any | BatchReceipt | Problem | None:
     """Append up to 1,000 records
 
-     Records for one partition are stored together or not at all. If some partitions stored their part
-    and others did not, the answer is a problem `partial-append` with `results`: a receipt or a problem
-    for each record.
+     The records for each partition are stored atomically. If only some partitions succeed, the response
+    is the problem `partial-append`, whose `results` hold a receipt or a problem for each record.
 
     Args:
         topic (str): The name of a topic. Example: orders.
-        acks (ProduceBatchAcks | Unset): all: wait for every replica that is in sync, too.
-            Default: ProduceBatchAcks.MAJORITY.
-        redirect (ProduceBatchRedirect | Unset): true: answer 307 with the address of the broker
-            that leads all that the request is about, if there is one. Default:
-            ProduceBatchRedirect.FALSE.
-        idempotency_key (str | Unset): Makes sending the same request again safe for 10 minutes
-            (the topic’s dedupWindowMs), unless the topic gets more partitions in between. The key of
-            an ingest has no time limit: a partition remembers its last 10,000 producers and ingest
+        acks (ProduceBatchAcks | Unset): `all` waits for every in-sync replica, in addition to a
+            majority. Default: ProduceBatchAcks.MAJORITY.
+        redirect (ProduceBatchRedirect | Unset): `true` returns 307 if one other broker leads all
+            partitions of the request. Default: ProduceBatchRedirect.FALSE.
+        idempotency_key (str | Unset): Makes retries of this request safe for 10 minutes (the
+            topic’s `dedupWindowMs`), unless partitions are added in between. The key of an ingest
+            does not expire by time: each partition remembers its last 10,000 producers and ingest
             keys.
-        producer_id (str | Unset): With Producer-Epoch and Producer-Seq: the same for a sequence
-            of records.
-        producer_epoch (int | Unset): A higher one fences lower ones off.
-        producer_seq (int | Unset): Counts the producer’s records in one partition, from 0.
-        expected_offset (int | Unset): The offset that the first record must get.
+        producer_id (str | Unset): Identifies a producer. With Producer-Epoch and Producer-Seq, it
+            makes retries safe.
+        producer_epoch (int | Unset): A higher epoch fences producers with the same id and a lower
+            epoch.
+        producer_seq (int | Unset): The sequence number of the first record. It starts at 0 in
+            each partition.
+        expected_offset (int | Unset): Append only if the first record gets this offset.
         body (Batch):
 
     Raises:
@@ -304,26 +304,26 @@ async def asyncio_detailed(
 ) -> Response[Any | BatchReceipt | Problem]:
     """Append up to 1,000 records
 
-     Records for one partition are stored together or not at all. If some partitions stored their part
-    and others did not, the answer is a problem `partial-append` with `results`: a receipt or a problem
-    for each record.
+     The records for each partition are stored atomically. If only some partitions succeed, the response
+    is the problem `partial-append`, whose `results` hold a receipt or a problem for each record.
 
     Args:
         topic (str): The name of a topic. Example: orders.
-        acks (ProduceBatchAcks | Unset): all: wait for every replica that is in sync, too.
-            Default: ProduceBatchAcks.MAJORITY.
-        redirect (ProduceBatchRedirect | Unset): true: answer 307 with the address of the broker
-            that leads all that the request is about, if there is one. Default:
-            ProduceBatchRedirect.FALSE.
-        idempotency_key (str | Unset): Makes sending the same request again safe for 10 minutes
-            (the topic’s dedupWindowMs), unless the topic gets more partitions in between. The key of
-            an ingest has no time limit: a partition remembers its last 10,000 producers and ingest
+        acks (ProduceBatchAcks | Unset): `all` waits for every in-sync replica, in addition to a
+            majority. Default: ProduceBatchAcks.MAJORITY.
+        redirect (ProduceBatchRedirect | Unset): `true` returns 307 if one other broker leads all
+            partitions of the request. Default: ProduceBatchRedirect.FALSE.
+        idempotency_key (str | Unset): Makes retries of this request safe for 10 minutes (the
+            topic’s `dedupWindowMs`), unless partitions are added in between. The key of an ingest
+            does not expire by time: each partition remembers its last 10,000 producers and ingest
             keys.
-        producer_id (str | Unset): With Producer-Epoch and Producer-Seq: the same for a sequence
-            of records.
-        producer_epoch (int | Unset): A higher one fences lower ones off.
-        producer_seq (int | Unset): Counts the producer’s records in one partition, from 0.
-        expected_offset (int | Unset): The offset that the first record must get.
+        producer_id (str | Unset): Identifies a producer. With Producer-Epoch and Producer-Seq, it
+            makes retries safe.
+        producer_epoch (int | Unset): A higher epoch fences producers with the same id and a lower
+            epoch.
+        producer_seq (int | Unset): The sequence number of the first record. It starts at 0 in
+            each partition.
+        expected_offset (int | Unset): Append only if the first record gets this offset.
         body (Batch):
 
     Raises:
@@ -366,26 +366,26 @@ async def asyncio(
 ) -> Any | BatchReceipt | Problem | None:
     """Append up to 1,000 records
 
-     Records for one partition are stored together or not at all. If some partitions stored their part
-    and others did not, the answer is a problem `partial-append` with `results`: a receipt or a problem
-    for each record.
+     The records for each partition are stored atomically. If only some partitions succeed, the response
+    is the problem `partial-append`, whose `results` hold a receipt or a problem for each record.
 
     Args:
         topic (str): The name of a topic. Example: orders.
-        acks (ProduceBatchAcks | Unset): all: wait for every replica that is in sync, too.
-            Default: ProduceBatchAcks.MAJORITY.
-        redirect (ProduceBatchRedirect | Unset): true: answer 307 with the address of the broker
-            that leads all that the request is about, if there is one. Default:
-            ProduceBatchRedirect.FALSE.
-        idempotency_key (str | Unset): Makes sending the same request again safe for 10 minutes
-            (the topic’s dedupWindowMs), unless the topic gets more partitions in between. The key of
-            an ingest has no time limit: a partition remembers its last 10,000 producers and ingest
+        acks (ProduceBatchAcks | Unset): `all` waits for every in-sync replica, in addition to a
+            majority. Default: ProduceBatchAcks.MAJORITY.
+        redirect (ProduceBatchRedirect | Unset): `true` returns 307 if one other broker leads all
+            partitions of the request. Default: ProduceBatchRedirect.FALSE.
+        idempotency_key (str | Unset): Makes retries of this request safe for 10 minutes (the
+            topic’s `dedupWindowMs`), unless partitions are added in between. The key of an ingest
+            does not expire by time: each partition remembers its last 10,000 producers and ingest
             keys.
-        producer_id (str | Unset): With Producer-Epoch and Producer-Seq: the same for a sequence
-            of records.
-        producer_epoch (int | Unset): A higher one fences lower ones off.
-        producer_seq (int | Unset): Counts the producer’s records in one partition, from 0.
-        expected_offset (int | Unset): The offset that the first record must get.
+        producer_id (str | Unset): Identifies a producer. With Producer-Epoch and Producer-Seq, it
+            makes retries safe.
+        producer_epoch (int | Unset): A higher epoch fences producers with the same id and a lower
+            epoch.
+        producer_seq (int | Unset): The sequence number of the first record. It starts at 0 in
+            each partition.
+        expected_offset (int | Unset): Append only if the first record gets this offset.
         body (Batch):
 
     Raises:

@@ -17,6 +17,7 @@ def _get_kwargs(
     *,
     body: File,
     key: str | Unset = UNSET,
+    key_base_64: str | Unset = UNSET,
     partition: int | Unset = UNSET,
     acks: ProduceRecordAcks | Unset = ProduceRecordAcks.MAJORITY,
     redirect: ProduceRecordRedirect | Unset = ProduceRecordRedirect.FALSE,
@@ -25,6 +26,7 @@ def _get_kwargs(
     producer_epoch: int | Unset = UNSET,
     producer_seq: int | Unset = UNSET,
     expected_offset: int | Unset = UNSET,
+    record_headers_base64: str | Unset = UNSET,
     record_timestamp: str | Unset = UNSET,
 ) -> dict[str, Any]:
     headers: dict[str, Any] = {}
@@ -43,12 +45,17 @@ def _get_kwargs(
     if not isinstance(expected_offset, Unset):
         headers["expected-offset"] = str(expected_offset)
 
+    if not isinstance(record_headers_base64, Unset):
+        headers["record-headers-base64"] = record_headers_base64
+
     if not isinstance(record_timestamp, Unset):
         headers["record-timestamp"] = record_timestamp
 
     params: dict[str, Any] = {}
 
     params["key"] = key
+
+    params["keyBase64"] = key_base_64
 
     params["partition"] = partition
 
@@ -180,6 +187,7 @@ def sync_detailed(
     client: AuthenticatedClient | Client,
     body: File,
     key: str | Unset = UNSET,
+    key_base_64: str | Unset = UNSET,
     partition: int | Unset = UNSET,
     acks: ProduceRecordAcks | Unset = ProduceRecordAcks.MAJORITY,
     redirect: ProduceRecordRedirect | Unset = ProduceRecordRedirect.FALSE,
@@ -188,33 +196,40 @@ def sync_detailed(
     producer_epoch: int | Unset = UNSET,
     producer_seq: int | Unset = UNSET,
     expected_offset: int | Unset = UNSET,
+    record_headers_base64: str | Unset = UNSET,
     record_timestamp: str | Unset = UNSET,
 ) -> Response[Any | Problem | Receipt]:
     """Append one record: the body is the value
 
-     Any bytes of any content type; the type is kept with the record. A body with a JSON type must be
-    valid JSON. A JSON object or array without a type is stored as JSON too. Further headers `Record-
-    Header-<name>` are kept as the record’s headers. Answered when a majority has the record on disk.
+     Accepts any bytes and stores the content type with the record. A body with a JSON content type must
+    be valid JSON. A JSON object or array without a content type is also stored as JSON. Request headers
+    named `Record-Header-<name>` become record headers. The broker responds once a majority has the
+    record on disk.
 
     Args:
         topic (str): The name of a topic. Example: orders.
-        key (str | Unset): Records of one key are in one partition, in order, as long as the topic
-            has as many partitions.
-        partition (int | Unset): The partition; if left out, the key or the turn decides.
-        acks (ProduceRecordAcks | Unset): all: wait for every replica that is in sync, too.
-            Default: ProduceRecordAcks.MAJORITY.
-        redirect (ProduceRecordRedirect | Unset): true: answer 307 with the address of the broker
-            that leads all that the request is about, if there is one. Default:
-            ProduceRecordRedirect.FALSE.
-        idempotency_key (str | Unset): Makes sending the same request again safe for 10 minutes
-            (the topic’s dedupWindowMs), unless the topic gets more partitions in between. The key of
-            an ingest has no time limit: a partition remembers its last 10,000 producers and ingest
+        key (str | Unset): Records with the same key stay in one partition, in order, until
+            partitions are added.
+        key_base_64 (str | Unset): Instead of `key`: any bytes, in base64.
+        partition (int | Unset): The target partition. By default it is chosen by key, or round-
+            robin.
+        acks (ProduceRecordAcks | Unset): `all` waits for every in-sync replica, in addition to a
+            majority. Default: ProduceRecordAcks.MAJORITY.
+        redirect (ProduceRecordRedirect | Unset): `true` returns 307 if one other broker leads all
+            partitions of the request. Default: ProduceRecordRedirect.FALSE.
+        idempotency_key (str | Unset): Makes retries of this request safe for 10 minutes (the
+            topic’s `dedupWindowMs`), unless partitions are added in between. The key of an ingest
+            does not expire by time: each partition remembers its last 10,000 producers and ingest
             keys.
-        producer_id (str | Unset): With Producer-Epoch and Producer-Seq: the same for a sequence
-            of records.
-        producer_epoch (int | Unset): A higher one fences lower ones off.
-        producer_seq (int | Unset): Counts the producer’s records in one partition, from 0.
-        expected_offset (int | Unset): The offset that the first record must get.
+        producer_id (str | Unset): Identifies a producer. With Producer-Epoch and Producer-Seq, it
+            makes retries safe.
+        producer_epoch (int | Unset): A higher epoch fences producers with the same id and a lower
+            epoch.
+        producer_seq (int | Unset): The sequence number of the first record. It starts at 0 in
+            each partition.
+        expected_offset (int | Unset): Append only if the first record gets this offset.
+        record_headers_base64 (str | Unset): Record headers with values of any bytes, as
+            `name=base64, name=base64`. Proxies cannot change the case of these names.
         record_timestamp (str | Unset):
         body (File):
 
@@ -230,6 +245,7 @@ def sync_detailed(
         topic=topic,
         body=body,
         key=key,
+        key_base_64=key_base_64,
         partition=partition,
         acks=acks,
         redirect=redirect,
@@ -238,6 +254,7 @@ def sync_detailed(
         producer_epoch=producer_epoch,
         producer_seq=producer_seq,
         expected_offset=expected_offset,
+        record_headers_base64=record_headers_base64,
         record_timestamp=record_timestamp,
     )
 
@@ -254,6 +271,7 @@ def sync(
     client: AuthenticatedClient | Client,
     body: File,
     key: str | Unset = UNSET,
+    key_base_64: str | Unset = UNSET,
     partition: int | Unset = UNSET,
     acks: ProduceRecordAcks | Unset = ProduceRecordAcks.MAJORITY,
     redirect: ProduceRecordRedirect | Unset = ProduceRecordRedirect.FALSE,
@@ -262,33 +280,40 @@ def sync(
     producer_epoch: int | Unset = UNSET,
     producer_seq: int | Unset = UNSET,
     expected_offset: int | Unset = UNSET,
+    record_headers_base64: str | Unset = UNSET,
     record_timestamp: str | Unset = UNSET,
 ) -> Any | Problem | Receipt | None:
     """Append one record: the body is the value
 
-     Any bytes of any content type; the type is kept with the record. A body with a JSON type must be
-    valid JSON. A JSON object or array without a type is stored as JSON too. Further headers `Record-
-    Header-<name>` are kept as the record’s headers. Answered when a majority has the record on disk.
+     Accepts any bytes and stores the content type with the record. A body with a JSON content type must
+    be valid JSON. A JSON object or array without a content type is also stored as JSON. Request headers
+    named `Record-Header-<name>` become record headers. The broker responds once a majority has the
+    record on disk.
 
     Args:
         topic (str): The name of a topic. Example: orders.
-        key (str | Unset): Records of one key are in one partition, in order, as long as the topic
-            has as many partitions.
-        partition (int | Unset): The partition; if left out, the key or the turn decides.
-        acks (ProduceRecordAcks | Unset): all: wait for every replica that is in sync, too.
-            Default: ProduceRecordAcks.MAJORITY.
-        redirect (ProduceRecordRedirect | Unset): true: answer 307 with the address of the broker
-            that leads all that the request is about, if there is one. Default:
-            ProduceRecordRedirect.FALSE.
-        idempotency_key (str | Unset): Makes sending the same request again safe for 10 minutes
-            (the topic’s dedupWindowMs), unless the topic gets more partitions in between. The key of
-            an ingest has no time limit: a partition remembers its last 10,000 producers and ingest
+        key (str | Unset): Records with the same key stay in one partition, in order, until
+            partitions are added.
+        key_base_64 (str | Unset): Instead of `key`: any bytes, in base64.
+        partition (int | Unset): The target partition. By default it is chosen by key, or round-
+            robin.
+        acks (ProduceRecordAcks | Unset): `all` waits for every in-sync replica, in addition to a
+            majority. Default: ProduceRecordAcks.MAJORITY.
+        redirect (ProduceRecordRedirect | Unset): `true` returns 307 if one other broker leads all
+            partitions of the request. Default: ProduceRecordRedirect.FALSE.
+        idempotency_key (str | Unset): Makes retries of this request safe for 10 minutes (the
+            topic’s `dedupWindowMs`), unless partitions are added in between. The key of an ingest
+            does not expire by time: each partition remembers its last 10,000 producers and ingest
             keys.
-        producer_id (str | Unset): With Producer-Epoch and Producer-Seq: the same for a sequence
-            of records.
-        producer_epoch (int | Unset): A higher one fences lower ones off.
-        producer_seq (int | Unset): Counts the producer’s records in one partition, from 0.
-        expected_offset (int | Unset): The offset that the first record must get.
+        producer_id (str | Unset): Identifies a producer. With Producer-Epoch and Producer-Seq, it
+            makes retries safe.
+        producer_epoch (int | Unset): A higher epoch fences producers with the same id and a lower
+            epoch.
+        producer_seq (int | Unset): The sequence number of the first record. It starts at 0 in
+            each partition.
+        expected_offset (int | Unset): Append only if the first record gets this offset.
+        record_headers_base64 (str | Unset): Record headers with values of any bytes, as
+            `name=base64, name=base64`. Proxies cannot change the case of these names.
         record_timestamp (str | Unset):
         body (File):
 
@@ -305,6 +330,7 @@ def sync(
         client=client,
         body=body,
         key=key,
+        key_base_64=key_base_64,
         partition=partition,
         acks=acks,
         redirect=redirect,
@@ -313,6 +339,7 @@ def sync(
         producer_epoch=producer_epoch,
         producer_seq=producer_seq,
         expected_offset=expected_offset,
+        record_headers_base64=record_headers_base64,
         record_timestamp=record_timestamp,
     ).parsed
 
@@ -323,6 +350,7 @@ async def asyncio_detailed(
     client: AuthenticatedClient | Client,
     body: File,
     key: str | Unset = UNSET,
+    key_base_64: str | Unset = UNSET,
     partition: int | Unset = UNSET,
     acks: ProduceRecordAcks | Unset = ProduceRecordAcks.MAJORITY,
     redirect: ProduceRecordRedirect | Unset = ProduceRecordRedirect.FALSE,
@@ -331,33 +359,40 @@ async def asyncio_detailed(
     producer_epoch: int | Unset = UNSET,
     producer_seq: int | Unset = UNSET,
     expected_offset: int | Unset = UNSET,
+    record_headers_base64: str | Unset = UNSET,
     record_timestamp: str | Unset = UNSET,
 ) -> Response[Any | Problem | Receipt]:
     """Append one record: the body is the value
 
-     Any bytes of any content type; the type is kept with the record. A body with a JSON type must be
-    valid JSON. A JSON object or array without a type is stored as JSON too. Further headers `Record-
-    Header-<name>` are kept as the record’s headers. Answered when a majority has the record on disk.
+     Accepts any bytes and stores the content type with the record. A body with a JSON content type must
+    be valid JSON. A JSON object or array without a content type is also stored as JSON. Request headers
+    named `Record-Header-<name>` become record headers. The broker responds once a majority has the
+    record on disk.
 
     Args:
         topic (str): The name of a topic. Example: orders.
-        key (str | Unset): Records of one key are in one partition, in order, as long as the topic
-            has as many partitions.
-        partition (int | Unset): The partition; if left out, the key or the turn decides.
-        acks (ProduceRecordAcks | Unset): all: wait for every replica that is in sync, too.
-            Default: ProduceRecordAcks.MAJORITY.
-        redirect (ProduceRecordRedirect | Unset): true: answer 307 with the address of the broker
-            that leads all that the request is about, if there is one. Default:
-            ProduceRecordRedirect.FALSE.
-        idempotency_key (str | Unset): Makes sending the same request again safe for 10 minutes
-            (the topic’s dedupWindowMs), unless the topic gets more partitions in between. The key of
-            an ingest has no time limit: a partition remembers its last 10,000 producers and ingest
+        key (str | Unset): Records with the same key stay in one partition, in order, until
+            partitions are added.
+        key_base_64 (str | Unset): Instead of `key`: any bytes, in base64.
+        partition (int | Unset): The target partition. By default it is chosen by key, or round-
+            robin.
+        acks (ProduceRecordAcks | Unset): `all` waits for every in-sync replica, in addition to a
+            majority. Default: ProduceRecordAcks.MAJORITY.
+        redirect (ProduceRecordRedirect | Unset): `true` returns 307 if one other broker leads all
+            partitions of the request. Default: ProduceRecordRedirect.FALSE.
+        idempotency_key (str | Unset): Makes retries of this request safe for 10 minutes (the
+            topic’s `dedupWindowMs`), unless partitions are added in between. The key of an ingest
+            does not expire by time: each partition remembers its last 10,000 producers and ingest
             keys.
-        producer_id (str | Unset): With Producer-Epoch and Producer-Seq: the same for a sequence
-            of records.
-        producer_epoch (int | Unset): A higher one fences lower ones off.
-        producer_seq (int | Unset): Counts the producer’s records in one partition, from 0.
-        expected_offset (int | Unset): The offset that the first record must get.
+        producer_id (str | Unset): Identifies a producer. With Producer-Epoch and Producer-Seq, it
+            makes retries safe.
+        producer_epoch (int | Unset): A higher epoch fences producers with the same id and a lower
+            epoch.
+        producer_seq (int | Unset): The sequence number of the first record. It starts at 0 in
+            each partition.
+        expected_offset (int | Unset): Append only if the first record gets this offset.
+        record_headers_base64 (str | Unset): Record headers with values of any bytes, as
+            `name=base64, name=base64`. Proxies cannot change the case of these names.
         record_timestamp (str | Unset):
         body (File):
 
@@ -373,6 +408,7 @@ async def asyncio_detailed(
         topic=topic,
         body=body,
         key=key,
+        key_base_64=key_base_64,
         partition=partition,
         acks=acks,
         redirect=redirect,
@@ -381,6 +417,7 @@ async def asyncio_detailed(
         producer_epoch=producer_epoch,
         producer_seq=producer_seq,
         expected_offset=expected_offset,
+        record_headers_base64=record_headers_base64,
         record_timestamp=record_timestamp,
     )
 
@@ -395,6 +432,7 @@ async def asyncio(
     client: AuthenticatedClient | Client,
     body: File,
     key: str | Unset = UNSET,
+    key_base_64: str | Unset = UNSET,
     partition: int | Unset = UNSET,
     acks: ProduceRecordAcks | Unset = ProduceRecordAcks.MAJORITY,
     redirect: ProduceRecordRedirect | Unset = ProduceRecordRedirect.FALSE,
@@ -403,33 +441,40 @@ async def asyncio(
     producer_epoch: int | Unset = UNSET,
     producer_seq: int | Unset = UNSET,
     expected_offset: int | Unset = UNSET,
+    record_headers_base64: str | Unset = UNSET,
     record_timestamp: str | Unset = UNSET,
 ) -> Any | Problem | Receipt | None:
     """Append one record: the body is the value
 
-     Any bytes of any content type; the type is kept with the record. A body with a JSON type must be
-    valid JSON. A JSON object or array without a type is stored as JSON too. Further headers `Record-
-    Header-<name>` are kept as the record’s headers. Answered when a majority has the record on disk.
+     Accepts any bytes and stores the content type with the record. A body with a JSON content type must
+    be valid JSON. A JSON object or array without a content type is also stored as JSON. Request headers
+    named `Record-Header-<name>` become record headers. The broker responds once a majority has the
+    record on disk.
 
     Args:
         topic (str): The name of a topic. Example: orders.
-        key (str | Unset): Records of one key are in one partition, in order, as long as the topic
-            has as many partitions.
-        partition (int | Unset): The partition; if left out, the key or the turn decides.
-        acks (ProduceRecordAcks | Unset): all: wait for every replica that is in sync, too.
-            Default: ProduceRecordAcks.MAJORITY.
-        redirect (ProduceRecordRedirect | Unset): true: answer 307 with the address of the broker
-            that leads all that the request is about, if there is one. Default:
-            ProduceRecordRedirect.FALSE.
-        idempotency_key (str | Unset): Makes sending the same request again safe for 10 minutes
-            (the topic’s dedupWindowMs), unless the topic gets more partitions in between. The key of
-            an ingest has no time limit: a partition remembers its last 10,000 producers and ingest
+        key (str | Unset): Records with the same key stay in one partition, in order, until
+            partitions are added.
+        key_base_64 (str | Unset): Instead of `key`: any bytes, in base64.
+        partition (int | Unset): The target partition. By default it is chosen by key, or round-
+            robin.
+        acks (ProduceRecordAcks | Unset): `all` waits for every in-sync replica, in addition to a
+            majority. Default: ProduceRecordAcks.MAJORITY.
+        redirect (ProduceRecordRedirect | Unset): `true` returns 307 if one other broker leads all
+            partitions of the request. Default: ProduceRecordRedirect.FALSE.
+        idempotency_key (str | Unset): Makes retries of this request safe for 10 minutes (the
+            topic’s `dedupWindowMs`), unless partitions are added in between. The key of an ingest
+            does not expire by time: each partition remembers its last 10,000 producers and ingest
             keys.
-        producer_id (str | Unset): With Producer-Epoch and Producer-Seq: the same for a sequence
-            of records.
-        producer_epoch (int | Unset): A higher one fences lower ones off.
-        producer_seq (int | Unset): Counts the producer’s records in one partition, from 0.
-        expected_offset (int | Unset): The offset that the first record must get.
+        producer_id (str | Unset): Identifies a producer. With Producer-Epoch and Producer-Seq, it
+            makes retries safe.
+        producer_epoch (int | Unset): A higher epoch fences producers with the same id and a lower
+            epoch.
+        producer_seq (int | Unset): The sequence number of the first record. It starts at 0 in
+            each partition.
+        expected_offset (int | Unset): Append only if the first record gets this offset.
+        record_headers_base64 (str | Unset): Record headers with values of any bytes, as
+            `name=base64, name=base64`. Proxies cannot change the case of these names.
         record_timestamp (str | Unset):
         body (File):
 
@@ -447,6 +492,7 @@ async def asyncio(
             client=client,
             body=body,
             key=key,
+            key_base_64=key_base_64,
             partition=partition,
             acks=acks,
             redirect=redirect,
@@ -455,6 +501,7 @@ async def asyncio(
             producer_epoch=producer_epoch,
             producer_seq=producer_seq,
             expected_offset=expected_offset,
+            record_headers_base64=record_headers_base64,
             record_timestamp=record_timestamp,
         )
     ).parsed

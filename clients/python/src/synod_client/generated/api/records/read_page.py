@@ -156,37 +156,36 @@ def sync_detailed(
 ) -> Response[Any | Page | Problem]:
     """Read a page of records
 
-     Only records that a majority has are shown. Reading begins where you say and nowhere else: a place
-    that was trimmed or is not there yet is an error.
+     Returns only committed records. A start position that was trimmed or does not exist yet is an error:
+    the broker never starts somewhere else.
 
     Args:
         topic (str): The name of a topic. Example: orders.
-        partition (int): The number of a partition. Example: 0.
-        from_ (str | Unset): An offset (one partition only), 0@17,1@12 (partition@next offset; the
-            others from the earliest), earliest, latest, -N (the last N of each partition),
-            time:RFC3339 (the first appended at or after) or cursor:… (where another read of the topic
-            ended). Example: earliest.
-        until (str | Unset): Where to end, in the forms of `from`: the page stops before that
-            record. If both ends are offsets and the page is whole, it has an ETag and leaves out the
-            high watermark. If one end is a cursor, which names the topic’s id, it is also
-            `immutable`. Example: 100.
-        consistency (ReadPageConsistency | Unset): How fresh the read must be. local: this broker
-            serves its committed records, including every write that it has acknowledged, and asks the
-            leader if it lags by more than MaxLag. leader: the leader of the partition serves the
-            read. linearizable: the leader first confirms its leadership with a majority, so the read
-            includes every earlier acknowledged write. For streams and subscriptions, this applies
-            only to the start position. Default: ReadPageConsistency.LOCAL.
-        redirect (ReadPageRedirect | Unset): true: answer 307 with the address of the broker that
-            leads all that the request is about, if there is one. Default: ReadPageRedirect.FALSE.
-        limit (int | Unset): How many records at most. Default: 100.
-        max_bytes (int | Unset): How many bytes of records at most, but at least one record.
-            Default: 1048576.
-        wait (str | Unset): How long to wait for a record when there is none: 20s or 500ms; a
-            plain number counts seconds. At most 60s. Example: 20s.
-        read_after (str | Unset): Records that the answer must know of, as receipts tell them:
-            partition@offset, with commas. Whatever was written is so read on any broker. Example:
+        partition (int): The partition number, starting at 0. Example: 0.
+        from_ (str | Unset): The start position: an offset (single partition only), `0@17,1@12`
+            (partition@offset; other partitions start at their earliest record), `earliest`, `latest`,
+            `-N` (the last N records of each partition), `time:RFC3339` (the first record appended at
+            or after that time), or `cursor:…` (where an earlier read ended). Example: earliest.
+        until (str | Unset): The end position (exclusive), in any form of `from`. A complete page
+            between two offsets has an ETag and omits the high watermark. If one end is a cursor,
+            which contains the topic id, the page is also `immutable`. Example: 100.
+        consistency (ReadPageConsistency | Unset): How fresh the read must be. `local`: this
+            broker serves its committed records, including every write that it has acknowledged, and
+            asks the leader if it lags by more than `maxLagMs`. `leader`: the partition leader serves
+            the read. `linearizable`: the leader first confirms its leadership with a majority, so the
+            read includes every earlier acknowledged write. For streams and subscriptions, this
+            applies only to the start position. Default: ReadPageConsistency.LOCAL.
+        redirect (ReadPageRedirect | Unset): `true` returns 307 if one other broker leads all
+            partitions of the request. Default: ReadPageRedirect.FALSE.
+        limit (int | Unset): The maximum number of records. Default: 100.
+        max_bytes (int | Unset): The maximum size of the records. The first record is returned
+            even if it is larger. Default: 1048576.
+        wait (str | Unset): How long to wait if no record is available: `20s`, `500ms`, or a
+            number of seconds. At most `60s`. Example: 20s.
+        read_after (str | Unset): A comma-separated list of partition@offset from receipts. The
+            read waits for these records, so you can read your own writes on any broker. Example:
             0@17.
-        if_none_match (str | Unset): The ETag of an answer that is held already.
+        if_none_match (str | Unset): The ETag of a cached response.
 
     Raises:
         errors.UnexpectedStatus: If the server returns an undocumented status code and Client.raise_on_unexpected_status is True.
@@ -234,37 +233,36 @@ def sync(
 ) -> Any | Page | Problem | None:
     """Read a page of records
 
-     Only records that a majority has are shown. Reading begins where you say and nowhere else: a place
-    that was trimmed or is not there yet is an error.
+     Returns only committed records. A start position that was trimmed or does not exist yet is an error:
+    the broker never starts somewhere else.
 
     Args:
         topic (str): The name of a topic. Example: orders.
-        partition (int): The number of a partition. Example: 0.
-        from_ (str | Unset): An offset (one partition only), 0@17,1@12 (partition@next offset; the
-            others from the earliest), earliest, latest, -N (the last N of each partition),
-            time:RFC3339 (the first appended at or after) or cursor:… (where another read of the topic
-            ended). Example: earliest.
-        until (str | Unset): Where to end, in the forms of `from`: the page stops before that
-            record. If both ends are offsets and the page is whole, it has an ETag and leaves out the
-            high watermark. If one end is a cursor, which names the topic’s id, it is also
-            `immutable`. Example: 100.
-        consistency (ReadPageConsistency | Unset): How fresh the read must be. local: this broker
-            serves its committed records, including every write that it has acknowledged, and asks the
-            leader if it lags by more than MaxLag. leader: the leader of the partition serves the
-            read. linearizable: the leader first confirms its leadership with a majority, so the read
-            includes every earlier acknowledged write. For streams and subscriptions, this applies
-            only to the start position. Default: ReadPageConsistency.LOCAL.
-        redirect (ReadPageRedirect | Unset): true: answer 307 with the address of the broker that
-            leads all that the request is about, if there is one. Default: ReadPageRedirect.FALSE.
-        limit (int | Unset): How many records at most. Default: 100.
-        max_bytes (int | Unset): How many bytes of records at most, but at least one record.
-            Default: 1048576.
-        wait (str | Unset): How long to wait for a record when there is none: 20s or 500ms; a
-            plain number counts seconds. At most 60s. Example: 20s.
-        read_after (str | Unset): Records that the answer must know of, as receipts tell them:
-            partition@offset, with commas. Whatever was written is so read on any broker. Example:
+        partition (int): The partition number, starting at 0. Example: 0.
+        from_ (str | Unset): The start position: an offset (single partition only), `0@17,1@12`
+            (partition@offset; other partitions start at their earliest record), `earliest`, `latest`,
+            `-N` (the last N records of each partition), `time:RFC3339` (the first record appended at
+            or after that time), or `cursor:…` (where an earlier read ended). Example: earliest.
+        until (str | Unset): The end position (exclusive), in any form of `from`. A complete page
+            between two offsets has an ETag and omits the high watermark. If one end is a cursor,
+            which contains the topic id, the page is also `immutable`. Example: 100.
+        consistency (ReadPageConsistency | Unset): How fresh the read must be. `local`: this
+            broker serves its committed records, including every write that it has acknowledged, and
+            asks the leader if it lags by more than `maxLagMs`. `leader`: the partition leader serves
+            the read. `linearizable`: the leader first confirms its leadership with a majority, so the
+            read includes every earlier acknowledged write. For streams and subscriptions, this
+            applies only to the start position. Default: ReadPageConsistency.LOCAL.
+        redirect (ReadPageRedirect | Unset): `true` returns 307 if one other broker leads all
+            partitions of the request. Default: ReadPageRedirect.FALSE.
+        limit (int | Unset): The maximum number of records. Default: 100.
+        max_bytes (int | Unset): The maximum size of the records. The first record is returned
+            even if it is larger. Default: 1048576.
+        wait (str | Unset): How long to wait if no record is available: `20s`, `500ms`, or a
+            number of seconds. At most `60s`. Example: 20s.
+        read_after (str | Unset): A comma-separated list of partition@offset from receipts. The
+            read waits for these records, so you can read your own writes on any broker. Example:
             0@17.
-        if_none_match (str | Unset): The ETag of an answer that is held already.
+        if_none_match (str | Unset): The ETag of a cached response.
 
     Raises:
         errors.UnexpectedStatus: If the server returns an undocumented status code and Client.raise_on_unexpected_status is True.
@@ -307,37 +305,36 @@ async def asyncio_detailed(
 ) -> Response[Any | Page | Problem]:
     """Read a page of records
 
-     Only records that a majority has are shown. Reading begins where you say and nowhere else: a place
-    that was trimmed or is not there yet is an error.
+     Returns only committed records. A start position that was trimmed or does not exist yet is an error:
+    the broker never starts somewhere else.
 
     Args:
         topic (str): The name of a topic. Example: orders.
-        partition (int): The number of a partition. Example: 0.
-        from_ (str | Unset): An offset (one partition only), 0@17,1@12 (partition@next offset; the
-            others from the earliest), earliest, latest, -N (the last N of each partition),
-            time:RFC3339 (the first appended at or after) or cursor:… (where another read of the topic
-            ended). Example: earliest.
-        until (str | Unset): Where to end, in the forms of `from`: the page stops before that
-            record. If both ends are offsets and the page is whole, it has an ETag and leaves out the
-            high watermark. If one end is a cursor, which names the topic’s id, it is also
-            `immutable`. Example: 100.
-        consistency (ReadPageConsistency | Unset): How fresh the read must be. local: this broker
-            serves its committed records, including every write that it has acknowledged, and asks the
-            leader if it lags by more than MaxLag. leader: the leader of the partition serves the
-            read. linearizable: the leader first confirms its leadership with a majority, so the read
-            includes every earlier acknowledged write. For streams and subscriptions, this applies
-            only to the start position. Default: ReadPageConsistency.LOCAL.
-        redirect (ReadPageRedirect | Unset): true: answer 307 with the address of the broker that
-            leads all that the request is about, if there is one. Default: ReadPageRedirect.FALSE.
-        limit (int | Unset): How many records at most. Default: 100.
-        max_bytes (int | Unset): How many bytes of records at most, but at least one record.
-            Default: 1048576.
-        wait (str | Unset): How long to wait for a record when there is none: 20s or 500ms; a
-            plain number counts seconds. At most 60s. Example: 20s.
-        read_after (str | Unset): Records that the answer must know of, as receipts tell them:
-            partition@offset, with commas. Whatever was written is so read on any broker. Example:
+        partition (int): The partition number, starting at 0. Example: 0.
+        from_ (str | Unset): The start position: an offset (single partition only), `0@17,1@12`
+            (partition@offset; other partitions start at their earliest record), `earliest`, `latest`,
+            `-N` (the last N records of each partition), `time:RFC3339` (the first record appended at
+            or after that time), or `cursor:…` (where an earlier read ended). Example: earliest.
+        until (str | Unset): The end position (exclusive), in any form of `from`. A complete page
+            between two offsets has an ETag and omits the high watermark. If one end is a cursor,
+            which contains the topic id, the page is also `immutable`. Example: 100.
+        consistency (ReadPageConsistency | Unset): How fresh the read must be. `local`: this
+            broker serves its committed records, including every write that it has acknowledged, and
+            asks the leader if it lags by more than `maxLagMs`. `leader`: the partition leader serves
+            the read. `linearizable`: the leader first confirms its leadership with a majority, so the
+            read includes every earlier acknowledged write. For streams and subscriptions, this
+            applies only to the start position. Default: ReadPageConsistency.LOCAL.
+        redirect (ReadPageRedirect | Unset): `true` returns 307 if one other broker leads all
+            partitions of the request. Default: ReadPageRedirect.FALSE.
+        limit (int | Unset): The maximum number of records. Default: 100.
+        max_bytes (int | Unset): The maximum size of the records. The first record is returned
+            even if it is larger. Default: 1048576.
+        wait (str | Unset): How long to wait if no record is available: `20s`, `500ms`, or a
+            number of seconds. At most `60s`. Example: 20s.
+        read_after (str | Unset): A comma-separated list of partition@offset from receipts. The
+            read waits for these records, so you can read your own writes on any broker. Example:
             0@17.
-        if_none_match (str | Unset): The ETag of an answer that is held already.
+        if_none_match (str | Unset): The ETag of a cached response.
 
     Raises:
         errors.UnexpectedStatus: If the server returns an undocumented status code and Client.raise_on_unexpected_status is True.
@@ -383,37 +380,36 @@ async def asyncio(
 ) -> Any | Page | Problem | None:
     """Read a page of records
 
-     Only records that a majority has are shown. Reading begins where you say and nowhere else: a place
-    that was trimmed or is not there yet is an error.
+     Returns only committed records. A start position that was trimmed or does not exist yet is an error:
+    the broker never starts somewhere else.
 
     Args:
         topic (str): The name of a topic. Example: orders.
-        partition (int): The number of a partition. Example: 0.
-        from_ (str | Unset): An offset (one partition only), 0@17,1@12 (partition@next offset; the
-            others from the earliest), earliest, latest, -N (the last N of each partition),
-            time:RFC3339 (the first appended at or after) or cursor:… (where another read of the topic
-            ended). Example: earliest.
-        until (str | Unset): Where to end, in the forms of `from`: the page stops before that
-            record. If both ends are offsets and the page is whole, it has an ETag and leaves out the
-            high watermark. If one end is a cursor, which names the topic’s id, it is also
-            `immutable`. Example: 100.
-        consistency (ReadPageConsistency | Unset): How fresh the read must be. local: this broker
-            serves its committed records, including every write that it has acknowledged, and asks the
-            leader if it lags by more than MaxLag. leader: the leader of the partition serves the
-            read. linearizable: the leader first confirms its leadership with a majority, so the read
-            includes every earlier acknowledged write. For streams and subscriptions, this applies
-            only to the start position. Default: ReadPageConsistency.LOCAL.
-        redirect (ReadPageRedirect | Unset): true: answer 307 with the address of the broker that
-            leads all that the request is about, if there is one. Default: ReadPageRedirect.FALSE.
-        limit (int | Unset): How many records at most. Default: 100.
-        max_bytes (int | Unset): How many bytes of records at most, but at least one record.
-            Default: 1048576.
-        wait (str | Unset): How long to wait for a record when there is none: 20s or 500ms; a
-            plain number counts seconds. At most 60s. Example: 20s.
-        read_after (str | Unset): Records that the answer must know of, as receipts tell them:
-            partition@offset, with commas. Whatever was written is so read on any broker. Example:
+        partition (int): The partition number, starting at 0. Example: 0.
+        from_ (str | Unset): The start position: an offset (single partition only), `0@17,1@12`
+            (partition@offset; other partitions start at their earliest record), `earliest`, `latest`,
+            `-N` (the last N records of each partition), `time:RFC3339` (the first record appended at
+            or after that time), or `cursor:…` (where an earlier read ended). Example: earliest.
+        until (str | Unset): The end position (exclusive), in any form of `from`. A complete page
+            between two offsets has an ETag and omits the high watermark. If one end is a cursor,
+            which contains the topic id, the page is also `immutable`. Example: 100.
+        consistency (ReadPageConsistency | Unset): How fresh the read must be. `local`: this
+            broker serves its committed records, including every write that it has acknowledged, and
+            asks the leader if it lags by more than `maxLagMs`. `leader`: the partition leader serves
+            the read. `linearizable`: the leader first confirms its leadership with a majority, so the
+            read includes every earlier acknowledged write. For streams and subscriptions, this
+            applies only to the start position. Default: ReadPageConsistency.LOCAL.
+        redirect (ReadPageRedirect | Unset): `true` returns 307 if one other broker leads all
+            partitions of the request. Default: ReadPageRedirect.FALSE.
+        limit (int | Unset): The maximum number of records. Default: 100.
+        max_bytes (int | Unset): The maximum size of the records. The first record is returned
+            even if it is larger. Default: 1048576.
+        wait (str | Unset): How long to wait if no record is available: `20s`, `500ms`, or a
+            number of seconds. At most `60s`. Example: 20s.
+        read_after (str | Unset): A comma-separated list of partition@offset from receipts. The
+            read waits for these records, so you can read your own writes on any broker. Example:
             0@17.
-        if_none_match (str | Unset): The ETag of an answer that is held already.
+        if_none_match (str | Unset): The ETag of a cached response.
 
     Raises:
         errors.UnexpectedStatus: If the server returns an undocumented status code and Client.raise_on_unexpected_status is True.

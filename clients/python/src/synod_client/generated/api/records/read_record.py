@@ -143,25 +143,24 @@ def sync_detailed(
 ) -> Response[Any | File | Problem]:
     """Read the value of one record as it was produced
 
-     With the content type that the producer named. The record’s headers come as `Record-Header-<name>`.
+     The response has the producer’s content type. Record headers are returned as `Record-Header-<name>`.
 
     Args:
         topic (str): The name of a topic. Example: orders.
-        partition (int): The number of a partition. Example: 0.
-        offset (int): The number of a record. Example: 0.
-        consistency (ReadRecordConsistency | Unset): How fresh the read must be. local: this
+        partition (int): The partition number, starting at 0. Example: 0.
+        offset (int): The offset of a record. Example: 0.
+        consistency (ReadRecordConsistency | Unset): How fresh the read must be. `local`: this
             broker serves its committed records, including every write that it has acknowledged, and
-            asks the leader if it lags by more than MaxLag. leader: the leader of the partition serves
-            the read. linearizable: the leader first confirms its leadership with a majority, so the
+            asks the leader if it lags by more than `maxLagMs`. `leader`: the partition leader serves
+            the read. `linearizable`: the leader first confirms its leadership with a majority, so the
             read includes every earlier acknowledged write. For streams and subscriptions, this
             applies only to the start position. Default: ReadRecordConsistency.LOCAL.
-        redirect (ReadRecordRedirect | Unset): true: answer 307 with the address of the broker
-            that leads all that the request is about, if there is one. Default:
-            ReadRecordRedirect.FALSE.
-        read_after (str | Unset): Records that the answer must know of, as receipts tell them:
-            partition@offset, with commas. Whatever was written is so read on any broker. Example:
+        redirect (ReadRecordRedirect | Unset): `true` returns 307 if one other broker leads all
+            partitions of the request. Default: ReadRecordRedirect.FALSE.
+        read_after (str | Unset): A comma-separated list of partition@offset from receipts. The
+            read waits for these records, so you can read your own writes on any broker. Example:
             0@17.
-        if_none_match (str | Unset): The ETag of an answer that is held already.
+        if_none_match (str | Unset): The ETag of a cached response.
 
     Raises:
         errors.UnexpectedStatus: If the server returns an undocumented status code and Client.raise_on_unexpected_status is True.
@@ -201,25 +200,24 @@ def sync(
 ) -> Any | File | Problem | None:
     """Read the value of one record as it was produced
 
-     With the content type that the producer named. The record’s headers come as `Record-Header-<name>`.
+     The response has the producer’s content type. Record headers are returned as `Record-Header-<name>`.
 
     Args:
         topic (str): The name of a topic. Example: orders.
-        partition (int): The number of a partition. Example: 0.
-        offset (int): The number of a record. Example: 0.
-        consistency (ReadRecordConsistency | Unset): How fresh the read must be. local: this
+        partition (int): The partition number, starting at 0. Example: 0.
+        offset (int): The offset of a record. Example: 0.
+        consistency (ReadRecordConsistency | Unset): How fresh the read must be. `local`: this
             broker serves its committed records, including every write that it has acknowledged, and
-            asks the leader if it lags by more than MaxLag. leader: the leader of the partition serves
-            the read. linearizable: the leader first confirms its leadership with a majority, so the
+            asks the leader if it lags by more than `maxLagMs`. `leader`: the partition leader serves
+            the read. `linearizable`: the leader first confirms its leadership with a majority, so the
             read includes every earlier acknowledged write. For streams and subscriptions, this
             applies only to the start position. Default: ReadRecordConsistency.LOCAL.
-        redirect (ReadRecordRedirect | Unset): true: answer 307 with the address of the broker
-            that leads all that the request is about, if there is one. Default:
-            ReadRecordRedirect.FALSE.
-        read_after (str | Unset): Records that the answer must know of, as receipts tell them:
-            partition@offset, with commas. Whatever was written is so read on any broker. Example:
+        redirect (ReadRecordRedirect | Unset): `true` returns 307 if one other broker leads all
+            partitions of the request. Default: ReadRecordRedirect.FALSE.
+        read_after (str | Unset): A comma-separated list of partition@offset from receipts. The
+            read waits for these records, so you can read your own writes on any broker. Example:
             0@17.
-        if_none_match (str | Unset): The ETag of an answer that is held already.
+        if_none_match (str | Unset): The ETag of a cached response.
 
     Raises:
         errors.UnexpectedStatus: If the server returns an undocumented status code and Client.raise_on_unexpected_status is True.
@@ -254,25 +252,24 @@ async def asyncio_detailed(
 ) -> Response[Any | File | Problem]:
     """Read the value of one record as it was produced
 
-     With the content type that the producer named. The record’s headers come as `Record-Header-<name>`.
+     The response has the producer’s content type. Record headers are returned as `Record-Header-<name>`.
 
     Args:
         topic (str): The name of a topic. Example: orders.
-        partition (int): The number of a partition. Example: 0.
-        offset (int): The number of a record. Example: 0.
-        consistency (ReadRecordConsistency | Unset): How fresh the read must be. local: this
+        partition (int): The partition number, starting at 0. Example: 0.
+        offset (int): The offset of a record. Example: 0.
+        consistency (ReadRecordConsistency | Unset): How fresh the read must be. `local`: this
             broker serves its committed records, including every write that it has acknowledged, and
-            asks the leader if it lags by more than MaxLag. leader: the leader of the partition serves
-            the read. linearizable: the leader first confirms its leadership with a majority, so the
+            asks the leader if it lags by more than `maxLagMs`. `leader`: the partition leader serves
+            the read. `linearizable`: the leader first confirms its leadership with a majority, so the
             read includes every earlier acknowledged write. For streams and subscriptions, this
             applies only to the start position. Default: ReadRecordConsistency.LOCAL.
-        redirect (ReadRecordRedirect | Unset): true: answer 307 with the address of the broker
-            that leads all that the request is about, if there is one. Default:
-            ReadRecordRedirect.FALSE.
-        read_after (str | Unset): Records that the answer must know of, as receipts tell them:
-            partition@offset, with commas. Whatever was written is so read on any broker. Example:
+        redirect (ReadRecordRedirect | Unset): `true` returns 307 if one other broker leads all
+            partitions of the request. Default: ReadRecordRedirect.FALSE.
+        read_after (str | Unset): A comma-separated list of partition@offset from receipts. The
+            read waits for these records, so you can read your own writes on any broker. Example:
             0@17.
-        if_none_match (str | Unset): The ETag of an answer that is held already.
+        if_none_match (str | Unset): The ETag of a cached response.
 
     Raises:
         errors.UnexpectedStatus: If the server returns an undocumented status code and Client.raise_on_unexpected_status is True.
@@ -310,25 +307,24 @@ async def asyncio(
 ) -> Any | File | Problem | None:
     """Read the value of one record as it was produced
 
-     With the content type that the producer named. The record’s headers come as `Record-Header-<name>`.
+     The response has the producer’s content type. Record headers are returned as `Record-Header-<name>`.
 
     Args:
         topic (str): The name of a topic. Example: orders.
-        partition (int): The number of a partition. Example: 0.
-        offset (int): The number of a record. Example: 0.
-        consistency (ReadRecordConsistency | Unset): How fresh the read must be. local: this
+        partition (int): The partition number, starting at 0. Example: 0.
+        offset (int): The offset of a record. Example: 0.
+        consistency (ReadRecordConsistency | Unset): How fresh the read must be. `local`: this
             broker serves its committed records, including every write that it has acknowledged, and
-            asks the leader if it lags by more than MaxLag. leader: the leader of the partition serves
-            the read. linearizable: the leader first confirms its leadership with a majority, so the
+            asks the leader if it lags by more than `maxLagMs`. `leader`: the partition leader serves
+            the read. `linearizable`: the leader first confirms its leadership with a majority, so the
             read includes every earlier acknowledged write. For streams and subscriptions, this
             applies only to the start position. Default: ReadRecordConsistency.LOCAL.
-        redirect (ReadRecordRedirect | Unset): true: answer 307 with the address of the broker
-            that leads all that the request is about, if there is one. Default:
-            ReadRecordRedirect.FALSE.
-        read_after (str | Unset): Records that the answer must know of, as receipts tell them:
-            partition@offset, with commas. Whatever was written is so read on any broker. Example:
+        redirect (ReadRecordRedirect | Unset): `true` returns 307 if one other broker leads all
+            partitions of the request. Default: ReadRecordRedirect.FALSE.
+        read_after (str | Unset): A comma-separated list of partition@offset from receipts. The
+            read waits for these records, so you can read your own writes on any broker. Example:
             0@17.
-        if_none_match (str | Unset): The ETag of an answer that is held already.
+        if_none_match (str | Unset): The ETag of a cached response.
 
     Raises:
         errors.UnexpectedStatus: If the server returns an undocumented status code and Client.raise_on_unexpected_status is True.

@@ -142,33 +142,33 @@ def sync_detailed(
     wait: str | Unset = UNSET,
     read_after: str | Unset = UNSET,
 ) -> Response[Any | Problem | TopicPage]:
-    """Read a page of records of all partitions
+    """Read a page of records from all partitions
 
-     Partitions take turns from page to page, with no order between them. The next page begins at the
-    cursor of this one.
+     Pages visit the partitions round-robin. Records of different partitions have no defined order. Pass
+    the returned cursor to get the next page.
 
     Args:
         topic (str): The name of a topic. Example: orders.
-        from_ (str | Unset): An offset (one partition only), 0@17,1@12 (partition@next offset; the
-            others from the earliest), earliest, latest, -N (the last N of each partition),
-            time:RFC3339 (the first appended at or after) or cursor:… (where another read of the topic
-            ended). Example: earliest.
-        cursor (str | Unset): The cursor of the page before, instead of `from`.
-        consistency (ReadTopicConsistency | Unset): How fresh the read must be. local: this broker
-            serves its committed records, including every write that it has acknowledged, and asks the
-            leader if it lags by more than MaxLag. leader: the leader of the partition serves the
-            read. linearizable: the leader first confirms its leadership with a majority, so the read
-            includes every earlier acknowledged write. For streams and subscriptions, this applies
-            only to the start position. Default: ReadTopicConsistency.LOCAL.
-        redirect (ReadTopicRedirect | Unset): true: answer 307 with the address of the broker that
-            leads all that the request is about, if there is one. Default: ReadTopicRedirect.FALSE.
-        limit (int | Unset): How many records at most. Default: 100.
-        max_bytes (int | Unset): How many bytes of records at most, but at least one record.
-            Default: 1048576.
-        wait (str | Unset): How long to wait for a record when there is none: 20s or 500ms; a
-            plain number counts seconds. At most 60s. Example: 20s.
-        read_after (str | Unset): Records that the answer must know of, as receipts tell them:
-            partition@offset, with commas. Whatever was written is so read on any broker. Example:
+        from_ (str | Unset): The start position: an offset (single partition only), `0@17,1@12`
+            (partition@offset; other partitions start at their earliest record), `earliest`, `latest`,
+            `-N` (the last N records of each partition), `time:RFC3339` (the first record appended at
+            or after that time), or `cursor:…` (where an earlier read ended). Example: earliest.
+        cursor (str | Unset): The cursor of the previous page. Use it instead of `from`.
+        consistency (ReadTopicConsistency | Unset): How fresh the read must be. `local`: this
+            broker serves its committed records, including every write that it has acknowledged, and
+            asks the leader if it lags by more than `maxLagMs`. `leader`: the partition leader serves
+            the read. `linearizable`: the leader first confirms its leadership with a majority, so the
+            read includes every earlier acknowledged write. For streams and subscriptions, this
+            applies only to the start position. Default: ReadTopicConsistency.LOCAL.
+        redirect (ReadTopicRedirect | Unset): `true` returns 307 if one other broker leads all
+            partitions of the request. Default: ReadTopicRedirect.FALSE.
+        limit (int | Unset): The maximum number of records. Default: 100.
+        max_bytes (int | Unset): The maximum size of the records. The first record is returned
+            even if it is larger. Default: 1048576.
+        wait (str | Unset): How long to wait if no record is available: `20s`, `500ms`, or a
+            number of seconds. At most `60s`. Example: 20s.
+        read_after (str | Unset): A comma-separated list of partition@offset from receipts. The
+            read waits for these records, so you can read your own writes on any broker. Example:
             0@17.
 
     Raises:
@@ -211,33 +211,33 @@ def sync(
     wait: str | Unset = UNSET,
     read_after: str | Unset = UNSET,
 ) -> Any | Problem | TopicPage | None:
-    """Read a page of records of all partitions
+    """Read a page of records from all partitions
 
-     Partitions take turns from page to page, with no order between them. The next page begins at the
-    cursor of this one.
+     Pages visit the partitions round-robin. Records of different partitions have no defined order. Pass
+    the returned cursor to get the next page.
 
     Args:
         topic (str): The name of a topic. Example: orders.
-        from_ (str | Unset): An offset (one partition only), 0@17,1@12 (partition@next offset; the
-            others from the earliest), earliest, latest, -N (the last N of each partition),
-            time:RFC3339 (the first appended at or after) or cursor:… (where another read of the topic
-            ended). Example: earliest.
-        cursor (str | Unset): The cursor of the page before, instead of `from`.
-        consistency (ReadTopicConsistency | Unset): How fresh the read must be. local: this broker
-            serves its committed records, including every write that it has acknowledged, and asks the
-            leader if it lags by more than MaxLag. leader: the leader of the partition serves the
-            read. linearizable: the leader first confirms its leadership with a majority, so the read
-            includes every earlier acknowledged write. For streams and subscriptions, this applies
-            only to the start position. Default: ReadTopicConsistency.LOCAL.
-        redirect (ReadTopicRedirect | Unset): true: answer 307 with the address of the broker that
-            leads all that the request is about, if there is one. Default: ReadTopicRedirect.FALSE.
-        limit (int | Unset): How many records at most. Default: 100.
-        max_bytes (int | Unset): How many bytes of records at most, but at least one record.
-            Default: 1048576.
-        wait (str | Unset): How long to wait for a record when there is none: 20s or 500ms; a
-            plain number counts seconds. At most 60s. Example: 20s.
-        read_after (str | Unset): Records that the answer must know of, as receipts tell them:
-            partition@offset, with commas. Whatever was written is so read on any broker. Example:
+        from_ (str | Unset): The start position: an offset (single partition only), `0@17,1@12`
+            (partition@offset; other partitions start at their earliest record), `earliest`, `latest`,
+            `-N` (the last N records of each partition), `time:RFC3339` (the first record appended at
+            or after that time), or `cursor:…` (where an earlier read ended). Example: earliest.
+        cursor (str | Unset): The cursor of the previous page. Use it instead of `from`.
+        consistency (ReadTopicConsistency | Unset): How fresh the read must be. `local`: this
+            broker serves its committed records, including every write that it has acknowledged, and
+            asks the leader if it lags by more than `maxLagMs`. `leader`: the partition leader serves
+            the read. `linearizable`: the leader first confirms its leadership with a majority, so the
+            read includes every earlier acknowledged write. For streams and subscriptions, this
+            applies only to the start position. Default: ReadTopicConsistency.LOCAL.
+        redirect (ReadTopicRedirect | Unset): `true` returns 307 if one other broker leads all
+            partitions of the request. Default: ReadTopicRedirect.FALSE.
+        limit (int | Unset): The maximum number of records. Default: 100.
+        max_bytes (int | Unset): The maximum size of the records. The first record is returned
+            even if it is larger. Default: 1048576.
+        wait (str | Unset): How long to wait if no record is available: `20s`, `500ms`, or a
+            number of seconds. At most `60s`. Example: 20s.
+        read_after (str | Unset): A comma-separated list of partition@offset from receipts. The
+            read waits for these records, so you can read your own writes on any broker. Example:
             0@17.
 
     Raises:
@@ -275,33 +275,33 @@ async def asyncio_detailed(
     wait: str | Unset = UNSET,
     read_after: str | Unset = UNSET,
 ) -> Response[Any | Problem | TopicPage]:
-    """Read a page of records of all partitions
+    """Read a page of records from all partitions
 
-     Partitions take turns from page to page, with no order between them. The next page begins at the
-    cursor of this one.
+     Pages visit the partitions round-robin. Records of different partitions have no defined order. Pass
+    the returned cursor to get the next page.
 
     Args:
         topic (str): The name of a topic. Example: orders.
-        from_ (str | Unset): An offset (one partition only), 0@17,1@12 (partition@next offset; the
-            others from the earliest), earliest, latest, -N (the last N of each partition),
-            time:RFC3339 (the first appended at or after) or cursor:… (where another read of the topic
-            ended). Example: earliest.
-        cursor (str | Unset): The cursor of the page before, instead of `from`.
-        consistency (ReadTopicConsistency | Unset): How fresh the read must be. local: this broker
-            serves its committed records, including every write that it has acknowledged, and asks the
-            leader if it lags by more than MaxLag. leader: the leader of the partition serves the
-            read. linearizable: the leader first confirms its leadership with a majority, so the read
-            includes every earlier acknowledged write. For streams and subscriptions, this applies
-            only to the start position. Default: ReadTopicConsistency.LOCAL.
-        redirect (ReadTopicRedirect | Unset): true: answer 307 with the address of the broker that
-            leads all that the request is about, if there is one. Default: ReadTopicRedirect.FALSE.
-        limit (int | Unset): How many records at most. Default: 100.
-        max_bytes (int | Unset): How many bytes of records at most, but at least one record.
-            Default: 1048576.
-        wait (str | Unset): How long to wait for a record when there is none: 20s or 500ms; a
-            plain number counts seconds. At most 60s. Example: 20s.
-        read_after (str | Unset): Records that the answer must know of, as receipts tell them:
-            partition@offset, with commas. Whatever was written is so read on any broker. Example:
+        from_ (str | Unset): The start position: an offset (single partition only), `0@17,1@12`
+            (partition@offset; other partitions start at their earliest record), `earliest`, `latest`,
+            `-N` (the last N records of each partition), `time:RFC3339` (the first record appended at
+            or after that time), or `cursor:…` (where an earlier read ended). Example: earliest.
+        cursor (str | Unset): The cursor of the previous page. Use it instead of `from`.
+        consistency (ReadTopicConsistency | Unset): How fresh the read must be. `local`: this
+            broker serves its committed records, including every write that it has acknowledged, and
+            asks the leader if it lags by more than `maxLagMs`. `leader`: the partition leader serves
+            the read. `linearizable`: the leader first confirms its leadership with a majority, so the
+            read includes every earlier acknowledged write. For streams and subscriptions, this
+            applies only to the start position. Default: ReadTopicConsistency.LOCAL.
+        redirect (ReadTopicRedirect | Unset): `true` returns 307 if one other broker leads all
+            partitions of the request. Default: ReadTopicRedirect.FALSE.
+        limit (int | Unset): The maximum number of records. Default: 100.
+        max_bytes (int | Unset): The maximum size of the records. The first record is returned
+            even if it is larger. Default: 1048576.
+        wait (str | Unset): How long to wait if no record is available: `20s`, `500ms`, or a
+            number of seconds. At most `60s`. Example: 20s.
+        read_after (str | Unset): A comma-separated list of partition@offset from receipts. The
+            read waits for these records, so you can read your own writes on any broker. Example:
             0@17.
 
     Raises:
@@ -342,33 +342,33 @@ async def asyncio(
     wait: str | Unset = UNSET,
     read_after: str | Unset = UNSET,
 ) -> Any | Problem | TopicPage | None:
-    """Read a page of records of all partitions
+    """Read a page of records from all partitions
 
-     Partitions take turns from page to page, with no order between them. The next page begins at the
-    cursor of this one.
+     Pages visit the partitions round-robin. Records of different partitions have no defined order. Pass
+    the returned cursor to get the next page.
 
     Args:
         topic (str): The name of a topic. Example: orders.
-        from_ (str | Unset): An offset (one partition only), 0@17,1@12 (partition@next offset; the
-            others from the earliest), earliest, latest, -N (the last N of each partition),
-            time:RFC3339 (the first appended at or after) or cursor:… (where another read of the topic
-            ended). Example: earliest.
-        cursor (str | Unset): The cursor of the page before, instead of `from`.
-        consistency (ReadTopicConsistency | Unset): How fresh the read must be. local: this broker
-            serves its committed records, including every write that it has acknowledged, and asks the
-            leader if it lags by more than MaxLag. leader: the leader of the partition serves the
-            read. linearizable: the leader first confirms its leadership with a majority, so the read
-            includes every earlier acknowledged write. For streams and subscriptions, this applies
-            only to the start position. Default: ReadTopicConsistency.LOCAL.
-        redirect (ReadTopicRedirect | Unset): true: answer 307 with the address of the broker that
-            leads all that the request is about, if there is one. Default: ReadTopicRedirect.FALSE.
-        limit (int | Unset): How many records at most. Default: 100.
-        max_bytes (int | Unset): How many bytes of records at most, but at least one record.
-            Default: 1048576.
-        wait (str | Unset): How long to wait for a record when there is none: 20s or 500ms; a
-            plain number counts seconds. At most 60s. Example: 20s.
-        read_after (str | Unset): Records that the answer must know of, as receipts tell them:
-            partition@offset, with commas. Whatever was written is so read on any broker. Example:
+        from_ (str | Unset): The start position: an offset (single partition only), `0@17,1@12`
+            (partition@offset; other partitions start at their earliest record), `earliest`, `latest`,
+            `-N` (the last N records of each partition), `time:RFC3339` (the first record appended at
+            or after that time), or `cursor:…` (where an earlier read ended). Example: earliest.
+        cursor (str | Unset): The cursor of the previous page. Use it instead of `from`.
+        consistency (ReadTopicConsistency | Unset): How fresh the read must be. `local`: this
+            broker serves its committed records, including every write that it has acknowledged, and
+            asks the leader if it lags by more than `maxLagMs`. `leader`: the partition leader serves
+            the read. `linearizable`: the leader first confirms its leadership with a majority, so the
+            read includes every earlier acknowledged write. For streams and subscriptions, this
+            applies only to the start position. Default: ReadTopicConsistency.LOCAL.
+        redirect (ReadTopicRedirect | Unset): `true` returns 307 if one other broker leads all
+            partitions of the request. Default: ReadTopicRedirect.FALSE.
+        limit (int | Unset): The maximum number of records. Default: 100.
+        max_bytes (int | Unset): The maximum size of the records. The first record is returned
+            even if it is larger. Default: 1048576.
+        wait (str | Unset): How long to wait if no record is available: `20s`, `500ms`, or a
+            number of seconds. At most `60s`. Example: 20s.
+        read_after (str | Unset): A comma-separated list of partition@offset from receipts. The
+            read waits for these records, so you can read your own writes on any broker. Example:
             0@17.
 
     Raises:

@@ -137,31 +137,30 @@ def sync_detailed(
     redirect: StreamTopicRedirect | Unset = StreamTopicRedirect.FALSE,
     read_after: str | Unset = UNSET,
 ) -> Response[Any | Problem | str]:
-    """Read records as they arrive, one JSON object a line
+    """Read records as they arrive, one JSON object per line
 
-     NDJSON of `Record`. A blank line comes every 15 seconds in which no record did: skip it. A stream
-    that fails after it began sends a line `{"problem": …}` and breaks the connection.
+     Each line is a `Record`. Skip blank lines: the broker sends one after every 15 idle seconds. If the
+    stream fails after it has started, the broker sends `{"problem": …}` and aborts the connection.
 
     Args:
         topic (str): The name of a topic. Example: orders.
-        from_ (str | Unset): An offset (one partition only), 0@17,1@12 (partition@next offset; the
-            others from the earliest), earliest, latest, -N (the last N of each partition),
-            time:RFC3339 (the first appended at or after) or cursor:… (where another read of the topic
-            ended). Example: earliest.
-        follow (StreamTopicFollow | Unset): false: end at what is readable now, and begin at the
-            earliest record unless `from` says otherwise. Default: StreamTopicFollow.TRUE.
-        partition (int | Unset): Only this partition.
-        consistency (StreamTopicConsistency | Unset): How fresh the read must be. local: this
+        from_ (str | Unset): The start position: an offset (single partition only), `0@17,1@12`
+            (partition@offset; other partitions start at their earliest record), `earliest`, `latest`,
+            `-N` (the last N records of each partition), `time:RFC3339` (the first record appended at
+            or after that time), or `cursor:…` (where an earlier read ended). Example: earliest.
+        follow (StreamTopicFollow | Unset): `false` stops at the current end of the topic, and
+            makes `earliest` the default for `from`. Default: StreamTopicFollow.TRUE.
+        partition (int | Unset): Read only this partition.
+        consistency (StreamTopicConsistency | Unset): How fresh the read must be. `local`: this
             broker serves its committed records, including every write that it has acknowledged, and
-            asks the leader if it lags by more than MaxLag. leader: the leader of the partition serves
-            the read. linearizable: the leader first confirms its leadership with a majority, so the
+            asks the leader if it lags by more than `maxLagMs`. `leader`: the partition leader serves
+            the read. `linearizable`: the leader first confirms its leadership with a majority, so the
             read includes every earlier acknowledged write. For streams and subscriptions, this
             applies only to the start position. Default: StreamTopicConsistency.LOCAL.
-        redirect (StreamTopicRedirect | Unset): true: answer 307 with the address of the broker
-            that leads all that the request is about, if there is one. Default:
-            StreamTopicRedirect.FALSE.
-        read_after (str | Unset): Records that the answer must know of, as receipts tell them:
-            partition@offset, with commas. Whatever was written is so read on any broker. Example:
+        redirect (StreamTopicRedirect | Unset): `true` returns 307 if one other broker leads all
+            partitions of the request. Default: StreamTopicRedirect.FALSE.
+        read_after (str | Unset): A comma-separated list of partition@offset from receipts. The
+            read waits for these records, so you can read your own writes on any broker. Example:
             0@17.
 
     Raises:
@@ -200,31 +199,30 @@ def sync(
     redirect: StreamTopicRedirect | Unset = StreamTopicRedirect.FALSE,
     read_after: str | Unset = UNSET,
 ) -> Any | Problem | str | None:
-    """Read records as they arrive, one JSON object a line
+    """Read records as they arrive, one JSON object per line
 
-     NDJSON of `Record`. A blank line comes every 15 seconds in which no record did: skip it. A stream
-    that fails after it began sends a line `{"problem": …}` and breaks the connection.
+     Each line is a `Record`. Skip blank lines: the broker sends one after every 15 idle seconds. If the
+    stream fails after it has started, the broker sends `{"problem": …}` and aborts the connection.
 
     Args:
         topic (str): The name of a topic. Example: orders.
-        from_ (str | Unset): An offset (one partition only), 0@17,1@12 (partition@next offset; the
-            others from the earliest), earliest, latest, -N (the last N of each partition),
-            time:RFC3339 (the first appended at or after) or cursor:… (where another read of the topic
-            ended). Example: earliest.
-        follow (StreamTopicFollow | Unset): false: end at what is readable now, and begin at the
-            earliest record unless `from` says otherwise. Default: StreamTopicFollow.TRUE.
-        partition (int | Unset): Only this partition.
-        consistency (StreamTopicConsistency | Unset): How fresh the read must be. local: this
+        from_ (str | Unset): The start position: an offset (single partition only), `0@17,1@12`
+            (partition@offset; other partitions start at their earliest record), `earliest`, `latest`,
+            `-N` (the last N records of each partition), `time:RFC3339` (the first record appended at
+            or after that time), or `cursor:…` (where an earlier read ended). Example: earliest.
+        follow (StreamTopicFollow | Unset): `false` stops at the current end of the topic, and
+            makes `earliest` the default for `from`. Default: StreamTopicFollow.TRUE.
+        partition (int | Unset): Read only this partition.
+        consistency (StreamTopicConsistency | Unset): How fresh the read must be. `local`: this
             broker serves its committed records, including every write that it has acknowledged, and
-            asks the leader if it lags by more than MaxLag. leader: the leader of the partition serves
-            the read. linearizable: the leader first confirms its leadership with a majority, so the
+            asks the leader if it lags by more than `maxLagMs`. `leader`: the partition leader serves
+            the read. `linearizable`: the leader first confirms its leadership with a majority, so the
             read includes every earlier acknowledged write. For streams and subscriptions, this
             applies only to the start position. Default: StreamTopicConsistency.LOCAL.
-        redirect (StreamTopicRedirect | Unset): true: answer 307 with the address of the broker
-            that leads all that the request is about, if there is one. Default:
-            StreamTopicRedirect.FALSE.
-        read_after (str | Unset): Records that the answer must know of, as receipts tell them:
-            partition@offset, with commas. Whatever was written is so read on any broker. Example:
+        redirect (StreamTopicRedirect | Unset): `true` returns 307 if one other broker leads all
+            partitions of the request. Default: StreamTopicRedirect.FALSE.
+        read_after (str | Unset): A comma-separated list of partition@offset from receipts. The
+            read waits for these records, so you can read your own writes on any broker. Example:
             0@17.
 
     Raises:
@@ -258,31 +256,30 @@ async def asyncio_detailed(
     redirect: StreamTopicRedirect | Unset = StreamTopicRedirect.FALSE,
     read_after: str | Unset = UNSET,
 ) -> Response[Any | Problem | str]:
-    """Read records as they arrive, one JSON object a line
+    """Read records as they arrive, one JSON object per line
 
-     NDJSON of `Record`. A blank line comes every 15 seconds in which no record did: skip it. A stream
-    that fails after it began sends a line `{"problem": …}` and breaks the connection.
+     Each line is a `Record`. Skip blank lines: the broker sends one after every 15 idle seconds. If the
+    stream fails after it has started, the broker sends `{"problem": …}` and aborts the connection.
 
     Args:
         topic (str): The name of a topic. Example: orders.
-        from_ (str | Unset): An offset (one partition only), 0@17,1@12 (partition@next offset; the
-            others from the earliest), earliest, latest, -N (the last N of each partition),
-            time:RFC3339 (the first appended at or after) or cursor:… (where another read of the topic
-            ended). Example: earliest.
-        follow (StreamTopicFollow | Unset): false: end at what is readable now, and begin at the
-            earliest record unless `from` says otherwise. Default: StreamTopicFollow.TRUE.
-        partition (int | Unset): Only this partition.
-        consistency (StreamTopicConsistency | Unset): How fresh the read must be. local: this
+        from_ (str | Unset): The start position: an offset (single partition only), `0@17,1@12`
+            (partition@offset; other partitions start at their earliest record), `earliest`, `latest`,
+            `-N` (the last N records of each partition), `time:RFC3339` (the first record appended at
+            or after that time), or `cursor:…` (where an earlier read ended). Example: earliest.
+        follow (StreamTopicFollow | Unset): `false` stops at the current end of the topic, and
+            makes `earliest` the default for `from`. Default: StreamTopicFollow.TRUE.
+        partition (int | Unset): Read only this partition.
+        consistency (StreamTopicConsistency | Unset): How fresh the read must be. `local`: this
             broker serves its committed records, including every write that it has acknowledged, and
-            asks the leader if it lags by more than MaxLag. leader: the leader of the partition serves
-            the read. linearizable: the leader first confirms its leadership with a majority, so the
+            asks the leader if it lags by more than `maxLagMs`. `leader`: the partition leader serves
+            the read. `linearizable`: the leader first confirms its leadership with a majority, so the
             read includes every earlier acknowledged write. For streams and subscriptions, this
             applies only to the start position. Default: StreamTopicConsistency.LOCAL.
-        redirect (StreamTopicRedirect | Unset): true: answer 307 with the address of the broker
-            that leads all that the request is about, if there is one. Default:
-            StreamTopicRedirect.FALSE.
-        read_after (str | Unset): Records that the answer must know of, as receipts tell them:
-            partition@offset, with commas. Whatever was written is so read on any broker. Example:
+        redirect (StreamTopicRedirect | Unset): `true` returns 307 if one other broker leads all
+            partitions of the request. Default: StreamTopicRedirect.FALSE.
+        read_after (str | Unset): A comma-separated list of partition@offset from receipts. The
+            read waits for these records, so you can read your own writes on any broker. Example:
             0@17.
 
     Raises:
@@ -319,31 +316,30 @@ async def asyncio(
     redirect: StreamTopicRedirect | Unset = StreamTopicRedirect.FALSE,
     read_after: str | Unset = UNSET,
 ) -> Any | Problem | str | None:
-    """Read records as they arrive, one JSON object a line
+    """Read records as they arrive, one JSON object per line
 
-     NDJSON of `Record`. A blank line comes every 15 seconds in which no record did: skip it. A stream
-    that fails after it began sends a line `{"problem": …}` and breaks the connection.
+     Each line is a `Record`. Skip blank lines: the broker sends one after every 15 idle seconds. If the
+    stream fails after it has started, the broker sends `{"problem": …}` and aborts the connection.
 
     Args:
         topic (str): The name of a topic. Example: orders.
-        from_ (str | Unset): An offset (one partition only), 0@17,1@12 (partition@next offset; the
-            others from the earliest), earliest, latest, -N (the last N of each partition),
-            time:RFC3339 (the first appended at or after) or cursor:… (where another read of the topic
-            ended). Example: earliest.
-        follow (StreamTopicFollow | Unset): false: end at what is readable now, and begin at the
-            earliest record unless `from` says otherwise. Default: StreamTopicFollow.TRUE.
-        partition (int | Unset): Only this partition.
-        consistency (StreamTopicConsistency | Unset): How fresh the read must be. local: this
+        from_ (str | Unset): The start position: an offset (single partition only), `0@17,1@12`
+            (partition@offset; other partitions start at their earliest record), `earliest`, `latest`,
+            `-N` (the last N records of each partition), `time:RFC3339` (the first record appended at
+            or after that time), or `cursor:…` (where an earlier read ended). Example: earliest.
+        follow (StreamTopicFollow | Unset): `false` stops at the current end of the topic, and
+            makes `earliest` the default for `from`. Default: StreamTopicFollow.TRUE.
+        partition (int | Unset): Read only this partition.
+        consistency (StreamTopicConsistency | Unset): How fresh the read must be. `local`: this
             broker serves its committed records, including every write that it has acknowledged, and
-            asks the leader if it lags by more than MaxLag. leader: the leader of the partition serves
-            the read. linearizable: the leader first confirms its leadership with a majority, so the
+            asks the leader if it lags by more than `maxLagMs`. `leader`: the partition leader serves
+            the read. `linearizable`: the leader first confirms its leadership with a majority, so the
             read includes every earlier acknowledged write. For streams and subscriptions, this
             applies only to the start position. Default: StreamTopicConsistency.LOCAL.
-        redirect (StreamTopicRedirect | Unset): true: answer 307 with the address of the broker
-            that leads all that the request is about, if there is one. Default:
-            StreamTopicRedirect.FALSE.
-        read_after (str | Unset): Records that the answer must know of, as receipts tell them:
-            partition@offset, with commas. Whatever was written is so read on any broker. Example:
+        redirect (StreamTopicRedirect | Unset): `true` returns 307 if one other broker leads all
+            partitions of the request. Default: StreamTopicRedirect.FALSE.
+        read_after (str | Unset): A comma-separated list of partition@offset from receipts. The
+            read waits for these records, so you can read your own writes on any broker. Example:
             0@17.
 
     Raises:

@@ -152,33 +152,32 @@ def sync_detailed(
 ) -> Response[Any | Problem]:
     """Subscribe over WebSocket: each text frame is one record as JSON
 
-     A plain GET is answered 426. The broker reads no faster than the subscriber takes; one that takes
-    nothing for two minutes is cut off. A subscription that fails later ends with a frame of one
+     A plain GET returns 426. The broker sends only as fast as the subscriber reads, and disconnects a
+    subscriber that reads nothing for two minutes. If the subscription fails, its last frame is a
     problem.
 
     Args:
         topic (str): The name of a topic. Example: orders.
-        from_ (str | Unset): An offset (one partition only), 0@17,1@12 (partition@next offset; the
-            others from the earliest), earliest, latest, -N (the last N of each partition),
-            time:RFC3339 (the first appended at or after) or cursor:… (where another read of the topic
-            ended). Example: earliest.
-        partition (int | Unset): Only this partition.
-        consistency (SubscribeTopicConsistency | Unset): How fresh the read must be. local: this
+        from_ (str | Unset): The start position: an offset (single partition only), `0@17,1@12`
+            (partition@offset; other partitions start at their earliest record), `earliest`, `latest`,
+            `-N` (the last N records of each partition), `time:RFC3339` (the first record appended at
+            or after that time), or `cursor:…` (where an earlier read ended). Example: earliest.
+        partition (int | Unset): Read only this partition.
+        consistency (SubscribeTopicConsistency | Unset): How fresh the read must be. `local`: this
             broker serves its committed records, including every write that it has acknowledged, and
-            asks the leader if it lags by more than MaxLag. leader: the leader of the partition serves
-            the read. linearizable: the leader first confirms its leadership with a majority, so the
+            asks the leader if it lags by more than `maxLagMs`. `leader`: the partition leader serves
+            the read. `linearizable`: the leader first confirms its leadership with a majority, so the
             read includes every earlier acknowledged write. For streams and subscriptions, this
             applies only to the start position. Default: SubscribeTopicConsistency.LOCAL.
-        redirect (SubscribeTopicRedirect | Unset): true: answer 307 with the address of the broker
-            that leads all that the request is about, if there is one. Default:
-            SubscribeTopicRedirect.FALSE.
-        batch (int | Unset): Frames are arrays of up to so many records.
-        max_bytes (int | Unset): The largest frame to send. A record that does not fit comes as a
+        redirect (SubscribeTopicRedirect | Unset): `true` returns 307 if one other broker leads
+            all partitions of the request. Default: SubscribeTopicRedirect.FALSE.
+        batch (int | Unset): Send arrays of up to this many records per frame.
+        max_bytes (int | Unset): The maximum frame size. A larger record is replaced by a
             reference: its position, `omitted: true`, the `size` of its value, and the `href` to fetch
             it from.
-        values (SubscribeTopicValues | Unset): only: frames are the values alone.
-        read_after (str | Unset): Records that the answer must know of, as receipts tell them:
-            partition@offset, with commas. Whatever was written is so read on any broker. Example:
+        values (SubscribeTopicValues | Unset): `only` sends the values without metadata.
+        read_after (str | Unset): A comma-separated list of partition@offset from receipts. The
+            read waits for these records, so you can read your own writes on any broker. Example:
             0@17.
 
     Raises:
@@ -223,33 +222,32 @@ def sync(
 ) -> Any | Problem | None:
     """Subscribe over WebSocket: each text frame is one record as JSON
 
-     A plain GET is answered 426. The broker reads no faster than the subscriber takes; one that takes
-    nothing for two minutes is cut off. A subscription that fails later ends with a frame of one
+     A plain GET returns 426. The broker sends only as fast as the subscriber reads, and disconnects a
+    subscriber that reads nothing for two minutes. If the subscription fails, its last frame is a
     problem.
 
     Args:
         topic (str): The name of a topic. Example: orders.
-        from_ (str | Unset): An offset (one partition only), 0@17,1@12 (partition@next offset; the
-            others from the earliest), earliest, latest, -N (the last N of each partition),
-            time:RFC3339 (the first appended at or after) or cursor:… (where another read of the topic
-            ended). Example: earliest.
-        partition (int | Unset): Only this partition.
-        consistency (SubscribeTopicConsistency | Unset): How fresh the read must be. local: this
+        from_ (str | Unset): The start position: an offset (single partition only), `0@17,1@12`
+            (partition@offset; other partitions start at their earliest record), `earliest`, `latest`,
+            `-N` (the last N records of each partition), `time:RFC3339` (the first record appended at
+            or after that time), or `cursor:…` (where an earlier read ended). Example: earliest.
+        partition (int | Unset): Read only this partition.
+        consistency (SubscribeTopicConsistency | Unset): How fresh the read must be. `local`: this
             broker serves its committed records, including every write that it has acknowledged, and
-            asks the leader if it lags by more than MaxLag. leader: the leader of the partition serves
-            the read. linearizable: the leader first confirms its leadership with a majority, so the
+            asks the leader if it lags by more than `maxLagMs`. `leader`: the partition leader serves
+            the read. `linearizable`: the leader first confirms its leadership with a majority, so the
             read includes every earlier acknowledged write. For streams and subscriptions, this
             applies only to the start position. Default: SubscribeTopicConsistency.LOCAL.
-        redirect (SubscribeTopicRedirect | Unset): true: answer 307 with the address of the broker
-            that leads all that the request is about, if there is one. Default:
-            SubscribeTopicRedirect.FALSE.
-        batch (int | Unset): Frames are arrays of up to so many records.
-        max_bytes (int | Unset): The largest frame to send. A record that does not fit comes as a
+        redirect (SubscribeTopicRedirect | Unset): `true` returns 307 if one other broker leads
+            all partitions of the request. Default: SubscribeTopicRedirect.FALSE.
+        batch (int | Unset): Send arrays of up to this many records per frame.
+        max_bytes (int | Unset): The maximum frame size. A larger record is replaced by a
             reference: its position, `omitted: true`, the `size` of its value, and the `href` to fetch
             it from.
-        values (SubscribeTopicValues | Unset): only: frames are the values alone.
-        read_after (str | Unset): Records that the answer must know of, as receipts tell them:
-            partition@offset, with commas. Whatever was written is so read on any broker. Example:
+        values (SubscribeTopicValues | Unset): `only` sends the values without metadata.
+        read_after (str | Unset): A comma-separated list of partition@offset from receipts. The
+            read waits for these records, so you can read your own writes on any broker. Example:
             0@17.
 
     Raises:
@@ -289,33 +287,32 @@ async def asyncio_detailed(
 ) -> Response[Any | Problem]:
     """Subscribe over WebSocket: each text frame is one record as JSON
 
-     A plain GET is answered 426. The broker reads no faster than the subscriber takes; one that takes
-    nothing for two minutes is cut off. A subscription that fails later ends with a frame of one
+     A plain GET returns 426. The broker sends only as fast as the subscriber reads, and disconnects a
+    subscriber that reads nothing for two minutes. If the subscription fails, its last frame is a
     problem.
 
     Args:
         topic (str): The name of a topic. Example: orders.
-        from_ (str | Unset): An offset (one partition only), 0@17,1@12 (partition@next offset; the
-            others from the earliest), earliest, latest, -N (the last N of each partition),
-            time:RFC3339 (the first appended at or after) or cursor:… (where another read of the topic
-            ended). Example: earliest.
-        partition (int | Unset): Only this partition.
-        consistency (SubscribeTopicConsistency | Unset): How fresh the read must be. local: this
+        from_ (str | Unset): The start position: an offset (single partition only), `0@17,1@12`
+            (partition@offset; other partitions start at their earliest record), `earliest`, `latest`,
+            `-N` (the last N records of each partition), `time:RFC3339` (the first record appended at
+            or after that time), or `cursor:…` (where an earlier read ended). Example: earliest.
+        partition (int | Unset): Read only this partition.
+        consistency (SubscribeTopicConsistency | Unset): How fresh the read must be. `local`: this
             broker serves its committed records, including every write that it has acknowledged, and
-            asks the leader if it lags by more than MaxLag. leader: the leader of the partition serves
-            the read. linearizable: the leader first confirms its leadership with a majority, so the
+            asks the leader if it lags by more than `maxLagMs`. `leader`: the partition leader serves
+            the read. `linearizable`: the leader first confirms its leadership with a majority, so the
             read includes every earlier acknowledged write. For streams and subscriptions, this
             applies only to the start position. Default: SubscribeTopicConsistency.LOCAL.
-        redirect (SubscribeTopicRedirect | Unset): true: answer 307 with the address of the broker
-            that leads all that the request is about, if there is one. Default:
-            SubscribeTopicRedirect.FALSE.
-        batch (int | Unset): Frames are arrays of up to so many records.
-        max_bytes (int | Unset): The largest frame to send. A record that does not fit comes as a
+        redirect (SubscribeTopicRedirect | Unset): `true` returns 307 if one other broker leads
+            all partitions of the request. Default: SubscribeTopicRedirect.FALSE.
+        batch (int | Unset): Send arrays of up to this many records per frame.
+        max_bytes (int | Unset): The maximum frame size. A larger record is replaced by a
             reference: its position, `omitted: true`, the `size` of its value, and the `href` to fetch
             it from.
-        values (SubscribeTopicValues | Unset): only: frames are the values alone.
-        read_after (str | Unset): Records that the answer must know of, as receipts tell them:
-            partition@offset, with commas. Whatever was written is so read on any broker. Example:
+        values (SubscribeTopicValues | Unset): `only` sends the values without metadata.
+        read_after (str | Unset): A comma-separated list of partition@offset from receipts. The
+            read waits for these records, so you can read your own writes on any broker. Example:
             0@17.
 
     Raises:
@@ -358,33 +355,32 @@ async def asyncio(
 ) -> Any | Problem | None:
     """Subscribe over WebSocket: each text frame is one record as JSON
 
-     A plain GET is answered 426. The broker reads no faster than the subscriber takes; one that takes
-    nothing for two minutes is cut off. A subscription that fails later ends with a frame of one
+     A plain GET returns 426. The broker sends only as fast as the subscriber reads, and disconnects a
+    subscriber that reads nothing for two minutes. If the subscription fails, its last frame is a
     problem.
 
     Args:
         topic (str): The name of a topic. Example: orders.
-        from_ (str | Unset): An offset (one partition only), 0@17,1@12 (partition@next offset; the
-            others from the earliest), earliest, latest, -N (the last N of each partition),
-            time:RFC3339 (the first appended at or after) or cursor:… (where another read of the topic
-            ended). Example: earliest.
-        partition (int | Unset): Only this partition.
-        consistency (SubscribeTopicConsistency | Unset): How fresh the read must be. local: this
+        from_ (str | Unset): The start position: an offset (single partition only), `0@17,1@12`
+            (partition@offset; other partitions start at their earliest record), `earliest`, `latest`,
+            `-N` (the last N records of each partition), `time:RFC3339` (the first record appended at
+            or after that time), or `cursor:…` (where an earlier read ended). Example: earliest.
+        partition (int | Unset): Read only this partition.
+        consistency (SubscribeTopicConsistency | Unset): How fresh the read must be. `local`: this
             broker serves its committed records, including every write that it has acknowledged, and
-            asks the leader if it lags by more than MaxLag. leader: the leader of the partition serves
-            the read. linearizable: the leader first confirms its leadership with a majority, so the
+            asks the leader if it lags by more than `maxLagMs`. `leader`: the partition leader serves
+            the read. `linearizable`: the leader first confirms its leadership with a majority, so the
             read includes every earlier acknowledged write. For streams and subscriptions, this
             applies only to the start position. Default: SubscribeTopicConsistency.LOCAL.
-        redirect (SubscribeTopicRedirect | Unset): true: answer 307 with the address of the broker
-            that leads all that the request is about, if there is one. Default:
-            SubscribeTopicRedirect.FALSE.
-        batch (int | Unset): Frames are arrays of up to so many records.
-        max_bytes (int | Unset): The largest frame to send. A record that does not fit comes as a
+        redirect (SubscribeTopicRedirect | Unset): `true` returns 307 if one other broker leads
+            all partitions of the request. Default: SubscribeTopicRedirect.FALSE.
+        batch (int | Unset): Send arrays of up to this many records per frame.
+        max_bytes (int | Unset): The maximum frame size. A larger record is replaced by a
             reference: its position, `omitted: true`, the `size` of its value, and the `href` to fetch
             it from.
-        values (SubscribeTopicValues | Unset): only: frames are the values alone.
-        read_after (str | Unset): Records that the answer must know of, as receipts tell them:
-            partition@offset, with commas. Whatever was written is so read on any broker. Example:
+        values (SubscribeTopicValues | Unset): `only` sends the values without metadata.
+        read_after (str | Unset): A comma-separated list of partition@offset from receipts. The
+            read waits for these records, so you can read your own writes on any broker. Example:
             0@17.
 
     Raises:

@@ -59,6 +59,11 @@ def _parse_response(
 
         return response_404
 
+    if response.status_code == 409:
+        response_409 = Problem.from_dict(response.json())
+
+        return response_409
+
     if response.status_code == 410:
         response_410 = Problem.from_dict(response.json())
 
@@ -117,13 +122,14 @@ def sync_detailed(
     body: TopicChange,
     if_match: str | Unset = UNSET,
 ) -> Response[Problem | Topic]:
-    """Change a topic’s settings or give it more partitions
+    """Change a topic’s settings or add partitions
 
-     A merge patch: what is left out stays. `null` is a value of those settings that allow it.
+     A JSON merge patch: omitted fields are unchanged. `null` is a value for settings that allow it.
 
     Args:
         topic (str): The name of a topic. Example: orders.
-        if_match (str | Unset): Only if the topic still has this ETag. Example: "12".
+        if_match (str | Unset): Apply the request only if the topic still has this ETag. Example:
+            "12".
         body (TopicChange):
 
     Raises:
@@ -154,13 +160,14 @@ def sync(
     body: TopicChange,
     if_match: str | Unset = UNSET,
 ) -> Problem | Topic | None:
-    """Change a topic’s settings or give it more partitions
+    """Change a topic’s settings or add partitions
 
-     A merge patch: what is left out stays. `null` is a value of those settings that allow it.
+     A JSON merge patch: omitted fields are unchanged. `null` is a value for settings that allow it.
 
     Args:
         topic (str): The name of a topic. Example: orders.
-        if_match (str | Unset): Only if the topic still has this ETag. Example: "12".
+        if_match (str | Unset): Apply the request only if the topic still has this ETag. Example:
+            "12".
         body (TopicChange):
 
     Raises:
@@ -186,13 +193,14 @@ async def asyncio_detailed(
     body: TopicChange,
     if_match: str | Unset = UNSET,
 ) -> Response[Problem | Topic]:
-    """Change a topic’s settings or give it more partitions
+    """Change a topic’s settings or add partitions
 
-     A merge patch: what is left out stays. `null` is a value of those settings that allow it.
+     A JSON merge patch: omitted fields are unchanged. `null` is a value for settings that allow it.
 
     Args:
         topic (str): The name of a topic. Example: orders.
-        if_match (str | Unset): Only if the topic still has this ETag. Example: "12".
+        if_match (str | Unset): Apply the request only if the topic still has this ETag. Example:
+            "12".
         body (TopicChange):
 
     Raises:
@@ -221,13 +229,14 @@ async def asyncio(
     body: TopicChange,
     if_match: str | Unset = UNSET,
 ) -> Problem | Topic | None:
-    """Change a topic’s settings or give it more partitions
+    """Change a topic’s settings or add partitions
 
-     A merge patch: what is left out stays. `null` is a value of those settings that allow it.
+     A JSON merge patch: omitted fields are unchanged. `null` is a value for settings that allow it.
 
     Args:
         topic (str): The name of a topic. Example: orders.
-        if_match (str | Unset): Only if the topic still has this ETag. Example: "12".
+        if_match (str | Unset): Apply the request only if the topic still has this ETag. Example:
+            "12".
         body (TopicChange):
 
     Raises:

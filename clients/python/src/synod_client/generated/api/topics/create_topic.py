@@ -111,7 +111,7 @@ def sync_detailed(
 ) -> Response[Problem | Topic]:
     """Create a topic
 
-     Does nothing if the topic exists and is as the body says; what the body leaves out is not compared.
+     Does nothing if the topic exists and matches the body. Omitted fields are not compared.
 
     Args:
         topic (str): The name of a topic. Example: orders.
@@ -145,7 +145,7 @@ def sync(
 ) -> Problem | Topic | None:
     """Create a topic
 
-     Does nothing if the topic exists and is as the body says; what the body leaves out is not compared.
+     Does nothing if the topic exists and matches the body. Omitted fields are not compared.
 
     Args:
         topic (str): The name of a topic. Example: orders.
@@ -174,7 +174,7 @@ async def asyncio_detailed(
 ) -> Response[Problem | Topic]:
     """Create a topic
 
-     Does nothing if the topic exists and is as the body says; what the body leaves out is not compared.
+     Does nothing if the topic exists and matches the body. Omitted fields are not compared.
 
     Args:
         topic (str): The name of a topic. Example: orders.
@@ -206,7 +206,7 @@ async def asyncio(
 ) -> Problem | Topic | None:
     """Create a topic
 
-     Does nothing if the topic exists and is as the body says; what the body leaves out is not compared.
+     Does nothing if the topic exists and matches the body. Omitted fields are not compared.
 
     Args:
         topic (str): The name of a topic. Example: orders.

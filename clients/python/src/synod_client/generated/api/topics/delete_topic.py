@@ -95,11 +95,12 @@ def sync_detailed(
 ) -> Response[Any | Problem]:
     """Delete a topic and its records
 
-     There is no way back. A topic of the same name that is created later is another one.
+     This cannot be undone. A later topic with the same name is a different topic.
 
     Args:
         topic (str): The name of a topic. Example: orders.
-        if_match (str | Unset): Only if the topic still has this ETag. Example: "12".
+        if_match (str | Unset): Apply the request only if the topic still has this ETag. Example:
+            "12".
 
     Raises:
         errors.UnexpectedStatus: If the server returns an undocumented status code and Client.raise_on_unexpected_status is True.
@@ -129,11 +130,12 @@ def sync(
 ) -> Any | Problem | None:
     """Delete a topic and its records
 
-     There is no way back. A topic of the same name that is created later is another one.
+     This cannot be undone. A later topic with the same name is a different topic.
 
     Args:
         topic (str): The name of a topic. Example: orders.
-        if_match (str | Unset): Only if the topic still has this ETag. Example: "12".
+        if_match (str | Unset): Apply the request only if the topic still has this ETag. Example:
+            "12".
 
     Raises:
         errors.UnexpectedStatus: If the server returns an undocumented status code and Client.raise_on_unexpected_status is True.
@@ -158,11 +160,12 @@ async def asyncio_detailed(
 ) -> Response[Any | Problem]:
     """Delete a topic and its records
 
-     There is no way back. A topic of the same name that is created later is another one.
+     This cannot be undone. A later topic with the same name is a different topic.
 
     Args:
         topic (str): The name of a topic. Example: orders.
-        if_match (str | Unset): Only if the topic still has this ETag. Example: "12".
+        if_match (str | Unset): Apply the request only if the topic still has this ETag. Example:
+            "12".
 
     Raises:
         errors.UnexpectedStatus: If the server returns an undocumented status code and Client.raise_on_unexpected_status is True.
@@ -190,11 +193,12 @@ async def asyncio(
 ) -> Any | Problem | None:
     """Delete a topic and its records
 
-     There is no way back. A topic of the same name that is created later is another one.
+     This cannot be undone. A later topic with the same name is a different topic.
 
     Args:
         topic (str): The name of a topic. Example: orders.
-        if_match (str | Unset): Only if the topic still has this ETag. Example: "12".
+        if_match (str | Unset): Apply the request only if the topic still has this ETag. Example:
+            "12".
 
     Raises:
         errors.UnexpectedStatus: If the server returns an undocumented status code and Client.raise_on_unexpected_status is True.

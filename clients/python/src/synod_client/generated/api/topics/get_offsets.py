@@ -118,23 +118,22 @@ def sync_detailed(
     linearizable: GetOffsetsLinearizable | Unset = GetOffsetsLinearizable.FALSE,
     redirect: GetOffsetsRedirect | Unset = GetOffsetsRedirect.FALSE,
 ) -> Response[Any | Offsets | Problem]:
-    """Show the first and the next offset of a partition, and what a position means
+    """Show the offset range of a partition, and resolve a position
 
-     Both ends move: what is true now may not be a moment later. Any replica answers with what it knows
-    to be committed, unless `linearizable` asks for more.
+     Both ends can change at any time. A replica responds with the offsets that it knows are committed,
+    unless `linearizable` is set.
 
     Args:
         topic (str): The name of a topic. Example: orders.
-        partition (int): The number of a partition. Example: 0.
-        at (str | Unset): earliest, latest, an offset, -N for the last N records, time:RFC3339 for
-            the first appended at or after, or cursor:… for where a read ended. Example:
-            time:2026-01-31T12:00:00Z.
-        linearizable (GetOffsetsLinearizable | Unset): true: the ends are not older than any
-            answer that anybody got before this request. A majority is asked first. Default:
+        partition (int): The partition number, starting at 0. Example: 0.
+        at (str | Unset): The position to resolve: `earliest`, `latest`, an offset, `-N` (the last
+            N records), `time:RFC3339` (the first record appended at or after that time), or
+            `cursor:…`. Example: time:2026-01-31T12:00:00Z.
+        linearizable (GetOffsetsLinearizable | Unset): `true` checks with a majority first, so the
+            result is at least as recent as every earlier response. Default:
             GetOffsetsLinearizable.FALSE.
-        redirect (GetOffsetsRedirect | Unset): true: answer 307 with the address of the broker
-            that leads all that the request is about, if there is one. Default:
-            GetOffsetsRedirect.FALSE.
+        redirect (GetOffsetsRedirect | Unset): `true` returns 307 if one other broker leads all
+            partitions of the request. Default: GetOffsetsRedirect.FALSE.
 
     Raises:
         errors.UnexpectedStatus: If the server returns an undocumented status code and Client.raise_on_unexpected_status is True.
@@ -168,23 +167,22 @@ def sync(
     linearizable: GetOffsetsLinearizable | Unset = GetOffsetsLinearizable.FALSE,
     redirect: GetOffsetsRedirect | Unset = GetOffsetsRedirect.FALSE,
 ) -> Any | Offsets | Problem | None:
-    """Show the first and the next offset of a partition, and what a position means
+    """Show the offset range of a partition, and resolve a position
 
-     Both ends move: what is true now may not be a moment later. Any replica answers with what it knows
-    to be committed, unless `linearizable` asks for more.
+     Both ends can change at any time. A replica responds with the offsets that it knows are committed,
+    unless `linearizable` is set.
 
     Args:
         topic (str): The name of a topic. Example: orders.
-        partition (int): The number of a partition. Example: 0.
-        at (str | Unset): earliest, latest, an offset, -N for the last N records, time:RFC3339 for
-            the first appended at or after, or cursor:… for where a read ended. Example:
-            time:2026-01-31T12:00:00Z.
-        linearizable (GetOffsetsLinearizable | Unset): true: the ends are not older than any
-            answer that anybody got before this request. A majority is asked first. Default:
+        partition (int): The partition number, starting at 0. Example: 0.
+        at (str | Unset): The position to resolve: `earliest`, `latest`, an offset, `-N` (the last
+            N records), `time:RFC3339` (the first record appended at or after that time), or
+            `cursor:…`. Example: time:2026-01-31T12:00:00Z.
+        linearizable (GetOffsetsLinearizable | Unset): `true` checks with a majority first, so the
+            result is at least as recent as every earlier response. Default:
             GetOffsetsLinearizable.FALSE.
-        redirect (GetOffsetsRedirect | Unset): true: answer 307 with the address of the broker
-            that leads all that the request is about, if there is one. Default:
-            GetOffsetsRedirect.FALSE.
+        redirect (GetOffsetsRedirect | Unset): `true` returns 307 if one other broker leads all
+            partitions of the request. Default: GetOffsetsRedirect.FALSE.
 
     Raises:
         errors.UnexpectedStatus: If the server returns an undocumented status code and Client.raise_on_unexpected_status is True.
@@ -213,23 +211,22 @@ async def asyncio_detailed(
     linearizable: GetOffsetsLinearizable | Unset = GetOffsetsLinearizable.FALSE,
     redirect: GetOffsetsRedirect | Unset = GetOffsetsRedirect.FALSE,
 ) -> Response[Any | Offsets | Problem]:
-    """Show the first and the next offset of a partition, and what a position means
+    """Show the offset range of a partition, and resolve a position
 
-     Both ends move: what is true now may not be a moment later. Any replica answers with what it knows
-    to be committed, unless `linearizable` asks for more.
+     Both ends can change at any time. A replica responds with the offsets that it knows are committed,
+    unless `linearizable` is set.
 
     Args:
         topic (str): The name of a topic. Example: orders.
-        partition (int): The number of a partition. Example: 0.
-        at (str | Unset): earliest, latest, an offset, -N for the last N records, time:RFC3339 for
-            the first appended at or after, or cursor:… for where a read ended. Example:
-            time:2026-01-31T12:00:00Z.
-        linearizable (GetOffsetsLinearizable | Unset): true: the ends are not older than any
-            answer that anybody got before this request. A majority is asked first. Default:
+        partition (int): The partition number, starting at 0. Example: 0.
+        at (str | Unset): The position to resolve: `earliest`, `latest`, an offset, `-N` (the last
+            N records), `time:RFC3339` (the first record appended at or after that time), or
+            `cursor:…`. Example: time:2026-01-31T12:00:00Z.
+        linearizable (GetOffsetsLinearizable | Unset): `true` checks with a majority first, so the
+            result is at least as recent as every earlier response. Default:
             GetOffsetsLinearizable.FALSE.
-        redirect (GetOffsetsRedirect | Unset): true: answer 307 with the address of the broker
-            that leads all that the request is about, if there is one. Default:
-            GetOffsetsRedirect.FALSE.
+        redirect (GetOffsetsRedirect | Unset): `true` returns 307 if one other broker leads all
+            partitions of the request. Default: GetOffsetsRedirect.FALSE.
 
     Raises:
         errors.UnexpectedStatus: If the server returns an undocumented status code and Client.raise_on_unexpected_status is True.
@@ -261,23 +258,22 @@ async def asyncio(
     linearizable: GetOffsetsLinearizable | Unset = GetOffsetsLinearizable.FALSE,
     redirect: GetOffsetsRedirect | Unset = GetOffsetsRedirect.FALSE,
 ) -> Any | Offsets | Problem | None:
-    """Show the first and the next offset of a partition, and what a position means
+    """Show the offset range of a partition, and resolve a position
 
-     Both ends move: what is true now may not be a moment later. Any replica answers with what it knows
-    to be committed, unless `linearizable` asks for more.
+     Both ends can change at any time. A replica responds with the offsets that it knows are committed,
+    unless `linearizable` is set.
 
     Args:
         topic (str): The name of a topic. Example: orders.
-        partition (int): The number of a partition. Example: 0.
-        at (str | Unset): earliest, latest, an offset, -N for the last N records, time:RFC3339 for
-            the first appended at or after, or cursor:… for where a read ended. Example:
-            time:2026-01-31T12:00:00Z.
-        linearizable (GetOffsetsLinearizable | Unset): true: the ends are not older than any
-            answer that anybody got before this request. A majority is asked first. Default:
+        partition (int): The partition number, starting at 0. Example: 0.
+        at (str | Unset): The position to resolve: `earliest`, `latest`, an offset, `-N` (the last
+            N records), `time:RFC3339` (the first record appended at or after that time), or
+            `cursor:…`. Example: time:2026-01-31T12:00:00Z.
+        linearizable (GetOffsetsLinearizable | Unset): `true` checks with a majority first, so the
+            result is at least as recent as every earlier response. Default:
             GetOffsetsLinearizable.FALSE.
-        redirect (GetOffsetsRedirect | Unset): true: answer 307 with the address of the broker
-            that leads all that the request is about, if there is one. Default:
-            GetOffsetsRedirect.FALSE.
+        redirect (GetOffsetsRedirect | Unset): `true` returns 307 if one other broker leads all
+            partitions of the request. Default: GetOffsetsRedirect.FALSE.
 
     Raises:
         errors.UnexpectedStatus: If the server returns an undocumented status code and Client.raise_on_unexpected_status is True.

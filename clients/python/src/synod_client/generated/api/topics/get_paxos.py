@@ -81,13 +81,13 @@ def sync_detailed(
     *,
     client: AuthenticatedClient | Client,
 ) -> Response[Paxos | Problem]:
-    """Show how a partition decides, live
+    """Show the live Paxos state of a partition
 
-     As its leader sees it, or as the broker that answers does when the leader cannot be asked.
+     Returns the leader’s view, or the responding broker’s view if the leader is unreachable.
 
     Args:
         topic (str): The name of a topic. Example: orders.
-        partition (int): The number of a partition. Example: 0.
+        partition (int): The partition number, starting at 0. Example: 0.
 
     Raises:
         errors.UnexpectedStatus: If the server returns an undocumented status code and Client.raise_on_unexpected_status is True.
@@ -115,13 +115,13 @@ def sync(
     *,
     client: AuthenticatedClient | Client,
 ) -> Paxos | Problem | None:
-    """Show how a partition decides, live
+    """Show the live Paxos state of a partition
 
-     As its leader sees it, or as the broker that answers does when the leader cannot be asked.
+     Returns the leader’s view, or the responding broker’s view if the leader is unreachable.
 
     Args:
         topic (str): The name of a topic. Example: orders.
-        partition (int): The number of a partition. Example: 0.
+        partition (int): The partition number, starting at 0. Example: 0.
 
     Raises:
         errors.UnexpectedStatus: If the server returns an undocumented status code and Client.raise_on_unexpected_status is True.
@@ -144,13 +144,13 @@ async def asyncio_detailed(
     *,
     client: AuthenticatedClient | Client,
 ) -> Response[Paxos | Problem]:
-    """Show how a partition decides, live
+    """Show the live Paxos state of a partition
 
-     As its leader sees it, or as the broker that answers does when the leader cannot be asked.
+     Returns the leader’s view, or the responding broker’s view if the leader is unreachable.
 
     Args:
         topic (str): The name of a topic. Example: orders.
-        partition (int): The number of a partition. Example: 0.
+        partition (int): The partition number, starting at 0. Example: 0.
 
     Raises:
         errors.UnexpectedStatus: If the server returns an undocumented status code and Client.raise_on_unexpected_status is True.
@@ -176,13 +176,13 @@ async def asyncio(
     *,
     client: AuthenticatedClient | Client,
 ) -> Paxos | Problem | None:
-    """Show how a partition decides, live
+    """Show the live Paxos state of a partition
 
-     As its leader sees it, or as the broker that answers does when the leader cannot be asked.
+     Returns the leader’s view, or the responding broker’s view if the leader is unreachable.
 
     Args:
         topic (str): The name of a topic. Example: orders.
-        partition (int): The number of a partition. Example: 0.
+        partition (int): The partition number, starting at 0. Example: 0.
 
     Raises:
         errors.UnexpectedStatus: If the server returns an undocumented status code and Client.raise_on_unexpected_status is True.

@@ -95,14 +95,14 @@ def sync_detailed(
 ) -> Response[Problem | Topic]:
     """Show a topic with the live state of its partitions
 
-     Leaders, high watermarks and sizes are asked of the leaders; what nobody told in time is left out.
-    That the topic exists is what this broker knows, unless `linearizable` asks for more.
+     The partition leaders report the live state; values that do not arrive in time are omitted. The
+    topic and its settings come from this broker’s metadata, unless `linearizable` is set.
 
     Args:
         topic (str): The name of a topic. Example: orders.
-        linearizable (GetTopicLinearizable | Unset): true: whether the topic exists, and its
-            settings, are not older than any answer that anybody got before this request. A majority
-            is asked first. Default: GetTopicLinearizable.FALSE.
+        linearizable (GetTopicLinearizable | Unset): `true` checks with a majority first, so the
+            result is at least as recent as every earlier response. Default:
+            GetTopicLinearizable.FALSE.
 
     Raises:
         errors.UnexpectedStatus: If the server returns an undocumented status code and Client.raise_on_unexpected_status is True.
@@ -132,14 +132,14 @@ def sync(
 ) -> Problem | Topic | None:
     """Show a topic with the live state of its partitions
 
-     Leaders, high watermarks and sizes are asked of the leaders; what nobody told in time is left out.
-    That the topic exists is what this broker knows, unless `linearizable` asks for more.
+     The partition leaders report the live state; values that do not arrive in time are omitted. The
+    topic and its settings come from this broker’s metadata, unless `linearizable` is set.
 
     Args:
         topic (str): The name of a topic. Example: orders.
-        linearizable (GetTopicLinearizable | Unset): true: whether the topic exists, and its
-            settings, are not older than any answer that anybody got before this request. A majority
-            is asked first. Default: GetTopicLinearizable.FALSE.
+        linearizable (GetTopicLinearizable | Unset): `true` checks with a majority first, so the
+            result is at least as recent as every earlier response. Default:
+            GetTopicLinearizable.FALSE.
 
     Raises:
         errors.UnexpectedStatus: If the server returns an undocumented status code and Client.raise_on_unexpected_status is True.
@@ -164,14 +164,14 @@ async def asyncio_detailed(
 ) -> Response[Problem | Topic]:
     """Show a topic with the live state of its partitions
 
-     Leaders, high watermarks and sizes are asked of the leaders; what nobody told in time is left out.
-    That the topic exists is what this broker knows, unless `linearizable` asks for more.
+     The partition leaders report the live state; values that do not arrive in time are omitted. The
+    topic and its settings come from this broker’s metadata, unless `linearizable` is set.
 
     Args:
         topic (str): The name of a topic. Example: orders.
-        linearizable (GetTopicLinearizable | Unset): true: whether the topic exists, and its
-            settings, are not older than any answer that anybody got before this request. A majority
-            is asked first. Default: GetTopicLinearizable.FALSE.
+        linearizable (GetTopicLinearizable | Unset): `true` checks with a majority first, so the
+            result is at least as recent as every earlier response. Default:
+            GetTopicLinearizable.FALSE.
 
     Raises:
         errors.UnexpectedStatus: If the server returns an undocumented status code and Client.raise_on_unexpected_status is True.
@@ -199,14 +199,14 @@ async def asyncio(
 ) -> Problem | Topic | None:
     """Show a topic with the live state of its partitions
 
-     Leaders, high watermarks and sizes are asked of the leaders; what nobody told in time is left out.
-    That the topic exists is what this broker knows, unless `linearizable` asks for more.
+     The partition leaders report the live state; values that do not arrive in time are omitted. The
+    topic and its settings come from this broker’s metadata, unless `linearizable` is set.
 
     Args:
         topic (str): The name of a topic. Example: orders.
-        linearizable (GetTopicLinearizable | Unset): true: whether the topic exists, and its
-            settings, are not older than any answer that anybody got before this request. A majority
-            is asked first. Default: GetTopicLinearizable.FALSE.
+        linearizable (GetTopicLinearizable | Unset): `true` checks with a majority first, so the
+            result is at least as recent as every earlier response. Default:
+            GetTopicLinearizable.FALSE.
 
     Raises:
         errors.UnexpectedStatus: If the server returns an undocumented status code and Client.raise_on_unexpected_status is True.

@@ -76,14 +76,14 @@ def sync_detailed(
     limit: int | Unset = 100,
     page_token: str | Unset = UNSET,
 ) -> Response[Problem | TopicList]:
-    """List topics in the order of their names
+    """List topics, sorted by name
 
-     Without the live state of their partitions.
+     Does not include the live state of the partitions.
 
     Args:
-        prefix (str | Unset): Only names that begin so.
-        limit (int | Unset): How many at most. Default: 100.
-        page_token (str | Unset): The nextPageToken of the page before.
+        prefix (str | Unset): List only names with this prefix.
+        limit (int | Unset): The maximum number of items. Default: 100.
+        page_token (str | Unset): The `nextPageToken` of the previous page.
 
     Raises:
         errors.UnexpectedStatus: If the server returns an undocumented status code and Client.raise_on_unexpected_status is True.
@@ -113,14 +113,14 @@ def sync(
     limit: int | Unset = 100,
     page_token: str | Unset = UNSET,
 ) -> Problem | TopicList | None:
-    """List topics in the order of their names
+    """List topics, sorted by name
 
-     Without the live state of their partitions.
+     Does not include the live state of the partitions.
 
     Args:
-        prefix (str | Unset): Only names that begin so.
-        limit (int | Unset): How many at most. Default: 100.
-        page_token (str | Unset): The nextPageToken of the page before.
+        prefix (str | Unset): List only names with this prefix.
+        limit (int | Unset): The maximum number of items. Default: 100.
+        page_token (str | Unset): The `nextPageToken` of the previous page.
 
     Raises:
         errors.UnexpectedStatus: If the server returns an undocumented status code and Client.raise_on_unexpected_status is True.
@@ -145,14 +145,14 @@ async def asyncio_detailed(
     limit: int | Unset = 100,
     page_token: str | Unset = UNSET,
 ) -> Response[Problem | TopicList]:
-    """List topics in the order of their names
+    """List topics, sorted by name
 
-     Without the live state of their partitions.
+     Does not include the live state of the partitions.
 
     Args:
-        prefix (str | Unset): Only names that begin so.
-        limit (int | Unset): How many at most. Default: 100.
-        page_token (str | Unset): The nextPageToken of the page before.
+        prefix (str | Unset): List only names with this prefix.
+        limit (int | Unset): The maximum number of items. Default: 100.
+        page_token (str | Unset): The `nextPageToken` of the previous page.
 
     Raises:
         errors.UnexpectedStatus: If the server returns an undocumented status code and Client.raise_on_unexpected_status is True.
@@ -180,14 +180,14 @@ async def asyncio(
     limit: int | Unset = 100,
     page_token: str | Unset = UNSET,
 ) -> Problem | TopicList | None:
-    """List topics in the order of their names
+    """List topics, sorted by name
 
-     Without the live state of their partitions.
+     Does not include the live state of the partitions.
 
     Args:
-        prefix (str | Unset): Only names that begin so.
-        limit (int | Unset): How many at most. Default: 100.
-        page_token (str | Unset): The nextPageToken of the page before.
+        prefix (str | Unset): List only names with this prefix.
+        limit (int | Unset): The maximum number of items. Default: 100.
+        page_token (str | Unset): The `nextPageToken` of the previous page.
 
     Raises:
         errors.UnexpectedStatus: If the server returns an undocumented status code and Client.raise_on_unexpected_status is True.

@@ -110,15 +110,15 @@ def sync_detailed(
     client: AuthenticatedClient | Client,
     body: LeaderMove,
 ) -> Response[LeaderMove | Problem]:
-    """Let another replica of a partition lead
+    """Transfer the leadership of a partition
 
-     Answered when the leader has begun to hand over, which takes some milliseconds; requests wait
-    meanwhile and do not fail. Does nothing if the broker leads already. It is a 503 while the broker is
-    not in sync or about to stop.
+     Responds once the transfer has started. The transfer takes milliseconds, and requests wait for it
+    instead of failing. Does nothing if the target already leads. Returns 503 if the target is out of
+    sync or shutting down.
 
     Args:
         topic (str): The name of a topic. Example: orders.
-        partition (int): The number of a partition. Example: 0.
+        partition (int): The partition number, starting at 0. Example: 0.
         body (LeaderMove):
 
     Raises:
@@ -149,15 +149,15 @@ def sync(
     client: AuthenticatedClient | Client,
     body: LeaderMove,
 ) -> LeaderMove | Problem | None:
-    """Let another replica of a partition lead
+    """Transfer the leadership of a partition
 
-     Answered when the leader has begun to hand over, which takes some milliseconds; requests wait
-    meanwhile and do not fail. Does nothing if the broker leads already. It is a 503 while the broker is
-    not in sync or about to stop.
+     Responds once the transfer has started. The transfer takes milliseconds, and requests wait for it
+    instead of failing. Does nothing if the target already leads. Returns 503 if the target is out of
+    sync or shutting down.
 
     Args:
         topic (str): The name of a topic. Example: orders.
-        partition (int): The number of a partition. Example: 0.
+        partition (int): The partition number, starting at 0. Example: 0.
         body (LeaderMove):
 
     Raises:
@@ -183,15 +183,15 @@ async def asyncio_detailed(
     client: AuthenticatedClient | Client,
     body: LeaderMove,
 ) -> Response[LeaderMove | Problem]:
-    """Let another replica of a partition lead
+    """Transfer the leadership of a partition
 
-     Answered when the leader has begun to hand over, which takes some milliseconds; requests wait
-    meanwhile and do not fail. Does nothing if the broker leads already. It is a 503 while the broker is
-    not in sync or about to stop.
+     Responds once the transfer has started. The transfer takes milliseconds, and requests wait for it
+    instead of failing. Does nothing if the target already leads. Returns 503 if the target is out of
+    sync or shutting down.
 
     Args:
         topic (str): The name of a topic. Example: orders.
-        partition (int): The number of a partition. Example: 0.
+        partition (int): The partition number, starting at 0. Example: 0.
         body (LeaderMove):
 
     Raises:
@@ -220,15 +220,15 @@ async def asyncio(
     client: AuthenticatedClient | Client,
     body: LeaderMove,
 ) -> LeaderMove | Problem | None:
-    """Let another replica of a partition lead
+    """Transfer the leadership of a partition
 
-     Answered when the leader has begun to hand over, which takes some milliseconds; requests wait
-    meanwhile and do not fail. Does nothing if the broker leads already. It is a 503 while the broker is
-    not in sync or about to stop.
+     Responds once the transfer has started. The transfer takes milliseconds, and requests wait for it
+    instead of failing. Does nothing if the target already leads. Returns 503 if the target is out of
+    sync or shutting down.
 
     Args:
         topic (str): The name of a topic. Example: orders.
-        partition (int): The number of a partition. Example: 0.
+        partition (int): The partition number, starting at 0. Example: 0.
         body (LeaderMove):
 
     Raises:

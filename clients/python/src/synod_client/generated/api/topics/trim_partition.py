@@ -111,15 +111,16 @@ def sync_detailed(
     client: AuthenticatedClient | Client,
     body: Trim,
 ) -> Response[Problem | Trimmed]:
-    """Let the oldest records of a partition go
+    """Delete the oldest records of a partition
 
-     No reader is shown a record below the offset any more, on any broker; offsets keep their meaning.
-    The offset is rounded down to where a batch begins. The space comes back in the background, as far
-    as the log has been marked: each trim marks its end.
+     Makes the records below the offset unreadable on all brokers. The remaining records keep their
+    offsets. The offset is rounded down to the start of a batch. Disk space is reclaimed in the
+    background, up to the last checkpoint below the offset; each trim adds a checkpoint at the end of
+    the log.
 
     Args:
         topic (str): The name of a topic. Example: orders.
-        partition (int): The number of a partition. Example: 0.
+        partition (int): The partition number, starting at 0. Example: 0.
         body (Trim):
 
     Raises:
@@ -150,15 +151,16 @@ def sync(
     client: AuthenticatedClient | Client,
     body: Trim,
 ) -> Problem | Trimmed | None:
-    """Let the oldest records of a partition go
+    """Delete the oldest records of a partition
 
-     No reader is shown a record below the offset any more, on any broker; offsets keep their meaning.
-    The offset is rounded down to where a batch begins. The space comes back in the background, as far
-    as the log has been marked: each trim marks its end.
+     Makes the records below the offset unreadable on all brokers. The remaining records keep their
+    offsets. The offset is rounded down to the start of a batch. Disk space is reclaimed in the
+    background, up to the last checkpoint below the offset; each trim adds a checkpoint at the end of
+    the log.
 
     Args:
         topic (str): The name of a topic. Example: orders.
-        partition (int): The number of a partition. Example: 0.
+        partition (int): The partition number, starting at 0. Example: 0.
         body (Trim):
 
     Raises:
@@ -184,15 +186,16 @@ async def asyncio_detailed(
     client: AuthenticatedClient | Client,
     body: Trim,
 ) -> Response[Problem | Trimmed]:
-    """Let the oldest records of a partition go
+    """Delete the oldest records of a partition
 
-     No reader is shown a record below the offset any more, on any broker; offsets keep their meaning.
-    The offset is rounded down to where a batch begins. The space comes back in the background, as far
-    as the log has been marked: each trim marks its end.
+     Makes the records below the offset unreadable on all brokers. The remaining records keep their
+    offsets. The offset is rounded down to the start of a batch. Disk space is reclaimed in the
+    background, up to the last checkpoint below the offset; each trim adds a checkpoint at the end of
+    the log.
 
     Args:
         topic (str): The name of a topic. Example: orders.
-        partition (int): The number of a partition. Example: 0.
+        partition (int): The partition number, starting at 0. Example: 0.
         body (Trim):
 
     Raises:
@@ -221,15 +224,16 @@ async def asyncio(
     client: AuthenticatedClient | Client,
     body: Trim,
 ) -> Problem | Trimmed | None:
-    """Let the oldest records of a partition go
+    """Delete the oldest records of a partition
 
-     No reader is shown a record below the offset any more, on any broker; offsets keep their meaning.
-    The offset is rounded down to where a batch begins. The space comes back in the background, as far
-    as the log has been marked: each trim marks its end.
+     Makes the records below the offset unreadable on all brokers. The remaining records keep their
+    offsets. The offset is rounded down to the start of a batch. Disk space is reclaimed in the
+    background, up to the last checkpoint below the offset; each trim adds a checkpoint at the end of
+    the log.
 
     Args:
         topic (str): The name of a topic. Example: orders.
-        partition (int): The number of a partition. Example: 0.
+        partition (int): The partition number, starting at 0. Example: 0.
         body (Trim):
 
     Raises:

@@ -1,8 +1,9 @@
 from enum import StrEnum
 
 
-class MovingFrameType(StrEnum):
-    MOVING = "moving"
+class TopicConfigChangePartitioner(StrEnum):
+    CRC32 = "crc32"
+    MURMUR2 = "murmur2"
 
     def __str__(self) -> str:
         return str(self.value)
