@@ -55,6 +55,23 @@ function resolves(page: string, target: string): boolean {
 }
 
 describe('the house', () => {
+  test('has at most 22 modules in a folder', () => {
+    const folders = modules.map((path) => dirname(path))
+    assert.deepEqual(
+      [...new Set(folders)].filter((folder) => folders.filter((each) => each === folder).length > 22),
+      [],
+    )
+  })
+
+  test('rejects unclear wording', (t) => {
+    const page = join(tempDir(t), 'planted.md')
+    // Assembled here, so that this file passes the check itself.
+    writeFileSync(page, `The follower rejects it.\n${['No', 'body'].join('')} leads.\n`)
+    const { status, stdout } = spawnSync(process.execPath, ['lint/language.mjs', page], { encoding: 'utf8' })
+    assert.equal(status, 1)
+    assert.match(stdout, /^\S+planted.md:2: .*Name the component.*\n$/)
+  })
+
   test('has no note of work left to do', () => {
     // Written so that this file does not hold the words itself.
     const words = /FIX(?:ME)|\bTO(?:DO)\b/
@@ -156,7 +173,7 @@ describe('the house', () => {
     )
   })
 
-  test('stands alone', () => {
+  test('cites nothing outside the repository', () => {
     const outside = ['..', 'shared', ''].join('/')
     assert.deepEqual(
       [...modules, ...pages, 'package.json'].filter((path) => text(path).includes(outside)),
@@ -170,6 +187,7 @@ describe('the house', () => {
 const PLANTED: readonly (readonly [path: string, rule: string, source: string])[] = [
   ['src/paxos/planted.ts', 'layers', "import { a } from 'node:fs'\nexport const b = a\n"],
   ['src/unlisted/planted.ts', 'layers', 'export const b = 1\n'],
+  ['src/partition/hosting/planted.ts', 'layers', "export { a } from '../log/partition.ts'\n"],
   ['src/paxos/planted-clock.ts', 'no-restricted-globals', 'export const b = Date.now()\n'],
   ['src/paxos/planted-chance.ts', 'no-restricted-properties', 'export const b = Math.random()\n'],
   ['src/detector/planted.ts', 'no-restricted-globals', 'export const b = setTimeout(() => 1, 1)\n'],

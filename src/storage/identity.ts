@@ -1,11 +1,18 @@
 import { asBuffer } from '../codec/bytes.ts'
-import { brokerId, storeId } from '../types/ids.ts'
+import { brokerId, storeId, type BrokerId, type StoreId } from '../types/ids.ts'
 import type { KeyValue } from './key-value.ts'
 import { IDENTITY_KEY, tagRange, isSealed, seal, SEAL_BYTES } from './keys.ts'
 import type { StoreIdentity } from './log-store.ts'
 import type { Notes } from './notes.ts'
-import type { StoreOptions } from './options.ts'
 import { DamagedStoreError, DataFolderError } from './storage-errors.ts'
+
+export interface IdentityOptions {
+  readonly brokerId: BrokerId
+  /** Called once, when an empty folder is formatted. */
+  readonly randomStoreId: () => StoreId
+  /** Receives a message for the operator about damage that is repaired without data loss. */
+  readonly onWarning?: (sentence: string) => void
+}
 
 const STORE_FORMAT = 1
 
@@ -35,7 +42,7 @@ export class MemoryIdentityFile implements IdentityFile {
  */
 export async function openIdentity(
   { journal, identity: file, notes }: { journal: KeyValue; identity: IdentityFile; notes?: Notes },
-  options: Pick<StoreOptions, 'brokerId' | 'randomStoreId' | 'onWarning'>,
+  options: IdentityOptions,
 ): Promise<StoreIdentity> {
   const stored = await journal.get(IDENTITY_KEY)
   const inFile = await file.read().catch((error: unknown) => {

@@ -1,5 +1,4 @@
-import type { BrokerId, StoreId } from '../types/ids.ts'
-import type { IdentityFile } from './identity.ts'
+import type { IdentityFile, IdentityOptions } from './identity.ts'
 import type { KeyValue } from './key-value.ts'
 import type { DamageReport } from './log-store.ts'
 import type { Notes } from './notes.ts'
@@ -57,10 +56,7 @@ export const DEFAULT_STORE_TUNING: StoreTuning = {
 }
 
 /** The host supplies the clock, timers and randomness, so that simulators can control them. */
-export interface StoreOptions {
-  readonly brokerId: BrokerId
-  /** Called once, when an empty folder is formatted. */
-  readonly randomStoreId: () => StoreId
+export interface StoreOptions extends IdentityOptions {
   /** Monotonic milliseconds. */
   readonly nowMs: () => number
   /** Calls `run` once after the delay; it may be called late, or never after `close`. */
@@ -69,8 +65,6 @@ export interface StoreOptions {
   readonly onFailure: (error: Error) => void
   /** Called after a batch's `onDurable` callbacks. The host should queue its accumulated writes now. */
   readonly onIdle?: () => void
-  /** Receives a message for the operator about damage that is repaired without data loss. */
-  readonly onWarning?: (sentence: string) => void
   /** Called asynchronously each time a read finds damage, so the same entry may be reported repeatedly. */
   readonly onDamaged?: (report: DamageReport) => void
   readonly onSync?: (info: SyncInfo) => void
