@@ -15,3 +15,8 @@ export async function eventually<T>(
     await new Promise((resolve) => setTimeout(resolve, 5))
   }
 }
+
+/** Like `eventually`, for a check that needs its own timeout. */
+export function within<T>(timeoutMs: number, check: () => T | Promise<T>): Promise<T> {
+  return eventually(check, { timeoutMs })
+}

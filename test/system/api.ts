@@ -1,3 +1,4 @@
+import assert from 'node:assert/strict'
 import { eventually } from '../support/eventually.ts'
 
 /** Thin calls for system tests: they speak HTTP to a broker as any client does. */
@@ -33,6 +34,11 @@ export async function produce(
     body: value,
     headers: { 'content-type': 'text/plain', ...headers },
   })
+}
+
+export async function createTopic(url: string, topic: string, spec: object = {}): Promise<void> {
+  const { status, body } = await call(url, `/v1/topics/${topic}`, json('PUT', spec))
+  assert.equal(status, 201, JSON.stringify(body))
 }
 
 interface TopicBody {

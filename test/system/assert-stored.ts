@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import type { DevCluster } from '../support/dev-cluster.ts'
-import { eventually } from '../support/eventually.ts'
+import { within } from '../support/eventually.ts'
 import type { Acknowledged, LoadProducer } from './producers.ts'
 import { readAll, type StoredValue } from './read-all.ts'
 
@@ -13,38 +13,37 @@ export async function assertStored(
 ): Promise<void> {
   const acknowledged = producers.flatMap((producer) => producer.acknowledged)
   for (const { id, url } of cluster.brokers()) {
-    await eventually(
-      async () => {
-        const stored = await readAll(url, topic, partitionCount)
-        assertAcknowledged(stored, acknowledged, id)
-      },
-      { timeoutMs: 15_000 },
-    )
+    await within(15_000, async () => {
+      const stored = await readAll(url, topic, partitionCount)
+      assertAcknowledged(stored, acknowledged, `broker ${id}`)
+    })
   }
 }
 
-function assertAcknowledged(
+/** The offsets of each partition count up from 0, without a gap or a repeat. */
+export function assertConsecutive(
+  records: readonly { partition: number; offset?: number }[],
+  source: string,
+): void {
+  const next = new Map<number, number>()
+  for (const { partition, offset } of records) {
+    assert.equal(offset, next.get(partition) ?? 0, `${source}: ${partition}@${offset} is out of sequence`)
+    next.set(partition, offset + 1)
+  }
+}
+
+/** Offsets are consecutive, no value repeats, and each acknowledged value is at the offset of its receipt. */
+export function assertAcknowledged(
   stored: readonly StoredValue[],
   acknowledged: readonly Acknowledged[],
-  broker: string,
+  source: string,
 ): void {
+  assertConsecutive(stored, source)
   const place = new Map<string, string>()
-  const next = new Map<number, number>()
   for (const { partition, offset, value } of stored) {
-    assert.equal(
-      offset,
-      next.get(partition) ?? 0,
-      `broker ${broker}: offsets of partition ${partition} have no gap`,
-    )
-    next.set(partition, offset + 1)
-    assert.ok(!place.has(value), `broker ${broker}: ${value} is stored once`)
+    assert.ok(!place.has(value), `${source}: ${value} is stored once`)
     place.set(value, `${partition}@${offset}`)
   }
-  for (const { value, partition, offset } of acknowledged) {
-    assert.equal(
-      place.get(value),
-      `${partition}@${offset}`,
-      `broker ${broker}: ${value} is at the offset of its receipt`,
-    )
-  }
+  for (const { value, partition, offset } of acknowledged)
+    assert.equal(place.get(value), `${partition}@${offset}`, `${source}: ${value} is where its receipt says`)
 }

@@ -1,20 +1,13 @@
 import { request, type IncomingMessage } from 'node:http'
+import { onLines, type IngestLine } from '../gateway/support/open-ingest.ts'
 import type { Acknowledged } from './producers.ts'
 
 /** Lines that are sent and have no receipt. */
 const WINDOW_LINES = 300
 const ANSWER_MS_MAX = 15_000
 
-interface Line {
-  readonly partition?: number
-  readonly offset?: number
-  readonly duplicate?: boolean
-  readonly end?: boolean
-  readonly problem?: { readonly code: string; readonly retryable: boolean }
-}
-
 /** How one connection ended: by its last line, or without one. */
-type Ending = Line | undefined
+type Ending = IngestLine | undefined
 
 /**
  * Ingests numbered values in order. With sequence numbers, it resumes on the next broker at the first unacknowledged
@@ -101,7 +94,7 @@ export class Ingester {
   #exchange(
     response: IncomingMessage,
     send: (text: string | undefined) => void,
-    onLast: (line: Line) => void,
+    onLast: (line: IngestLine) => void,
   ): void {
     let next = this.receiptCount
     let hasEnded = false
@@ -113,13 +106,9 @@ export class Ingester {
         send(undefined)
       }
     }
-    let rest = ''
     response.on('error', () => undefined)
-    response.on('data', (chunk: Buffer) => {
-      const lines = `${rest}${chunk.toString()}`.split('\n')
-      rest = lines.pop() ?? ''
-      for (const text of lines) {
-        const line = JSON.parse(text) as Line
+    onLines(response, (lines) => {
+      for (const line of lines) {
         if (line.end === true || line.problem !== undefined) onLast(line)
         else this.#note(line)
       }
@@ -128,7 +117,7 @@ export class Ingester {
     fill()
   }
 
-  #note({ partition, offset }: Line): void {
+  #note({ partition, offset }: IngestLine): void {
     const value = `${this.#options.name}-${this.receiptCount++}`
     if (partition !== undefined && offset !== undefined) this.acknowledged.push({ value, partition, offset })
   }

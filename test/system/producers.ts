@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict'
 import { randomUUID } from 'node:crypto'
-import { eventually } from '../support/eventually.ts'
+import type { TestContext } from 'node:test'
+import type { DevCluster } from '../support/dev-cluster.ts'
+import { within } from '../support/eventually.ts'
 
 /** The receipt for one value. */
 export interface Acknowledged {
@@ -107,11 +109,23 @@ export class LoadProducer {
 
 /** Waits until the producers together have more than `count` acknowledgements. */
 export async function acknowledgedBeyond(producers: readonly LoadProducer[], count: number): Promise<void> {
-  await eventually(
-    () => {
-      const done = producers.reduce((sum, producer) => sum + producer.acknowledged.length, 0)
-      assert.ok(done > count, `${done} of ${count} are acknowledged`)
-    },
-    { timeoutMs: 30_000 },
+  await within(30_000, () => {
+    const done = producers.reduce((sum, producer) => sum + producer.acknowledged.length, 0)
+    assert.ok(done > count, `${done} of ${count} are acknowledged`)
+  })
+}
+
+/** Waits for more than `count` further acknowledgements. */
+export function acknowledgedMore(producers: readonly LoadProducer[], count: number): Promise<void> {
+  return acknowledgedBeyond(producers, producers.flatMap(({ acknowledged }) => acknowledged).length + count)
+}
+
+/** Starts one producer per form on the topic 'orders'. They end with the test, even if it fails. */
+export function startProducers(t: TestContext, cluster: DevCluster, forms: readonly ('key' | 'sequence')[]) {
+  const urls = () => cluster.brokers().map(({ url }) => url)
+  const producers = forms.map(
+    (form, at) => new LoadProducer({ urls, topic: 'orders', name: 'abcde'[at]!, form }),
   )
+  t.after(() => producers.forEach((producer) => producer.abandon()))
+  return producers
 }

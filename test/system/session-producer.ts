@@ -1,7 +1,7 @@
 import { once } from 'node:events'
 import { WebSocket } from 'ws'
 import { SessionClient } from '../gateway/ws/session-client.ts'
-import { eventually } from '../support/eventually.ts'
+import { within } from '../support/eventually.ts'
 import type { Acknowledged } from './producers.ts'
 
 /** Produces numbered values over one session, with sequence numbers and retries. */
@@ -61,14 +61,11 @@ export class SessionProducer {
     const client = this.#client
     const producer = { id: this.#name, epoch: 0, seq }
     client.send({ type: 'produce', id, topic: this.#topic, records: [{ text: value }], producer })
-    const answer = await eventually(
-      () => {
-        const found = [...client.of('produced'), ...client.of('error')].find((frame) => frame.id === id)
-        if (found === undefined) throw new Error(`Nothing is said of ${value}.`)
-        return found
-      },
-      { timeoutMs: 20_000 },
-    )
+    const answer = await within(20_000, () => {
+      const found = [...client.of('produced'), ...client.of('error')].find((frame) => frame.id === id)
+      if (found === undefined) throw new Error(`Nothing is said of ${value}.`)
+      return found
+    })
     if (answer.type === 'error') {
       if (answer.problem.retryable) return undefined
       throw new Error(`${value} is refused: ${JSON.stringify(answer.problem)}`)

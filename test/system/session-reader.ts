@@ -2,23 +2,18 @@ import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { WebSocket } from 'ws'
 import { SessionClient, type AnyServerFrame } from '../gateway/ws/session-client.ts'
+import type { StoredValue } from './read-all.ts'
 
 const SID = 'a'
 /** Small, so that the reader must grant credit constantly. */
 const CREDIT = { records: 50, bytes: 100_000 }
-
-export interface ReadPlace {
-  readonly partition: number
-  readonly offset: number
-  readonly value: string
-}
 
 /**
  * Reads a topic over a session, and resumes on the next broker with the last cursor when the session ends. Keeps every
  * received record, including duplicates.
  */
 export class SessionReader {
-  readonly places: ReadPlace[] = []
+  readonly places: StoredValue[] = []
   /** Frames that should not occur if no record was lost. */
   readonly surprises: unknown[] = []
   readonly closeCodes: number[] = []

@@ -1,6 +1,7 @@
 import { request } from 'node:http'
 import type { ClientRequest, IncomingMessage } from 'node:http'
 import type { TestContext } from 'node:test'
+import type { Readable } from 'node:stream'
 
 /** A line of the answer, as far as tests look at it. */
 export interface IngestLine {
@@ -55,13 +56,7 @@ export function openIngest(
 
 function opened(sent: ClientRequest, response: IncomingMessage, isPaused: boolean): OpenIngest {
   const lines: IngestLine[] = []
-  let text = ''
-  if (!isPaused)
-    response.on('data', (chunk: Buffer) => {
-      const parts = `${text}${chunk.toString()}`.split('\n')
-      text = parts.pop() ?? ''
-      for (const part of parts) lines.push(JSON.parse(part) as IngestLine)
-    })
+  if (!isPaused) onLines(response, (more) => lines.push(...more))
   const all = new Promise<readonly IngestLine[]>((done) => {
     response.once('close', () => done(lines))
     response.on('error', () => undefined)
@@ -74,4 +69,14 @@ function opened(sent: ClientRequest, response: IncomingMessage, isPaused: boolea
     end: () => void sent.end(),
     all,
   }
+}
+
+/** Calls `take` after each chunk of an ingest response, with the lines that the chunk completes. */
+export function onLines(stream: Readable, take: (lines: IngestLine[]) => void): void {
+  let rest = ''
+  stream.on('data', (chunk: Buffer) => {
+    const lines = `${rest}${chunk.toString()}`.split('\n')
+    rest = lines.pop() ?? ''
+    take(lines.map((line) => JSON.parse(line) as IngestLine))
+  })
 }

@@ -3,13 +3,13 @@ import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { launchDev } from '../../support/dev-cluster.ts'
-import { eventually } from '../../support/eventually.ts'
+import { eventually, within } from '../../support/eventually.ts'
 import { launchBroker } from '../../support/served-broker.ts'
 import { mountSmallDisk } from '../../support/small-disk.ts'
 import { tempDir } from '../../support/temp-dir.ts'
-import { call, json, produce, topicOf } from '../api.ts'
+import { call, createTopic, json, produce, topicOf } from '../api.ts'
 import { assertStored } from '../assert-stored.ts'
-import { acknowledgedBeyond, LoadProducer } from '../producers.ts'
+import { acknowledgedBeyond, acknowledgedMore, LoadProducer } from '../producers.ts'
 import { readAll } from '../read-all.ts'
 
 const MIB = 1024 * 1024
@@ -24,25 +24,20 @@ test('Refuses writes on a disk that is nearly full, goes on reading, and takes w
     const broker = await launchBroker(disk.folder, CREATE)
     assert.equal((await produce(broker.url, 'orders', 'before')).status, 201)
     disk.fill(300 * MIB)
-    await eventually(
-      async () => {
-        const refused = await produce(broker.url, 'orders', 'during', { 'idempotency-key': 'during' })
-        assert.equal(refused.status, 507)
-        assert.equal(refused.body['code'], 'disk-full')
-        assert.equal(refused.body['sideEffects'], 'none')
-        assert.equal(refused.body['retryable'], true)
-      },
-      { timeoutMs: 10_000 },
-    )
+    await within(10_000, async () => {
+      const refused = await produce(broker.url, 'orders', 'during', { 'idempotency-key': 'during' })
+      assert.equal(refused.status, 507)
+      assert.equal(refused.body['code'], 'disk-full')
+      assert.equal(refused.body['sideEffects'], 'none')
+      assert.equal(refused.body['retryable'], true)
+    })
     const values = async (): Promise<readonly string[]> =>
       (await readAll(broker.url, 'orders', 1)).map(({ value }) => value)
     const kept = await values()
     assert.equal(kept[0], 'before', 'what is stored can still be read')
     assert.equal((await call(broker.url, '/readyz')).status, 200)
     disk.relieve()
-    await eventually(async () => assert.equal((await produce(broker.url, 'orders', 'after')).status, 201), {
-      timeoutMs: 10_000,
-    })
+    await within(10_000, async () => assert.equal((await produce(broker.url, 'orders', 'after')).status, 201))
     assert.deepEqual(await values(), [...kept, 'after'])
     assert.equal((await broker.stop()).code, 0)
   } finally {
@@ -98,15 +93,11 @@ test('Keeps serving when one disk is full, and the broker rejoins when it has sp
       )
       await acknowledgedBeyond(producers, 50)
       disk.fill(0)
-      await eventually(() => assert.throws(() => process.kill(pid, 0), { code: 'ESRCH' }), {
-        timeoutMs: 15_000,
-      })
-      const atDeath = producers.flatMap((producer) => producer.acknowledged).length
-      await acknowledgedBeyond(producers, atDeath + 100)
+      await within(15_000, () => assert.throws(() => process.kill(pid, 0), { code: 'ESRCH' }))
+      await acknowledgedMore(producers, 100)
       disk.relieve()
-      await eventually(
-        async () => assert.equal((await topicOf(url, topic)).partitions[0]?.inSync?.length, 3),
-        { timeoutMs: 30_000 },
+      await within(30_000, async () =>
+        assert.equal((await topicOf(url, topic)).partitions[0]?.inSync?.length, 3),
       )
       await Promise.all(producers.map((producer) => producer.stop()))
       await assertStored(cluster, topic, 1, producers)
@@ -120,7 +111,7 @@ test('Keeps serving when one disk is full, and the broker rejoins when it has sp
 
 async function topicLedElsewhere(url: string, broker: string): Promise<string> {
   for (const topic of ['one', 'two', 'three', 'four', 'five', 'six']) {
-    assert.equal((await call(url, `/v1/topics/${topic}`, json('PUT', {}))).status, 201)
+    await createTopic(url, topic)
     const leader = await eventually(async () => {
       const found = (await topicOf(url, topic)).partitions[0]?.leader
       assert.ok(found)

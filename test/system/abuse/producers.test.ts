@@ -10,20 +10,19 @@ const TOPIC = '/v1/topics/orders'
 test('Repeated, skipped, reordered and conflicting requests store each record at most once', async (t) => {
   const cluster = await startDev(t)
   const brokers = [...cluster.brokers()]
-  const [first, second, third] = brokers.map((broker) => broker.url) as [string, string, string]
+  const urls = brokers.map((broker) => broker.url) as [string, string, string]
+  const [first, second] = urls
   assert.equal((await call(first, TOPIC, json('PUT', { partitions: 2 }))).status, 201)
 
   await t.test('Replays an Idempotency-Key on any broker, and refuses another body under it', () =>
-    assertKeys([first, second, third]),
+    assertKeys(urls),
   )
   await t.test('Keeps the order of a producer, names its gaps, and fences an older epoch', () =>
-    assertProducers([first, second, third]),
+    assertProducers(urls),
   )
-  await t.test('Appends at the expected offset or not at all', () =>
-    assertExpectedOffset([first, second, third]),
-  )
+  await t.test('Appends at the expected offset or not at all', () => assertExpectedOffset(urls))
   await t.test('Changes a topic only if If-Match is current', () => assertIfMatch(first, second))
-  await t.test('Takes nothing into a closed topic, on any broker', () => assertClosed([first, second, third]))
+  await t.test('Takes nothing into a closed topic, on any broker', () => assertClosed(urls))
   await assertUnharmed(cluster, brokers)
 })
 

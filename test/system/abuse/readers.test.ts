@@ -4,9 +4,9 @@ import type { Socket } from 'node:net'
 import { test, type TestContext } from 'node:test'
 import { WebSocket } from 'ws'
 import { startDev, type DevBroker } from '../../support/dev-cluster.ts'
-import { eventually } from '../../support/eventually.ts'
+import { eventually, within } from '../../support/eventually.ts'
 import { assertUnharmed, footprintOf, footprintsOf, handshake, openSocket } from './support.ts'
-import { call, json, produce, topicOf } from '../api.ts'
+import { call, createTopic, produce, topicOf } from '../api.ts'
 
 const MIB = 1024 * 1024
 /** Without backpressure, the broker would buffer this much, far above the limits below. */
@@ -19,8 +19,7 @@ const PING = Buffer.from([0x89, 0x80, 0, 0, 0, 0])
 test('Slow readers do not exhaust the memory or CPU of a broker', async (t) => {
   const cluster = await startDev(t)
   const brokers = [...cluster.brokers()] as [DevBroker, DevBroker, DevBroker]
-  for (const topic of ['large', 'doomed'])
-    assert.equal((await call(brokers[0].url, `/v1/topics/${topic}`, json('PUT', {}))).status, 201)
+  for (const topic of ['large', 'doomed']) await createTopic(brokers[0].url, topic)
 
   await t.test('Applies backpressure only to the WebSocket that does not read', async (sub) => {
     await assertSlowReader(sub, brokers)
@@ -64,7 +63,7 @@ async function assertSlowReader(t: TestContext, brokers: readonly DevBroker[]): 
     )
     for (const answer of answers) assert.equal(answer.status, 201)
   }
-  for (const count of counts) await eventually(() => assert.equal(count(), VALUES), { timeoutMs: 60_000 })
+  for (const count of counts) await within(60_000, () => assert.equal(count(), VALUES))
   const growths = brokers.map((broker, index) => {
     const after = footprintOf(broker)
     const known = before[index]
@@ -77,7 +76,7 @@ async function assertSlowReader(t: TestContext, brokers: readonly DevBroker[]): 
   let received = 0
   slow.on('data', (data: Buffer) => (received += data.length))
   slow.resume()
-  await eventually(() => assert.ok(received >= VALUES * value.length), { timeoutMs: 60_000 })
+  await within(60_000, () => assert.ok(received >= VALUES * value.length))
 }
 
 async function countRecords(t: TestContext, broker: DevBroker, topic: string): Promise<() => number> {
@@ -102,9 +101,7 @@ async function assertPipelinedPages(t: TestContext, broker: DevBroker): Promise<
   let received = 0
   socket.on('data', (data: Buffer) => (received += data.length))
   socket.resume()
-  await eventually(() => assert.ok(received > 40 * MIB, 'answers come as they are taken'), {
-    timeoutMs: 20_000,
-  })
+  await within(20_000, () => assert.ok(received > 40 * MIB, 'answers come as they are taken'))
   socket.destroy()
   assert.ok(memory.peakMiB() < 3 * GROWTH_MIB_MAX, `the broker grew by ${memory.peakMiB()} MiB`)
 }
@@ -119,14 +116,11 @@ async function assertUnreadPages(t: TestContext, broker: DevBroker): Promise<voi
   }
   for (let asked = 0; asked < 50; asked++) {
     // A busy machine may reject one request. The broker only has to keep serving.
-    await eventually(
-      async () => {
-        const request = { method: 'POST', body: 'still here' }
-        const { status, body } = await call(broker.url, '/v1/topics/small/records', request)
-        assert.equal(status, 201, JSON.stringify(body))
-      },
-      { timeoutMs: 20_000 },
-    )
+    await within(20_000, async () => {
+      const request = { method: 'POST', body: 'still here' }
+      const { status, body } = await call(broker.url, '/v1/topics/small/records', request)
+      assert.equal(status, 201, JSON.stringify(body))
+    })
   }
   for (const socket of sockets) socket.resetAndDestroy()
   await eventually(async () => {
@@ -176,14 +170,11 @@ async function assertManySockets(
     for (const socket of sockets) socket.resetAndDestroy()
     if (before === undefined || during === undefined) continue
     assert.ok(during.descriptorCount >= before.descriptorCount + SOCKETS - SLACK)
-    const after = await eventually(
-      () => {
-        const footprint = footprintOf(broker)!
-        assert.ok(footprint.descriptorCount < before.descriptorCount + SLACK, 'descriptors are given back')
-        return footprint
-      },
-      { timeoutMs: 15_000 },
-    )
+    const after = await within(15_000, () => {
+      const footprint = footprintOf(broker)!
+      assert.ok(footprint.descriptorCount < before.descriptorCount + SLACK, 'descriptors are given back')
+      return footprint
+    })
     tell(
       `round ${round}: ${before.memoryMiB} MiB before, ${during.memoryMiB} during, ${after.memoryMiB} after; ` +
         `${before.descriptorCount}, ${during.descriptorCount}, ${after.descriptorCount} descriptors`,
@@ -206,7 +197,7 @@ async function openSubscriptions(
     })
     socket.write(handshake('/v1/topics/doomed/subscribe?from=latest'))
   }
-  await eventually(() => assert.equal(openCount, count), { timeoutMs: 20_000 })
+  await within(20_000, () => assert.equal(openCount, count))
   return sockets
 }
 

@@ -2,14 +2,17 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { startDev, type DevCluster } from '../../support/dev-cluster.ts'
 import { eventually } from '../../support/eventually.ts'
+import { pluck } from '../../support/lists.ts'
 import { launchBroker } from '../../support/served-broker.ts'
 import { tempDir } from '../../support/temp-dir.ts'
-import { assertUnharmed, exchange, footprintsOf } from './support.ts'
+import { assertUnharmed, exchange, footprintsOf, handshake } from './support.ts'
 import { call, json, produce, type Answer } from '../api.ts'
 
 const TOPIC = '/v1/topics/kept'
 const PAGE = `${TOPIC}/partitions/0/records`
+const BATCHES = `${TOPIC}/batches`
 const HEAD = 'Host: x\r\n'
+const POST = `POST ${TOPIC}/records HTTP/1.1\r\n${HEAD}`
 
 type Refusal = readonly [what: string, status: number, code: string, path: string, init?: RequestInit]
 
@@ -33,13 +36,7 @@ const REFUSALS: readonly Refusal[] = [
   ['a path that does not exist', 404, 'not-found', '/v1/topics/kept/nothing/here'],
   ['JSON that breaks off', 400, 'malformed-json', TOPIC, jsonText('PUT', '{"partitions":')],
   ['JSON that nests without end', 400, 'malformed-json', TOPIC, jsonText('PUT', '['.repeat(30_000))],
-  [
-    'JSON that is not UTF-8',
-    400,
-    'malformed-json',
-    `${TOPIC}/batches`,
-    jsonText('POST', Buffer.of(0x22, 0xff, 0x22)),
-  ],
+  ['JSON that is not UTF-8', 400, 'malformed-json', BATCHES, jsonText('POST', Buffer.of(0x22, 0xff, 0x22))],
   ['an unknown field', 400, 'unknown-field', TOPIC, json('PUT', { partition: 3 })],
   ['__proto__ as a field', 400, 'unknown-field', TOPIC, jsonText('PUT', '{"__proto__":{"partitions":3}}')],
   [
@@ -53,7 +50,7 @@ const REFUSALS: readonly Refusal[] = [
     '__proto__ in a record',
     400,
     'unknown-field',
-    `${TOPIC}/batches`,
+    BATCHES,
     jsonText('POST', '{"records":[{"text":"a","__proto__":{"key":"k"}}]}'),
   ],
   ['__proto__ as a topic', 400, 'invalid-parameter', '/v1/topics/__proto__/records', text('x')],
@@ -65,7 +62,7 @@ const REFUSALS: readonly Refusal[] = [
     'a lone surrogate as text',
     400,
     'invalid-field',
-    `${TOPIC}/batches`,
+    BATCHES,
     jsonText('POST', '{"records":[{"text":"\\ud800"}]}'),
   ],
   ['an unknown parameter', 400, 'unknown-parameter', `${TOPIC}/records?kee=a`, text('x')],
@@ -75,10 +72,10 @@ const REFUSALS: readonly Refusal[] = [
     'a batch of 1,001 records',
     413,
     'batch-too-large',
-    `${TOPIC}/batches`,
+    BATCHES,
     json('POST', { records: Array.from({ length: 1_001 }, () => ({ text: 'a' })) }),
   ],
-  ['a batch of nothing', 400, 'invalid-field', `${TOPIC}/batches`, json('POST', { records: [] })],
+  ['a batch of nothing', 400, 'invalid-field', BATCHES, json('POST', { records: [] })],
   ['a partition that does not exist', 404, 'partition-not-found', `${TOPIC}/records?partition=7`, text('x')],
   ['a malformed offset', 400, 'invalid-offset', `${PAGE}?from=1e3`],
   ['an offset beyond 2^53', 400, 'invalid-offset', `${PAGE}?from=9007199254740993`],
@@ -104,27 +101,11 @@ const BROKEN: readonly (readonly [what: string, bytes: string | Uint8Array, stat
   ['5,000 header lines', `GET /v1/topics HTTP/1.1\r\n${HEAD}${'X: 1\r\n'.repeat(5_000)}\r\n`, 431],
   ['no Host', 'GET /v1/topics HTTP/1.1\r\n\r\n', 400],
   ['a null byte in a header', `GET /v1/topics HTTP/1.1\r\n${HEAD}X: a\0b\r\n\r\n`, 400],
-  [
-    'two lengths',
-    `POST ${TOPIC}/records HTTP/1.1\r\n${HEAD}Content-Length: 1\r\nContent-Length: 2\r\n\r\nab`,
-    400,
-  ],
-  [
-    'a length and chunks',
-    `POST ${TOPIC}/records HTTP/1.1\r\n${HEAD}Content-Length: 3\r\nTransfer-Encoding: chunked\r\n\r\n0\r\n\r\n`,
-    400,
-  ],
-  ['a length below zero', `POST ${TOPIC}/records HTTP/1.1\r\n${HEAD}Content-Length: -1\r\n\r\n`, 400],
-  [
-    'a chunk of no size',
-    `POST ${TOPIC}/records HTTP/1.1\r\n${HEAD}Transfer-Encoding: chunked\r\n\r\nZZ\r\n`,
-    400,
-  ],
-  [
-    'a WebSocket where there is none',
-    `GET /readyz HTTP/1.1\r\n${HEAD}Connection: Upgrade\r\nUpgrade: websocket\r\nSec-WebSocket-Version: 13\r\nSec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\n\r\n`,
-    404,
-  ],
+  ['two lengths', `${POST}Content-Length: 1\r\nContent-Length: 2\r\n\r\nab`, 400],
+  ['a length and chunks', `${POST}Content-Length: 3\r\nTransfer-Encoding: chunked\r\n\r\n0\r\n\r\n`, 400],
+  ['a length below zero', `${POST}Content-Length: -1\r\n\r\n`, 400],
+  ['a chunk of no size', `${POST}Transfer-Encoding: chunked\r\n\r\nZZ\r\n`, 400],
+  ['a WebSocket where there is none', handshake('/readyz'), 404],
   ['a tunnel', `CONNECT x:80 HTTP/1.1\r\n${HEAD}\r\n`, undefined],
 ]
 
@@ -205,8 +186,8 @@ async function assertBroken(
 async function assertSlowAreRefused(url: string): Promise<void> {
   const [headers, body, chunks] = await Promise.all([
     exchange(url, `GET /v1/topics HTTP/1.1\r\n${HEAD}X: `),
-    exchange(url, `POST ${TOPIC}/records HTTP/1.1\r\n${HEAD}Content-Length: 10\r\n\r\nab`),
-    exchange(url, `POST ${TOPIC}/records HTTP/1.1\r\n${HEAD}Transfer-Encoding: chunked\r\n\r\n2\r\nab\r\n`),
+    exchange(url, `${POST}Content-Length: 10\r\n\r\nab`),
+    exchange(url, `${POST}Transfer-Encoding: chunked\r\n\r\n2\r\nab\r\n`),
   ])
   for (const answer of [headers, body, chunks]) {
     assert.match(answer, /^HTTP\/1\.1 408 /)
@@ -238,7 +219,7 @@ async function assertOddNames(url: string): Promise<void> {
 }
 
 async function assertPipelined(url: string): Promise<void> {
-  const request = `POST ${TOPIC}/records HTTP/1.1\r\n${HEAD}Content-Length: 5\r\n\r\npiped`
+  const request = `${POST}Content-Length: 5\r\n\r\npiped`
   const answer = await exchange(url, `${request}\0\x01garbage\r\n\r\n`)
   assert.match(answer, /^HTTP\/1\.1 201 Created\r\n/)
   assert.match(answer, /"offset":1,/)
@@ -249,15 +230,11 @@ async function assertStoredValues(cluster: DevCluster, values: readonly string[]
   for (const { url } of cluster.brokers()) {
     await eventually(async () => {
       const { body } = await call(url, PAGE)
-      assert.deepEqual(
-        (body['records'] as { text: string }[]).map((record) => record.text),
-        values,
-      )
+      assert.deepEqual(pluck(body['records'] as { text: string }[], 'text'), values)
       assert.equal(body['highWatermark'], values.length)
     })
-    assert.deepEqual(
-      ((await call(url, '/v1/topics')).body['items'] as { name: string }[]).map(({ name }) => name),
-      ['kept'],
-    )
+    assert.deepEqual(pluck((await call(url, '/v1/topics')).body['items'] as { name: string }[], 'name'), [
+      'kept',
+    ])
   }
 }

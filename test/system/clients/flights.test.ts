@@ -11,8 +11,9 @@ import {
   type SynodRecord,
 } from '../../../clients/typescript/src/client.ts'
 import { startDev, type DevCluster } from '../../support/dev-cluster.ts'
-import { eventually } from '../../support/eventually.ts'
+import { within } from '../../support/eventually.ts'
 import { busiestLeader, topicOf } from '../api.ts'
+import { assertConsecutive } from '../assert-stored.ts'
 
 /** Real input: 20,000 flights as the package `vega-datasets` ships them, one JSON text each. */
 interface Flight {
@@ -36,11 +37,11 @@ test('Keeps 20,000 flights in order for readers on all brokers while the busiest
   const killed = await busiestLeader(cluster.brokers()[0]!.url, TOPIC)
   const receipts = await produceAll(client, flights, () => cluster.kill(killed))
   for (const reader of readers) {
-    await eventually(() => assert.equal(reader.records.length, flights.length), { timeoutMs: 60_000 })
+    await within(60_000, () => assert.equal(reader.records.length, flights.length))
   }
   assertReceipts(receipts, flights)
   for (const reader of readers) assertSeen(reader.records, flights, receipts)
-  await eventually(() => assertInSync(cluster), { timeoutMs: 60_000 })
+  await within(60_000, () => assertInSync(cluster))
   await assertBytes(cluster, killed, flights, receipts)
 })
 
@@ -92,15 +93,9 @@ class Reader {
 /** Every flight has its own offset. Offsets have no gaps and follow the input order within a partition. */
 function assertReceipts(receipts: readonly Receipt[], flights: readonly Flight[]): void {
   assert.equal(receipts.length, flights.length)
-  const next = new Map<number, number>()
+  assertConsecutive(receipts, 'receipts')
   const partitionOf = new Map<string, number>()
-  receipts.forEach(({ partition, offset }, index) => {
-    assert.equal(
-      offset,
-      next.get(partition) ?? 0,
-      `flight ${index} follows the one before it in partition ${partition}`,
-    )
-    next.set(partition, offset + 1)
+  receipts.forEach(({ partition }, index) => {
     const { origin } = flights[index]!
     assert.equal(
       partition,
@@ -119,14 +114,8 @@ function assertSeen(
   const expected = new Map(
     receipts.map((receipt, index) => [`${receipt.partition}@${receipt.offset}`, flights[index]!]),
   )
-  const next = new Map<number, number>()
+  assertConsecutive(seen, 'reader')
   for (const { partition, offset, key, value } of seen) {
-    assert.equal(
-      offset,
-      next.get(partition) ?? 0,
-      `partition ${partition} is read in order, without gap or repeat`,
-    )
-    next.set(partition, offset + 1)
     const flight = expected.get(`${partition}@${offset}`)
     assert.equal(key, flight?.origin)
     assert.equal(JSON.stringify(value), flight?.json)

@@ -1,9 +1,10 @@
 import assert from 'node:assert/strict'
 import { request, type IncomingMessage } from 'node:http'
 import { test } from 'node:test'
+import { onLines, type IngestLine } from '../../gateway/support/open-ingest.ts'
 import { startDev } from '../../support/dev-cluster.ts'
-import { eventually } from '../../support/eventually.ts'
-import { busiestLeader, call, json } from '../api.ts'
+import { within } from '../../support/eventually.ts'
+import {busiestLeader, createTopic} from '../api.ts'
 import { readAll } from '../read-all.ts'
 
 const PARTITIONS = 3
@@ -12,17 +13,11 @@ const REPETITIONS = 20
 /** Repetitions in which the busiest leader is killed, too; it is back some seconds later. */
 const KILLS: ReadonlySet<number> = new Set([4, 14])
 
-interface Line {
-  readonly partition?: number
-  readonly offset?: number
-  readonly end?: boolean
-  readonly problem?: { readonly code: string; readonly retryable: boolean }
-}
 
 interface Sent {
-  readonly receipts: readonly Line[]
+  readonly receipts: readonly IngestLine[]
   /** Undefined: the connection broke. */
-  readonly last: Line | undefined
+  readonly last: IngestLine | undefined
 }
 
 /** Sends the body under the key. With `cutAfter` receipts the connection is destroyed, and `onCut` is called before. */
@@ -37,8 +32,8 @@ function ingest(
 ): Promise<Sent> {
   const { key, body, cutAfter, onCut } = options
   return new Promise((resolve) => {
-    const receipts: Line[] = []
-    let last: Line | undefined
+    const receipts: IngestLine[] = []
+    let last: IngestLine | undefined
     const sent = request(`${url}/v1/topics/orders/ingest`, {
       method: 'POST',
       agent: false,
@@ -49,13 +44,9 @@ function ingest(
     sent.on('error', () => undefined)
     sent.on('close', () => resolve({ receipts, last }))
     sent.on('response', (response: IncomingMessage) => {
-      let rest = ''
       response.on('error', () => undefined)
-      response.on('data', (chunk: Buffer) => {
-        const lines = `${rest}${chunk.toString()}`.split('\n')
-        rest = lines.pop() ?? ''
-        for (const text of lines) {
-          const line = JSON.parse(text) as Line
+      onLines(response, (lines) => {
+for (const line of lines) {
           if (line.end === true || line.problem !== undefined) last = line
           else receipts.push(line)
         }
@@ -75,8 +66,7 @@ test("A keyed ingest stores each line once across broken connections and failove
   const cluster = await startDev(t)
   const urls = () => cluster.brokers().map(({ url }) => url)
   const nth = (turn: number): string => urls()[turn % urls().length]!
-  const created = await call(urls()[0]!, '/v1/topics/orders', json('PUT', { partitions: PARTITIONS }))
-  assert.equal(created.status, 201)
+  await createTopic(urls()[0]!, 'orders', { partitions: PARTITIONS })
   const placeOf = new Map<string, string>()
   for (let repetition = 0; repetition < REPETITIONS; repetition++) {
     const key = `import-${repetition}`
@@ -93,8 +83,7 @@ test("A keyed ingest stores each line once across broken connections and failove
     const victim = KILLS.has(repetition) ? await busiestLeader(urls()[0]!, 'orders') : undefined
     const onCut = (): void => void (victim !== undefined && cluster.kill(victim))
     note(await ingest(nth(repetition), { key, body, cutAfter, onCut }))
-    await eventually(
-      async () => {
+    await within(30_000,       async () => {
         const sent = await ingest(nth(repetition + 1), { key, body })
         note(sent)
         const { problem } = sent.last ?? {}
@@ -102,19 +91,16 @@ test("A keyed ingest stores each line once across broken connections and failove
         assert.equal(sent.last?.end, true)
         assert.equal(sent.receipts.length, LINES)
       },
-      { timeoutMs: 30_000 },
-    )
+)
     // Repeat on the third broker, where every line is now a duplicate.
     note(await ingest(nth(repetition + 2), { key, body }))
   }
   assert.equal(placeOf.size, LINES * REPETITIONS)
-  await eventually(
-    async () => {
+  await within(30_000,     async () => {
       const stored = await readAll(urls()[0]!, 'orders', PARTITIONS)
       assert.equal(stored.length, LINES * REPETITIONS)
       for (const { value, partition, offset } of stored)
         assert.equal(placeOf.get(value), `${partition}@${offset}`, value)
     },
-    { timeoutMs: 30_000 },
-  )
+)
 })

@@ -3,6 +3,7 @@ import { test } from 'node:test'
 
 import { startDev } from '../../support/dev-cluster.ts'
 import { eventually } from '../../support/eventually.ts'
+import { pluck } from '../../support/lists.ts'
 import { call, json, produce } from '../api.ts'
 
 interface Page {
@@ -33,7 +34,7 @@ test('Consistent reads see the latest write on every broker, and cursors work on
       ] as const) {
         const page = (await call(url, path, init)).body as unknown as Page
         assert.deepEqual(
-          page.records.map(({ text }) => text),
+          pluck(page.records, 'text'),
           [`${round}`],
           path,
         )

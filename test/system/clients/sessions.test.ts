@@ -1,9 +1,10 @@
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
 import { startDev, type DevCluster } from '../../support/dev-cluster.ts'
-import { eventually } from '../../support/eventually.ts'
-import { busiestLeader, call, json, topicOf } from '../api.ts'
-import { acknowledgedBeyond, LoadProducer, type Acknowledged } from '../producers.ts'
+import {eventually, within} from '../../support/eventually.ts'
+import {busiestLeader, createTopic, topicOf} from '../api.ts'
+import { assertAcknowledged } from '../assert-stored.ts'
+import {acknowledgedBeyond, startProducers, type Acknowledged} from '../producers.ts'
 import { restartGently } from '../rolling.ts'
 import { SessionProducer } from '../session-producer.ts'
 import { SessionReader } from '../session-reader.ts'
@@ -19,7 +20,7 @@ test('rule 6: sessions of the other brokers see nothing of a leader that is kill
     readFrom(t, cluster, others[0]!.id, 'synod.v1.json'),
     readFrom(t, cluster, others[1]!.id, 'synod.v1.bin'),
   ]
-  const producers = produceTo(t, cluster)
+  const producers = startProducers(t, cluster, ['key', 'sequence'])
   const overSession = await SessionProducer.open(others[0]!.url, TOPIC, 'session')
   t.after(() => overSession.terminate())
   await acknowledgedBeyond(producers, 60)
@@ -39,20 +40,18 @@ test('A reader goes on at another broker with its cursor when its own is killed,
   const [killed, stopped] = cluster.brokers().map(({ id }) => id) as [string, string]
   const ofKilled = readFrom(t, cluster, killed, 'synod.v1.bin')
   const ofStopped = readFrom(t, cluster, stopped, 'synod.v1.json')
-  const producers = produceTo(t, cluster)
+  const producers = startProducers(t, cluster, ['key', 'sequence'])
   await acknowledgedBeyond(producers, 60)
   await eventually(() => assert.ok(ofKilled.places.length > 0))
   const { pid } = cluster.broker(killed)
   cluster.kill(killed)
   await eventually(() => assert.deepEqual(ofKilled.closeCodes, [1006]))
-  await eventually(
-    async () => {
+  await within(30_000,     async () => {
       assert.notEqual(cluster.broker(killed).pid, pid, 'the killed broker is back')
       const { partitions } = await topicOf(cluster.broker(stopped).url, TOPIC)
       for (const { inSync } of partitions) assert.equal(inSync?.length, 3)
     },
-    { timeoutMs: 30_000 },
-  )
+)
   const before = ofStopped.goawayCount
   await restartGently(cluster, stopped, TOPIC)
   assert.equal(before, 0)
@@ -65,26 +64,10 @@ test('A reader goes on at another broker with its cursor when its own is killed,
 
 async function startTopic(t: TestContext): Promise<DevCluster> {
   const cluster = await startDev(t)
-  const created = await call(
-    cluster.brokers()[0]!.url,
-    `/v1/topics/${TOPIC}`,
-    json('PUT', { partitions: PARTITIONS }),
-  )
-  assert.equal(created.status, 201)
+await createTopic(cluster.brokers()[0]!.url, TOPIC, { partitions: PARTITIONS })
   return cluster
 }
 
-function produceTo(t: TestContext, cluster: DevCluster): readonly LoadProducer[] {
-  const urls = () => cluster.brokers().map((broker) => broker.url)
-  const producers = [
-    new LoadProducer({ urls, topic: TOPIC, name: 'a' }),
-    new LoadProducer({ urls, topic: TOPIC, name: 'b', form: 'sequence' }),
-  ]
-  t.after(() => {
-    for (const producer of producers) producer.abandon()
-  })
-  return producers
-}
 
 /** Reads at that broker, and at the next ones when it is gone. */
 function readFrom(
@@ -105,15 +88,7 @@ function readFrom(
 
 /** Asserts that the reader got each acknowledged value once, in order, at its receipt's offset, and no other frames. */
 async function assertRead(reader: SessionReader, acknowledged: readonly Acknowledged[]): Promise<void> {
-  await eventually(() => assert.equal(reader.places.length, acknowledged.length), { timeoutMs: 20_000 })
-  const next = new Map<number, number>()
-  const placeOf = new Map<string, string>()
-  for (const { partition, offset, value } of reader.places) {
-    assert.equal(offset, next.get(partition) ?? 0, `partition ${partition} has no gap and nothing twice`)
-    next.set(partition, offset + 1)
-    placeOf.set(value, `${partition}@${offset}`)
-  }
-  for (const { value, partition, offset } of acknowledged)
-    assert.equal(placeOf.get(value), `${partition}@${offset}`, value)
+  await within(20_000, () => assert.equal(reader.places.length, acknowledged.length))
+assertAcknowledged(reader.places, acknowledged, 'reader')
   assert.deepEqual(reader.surprises, [])
 }

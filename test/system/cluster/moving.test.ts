@@ -1,46 +1,40 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { startDev, type DevCluster } from '../../support/dev-cluster.ts'
-import { eventually } from '../../support/eventually.ts'
+import { eventually, within } from '../../support/eventually.ts'
 import { call, json, topicOf } from '../api.ts'
 import { assertStored } from '../assert-stored.ts'
-import { acknowledgedBeyond, LoadProducer } from '../producers.ts'
+import { acknowledgedBeyond, acknowledgedMore, startProducers } from '../producers.ts'
 
 const PARTITIONS = 6
 
 /** Waits for an operation on any reachable broker and returns its result. */
 async function ended(cluster: DevCluster, id: string): Promise<Record<string, unknown>> {
-  return eventually(
-    async () => {
-      const answers = await Promise.allSettled(
-        cluster.brokers().map(({ url }) => call(url, `/v1/operations/${id}`)),
-      )
-      const found = answers.flatMap((answer) =>
-        answer.status === 'fulfilled' && answer.value.status === 200 ? [answer.value.body] : [],
-      )
-      const last = found.find(({ state }) => state !== 'running')
-      assert.ok(last !== undefined, `${id} has not ended: ${JSON.stringify(found[0])}`)
-      return last
-    },
-    { timeoutMs: 60_000 },
-  )
+  return within(60_000, async () => {
+    const answers = await Promise.allSettled(
+      cluster.brokers().map(({ url }) => call(url, `/v1/operations/${id}`)),
+    )
+    const found = answers.flatMap((answer) =>
+      answer.status === 'fulfilled' && answer.value.status === 200 ? [answer.value.body] : [],
+    )
+    const last = found.find(({ state }) => state !== 'running')
+    assert.ok(last !== undefined, `${id} has not ended: ${JSON.stringify(found[0])}`)
+    return last
+  })
 }
 
 /** Starts an operation at a broker; it may need some tries while a controller is elected. */
 async function started(url: string, path: string, init: RequestInit): Promise<string> {
-  return eventually(
-    async () => {
-      const { status, body } = await call(url, path, init)
-      assert.equal(status, 202, JSON.stringify(body))
-      return String(body['id'])
-    },
-    { timeoutMs: 20_000 },
-  )
+  return within(20_000, async () => {
+    const { status, body } = await call(url, path, init)
+    assert.equal(status, 202, JSON.stringify(body))
+    return String(body['id'])
+  })
 }
 
 async function replicasOf(url: string): Promise<readonly (readonly string[])[]> {
   const { partitions } = await topicOf(url, 'orders')
-  return (partitions as unknown as { replicas: readonly string[] }[]).map(({ replicas }) => replicas)
+  return partitions.map(({ replicas }) => replicas)
 }
 
 test('a cluster grows from three brokers to five and shrinks to three under load, and loses nothing', async (t) => {
@@ -48,13 +42,7 @@ test('a cluster grows from three brokers to five and shrinks to three under load
   await call(first.brokers()[0]!.url, '/v1/topics/orders', json('PUT', { partitions: PARTITIONS }))
   assert.equal(await first.stop(), 0)
   const cluster = await startDev(t, { folder: first.folder, brokers: 5 })
-  const urls = () => cluster.brokers().map(({ url }) => url)
-  const producers = [
-    ...['a', 'b'].map((name) => new LoadProducer({ urls, topic: 'orders', name })),
-    new LoadProducer({ urls, topic: 'orders', name: 'c', form: 'sequence' }),
-  ]
-  // Stop the producers even if the test fails.
-  t.after(() => producers.forEach((producer) => producer.abandon()))
+  const producers = startProducers(t, cluster, ['key', 'key', 'sequence'])
   await acknowledgedBeyond(producers, 50)
 
   const { url } = cluster.broker('1')
@@ -79,23 +67,18 @@ test('a cluster grows from three brokers to five and shrinks to three under load
     for (const replicas of await replicasOf(observer.url)) assert.ok(!replicas.includes(leaving))
   })
 
-  await eventually(() => assert.equal(cluster.brokers().length, 5, 'the broker that was killed is back'), {
-    timeoutMs: 30_000,
-  })
+  await within(30_000, () => assert.equal(cluster.brokers().length, 5, 'the broker that was killed is back'))
   for (const id of [leaving, '5']) {
     const remove = await started(observer.url, `/v1/brokers/${id}`, { method: 'DELETE' })
     assert.equal((await ended(cluster, remove))['state'], 'done')
-    await eventually(
-      () =>
-        assert.ok(
-          cluster.brokers().every((broker) => broker.id !== id),
-          `broker ${id} has stopped`,
-        ),
-      { timeoutMs: 30_000 },
+    await within(30_000, () =>
+      assert.ok(
+        cluster.brokers().every((broker) => broker.id !== id),
+        `broker ${id} has stopped`,
+      ),
     )
   }
-  const count = producers.reduce((sum, producer) => sum + producer.acknowledged.length, 0)
-  await acknowledgedBeyond(producers, count + 50)
+  await acknowledgedMore(producers, 50)
   await Promise.all(producers.map((producer) => producer.stop()))
   assert.equal(cluster.brokers().length, 3)
   const left = cluster.brokers().map(({ id }) => id)

@@ -3,10 +3,10 @@ import { rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { test, type TestContext } from 'node:test'
 import { startDev, type DevCluster } from '../../support/dev-cluster.ts'
-import { eventually } from '../../support/eventually.ts'
+import { eventually, within } from '../../support/eventually.ts'
 import { call, json } from '../api.ts'
 import { assertStored } from '../assert-stored.ts'
-import { acknowledgedBeyond, LoadProducer } from '../producers.ts'
+import { acknowledgedBeyond, acknowledgedMore, startProducers, type LoadProducer } from '../producers.ts'
 
 const PARTITIONS = 12
 
@@ -19,13 +19,7 @@ interface BrokerBody {
 async function underLoad(t: TestContext): Promise<{ cluster: DevCluster; producers: LoadProducer[] }> {
   const cluster = await startDev(t)
   await call(cluster.brokers()[0]!.url, '/v1/topics/orders', json('PUT', { partitions: PARTITIONS }))
-  const urls = () => cluster.brokers().map(({ url }) => url)
-  const producers = [
-    ...['a', 'b'].map((name) => new LoadProducer({ urls, topic: 'orders', name })),
-    new LoadProducer({ urls, topic: 'orders', name: 'c', form: 'sequence' }),
-  ]
-  // Stop the producers even if the test fails.
-  t.after(() => producers.forEach((producer) => producer.abandon()))
+  const producers = startProducers(t, cluster, ['key', 'key', 'sequence'])
   await acknowledgedBeyond(producers, 200)
   return { cluster, producers }
 }
@@ -47,38 +41,31 @@ async function loseDisk(cluster: DevCluster, id: string): Promise<void> {
 }
 
 async function backAgain(cluster: DevCluster, id: string, pid: number): Promise<void> {
-  await eventually(
-    () => {
-      const found = cluster.brokers().find((broker) => broker.id === id)
-      assert.ok(found !== undefined && found.pid !== pid, `broker ${id} has been started again`)
-    },
-    { timeoutMs: 30_000 },
-  )
+  await within(30_000, () => {
+    const found = cluster.brokers().find((broker) => broker.id === id)
+    assert.ok(found !== undefined && found.pid !== pid, `broker ${id} has been started again`)
+  })
 }
 
 /** Waits until the replacement has ended and every broker sees this one as a voter. */
 async function votesAgain(cluster: DevCluster, id: string): Promise<void> {
-  await eventually(
-    async () => {
-      for (const { url } of cluster.brokers()) {
-        const { body } = await call(url, '/v1/brokers')
-        const broker = (body['items'] as BrokerBody[]).find((each) => each.id === id)
-        assert.deepEqual([broker?.state, broker?.pendingStore], ['alive', undefined], JSON.stringify(broker))
-        const operations = (await call(url, '/v1/operations')).body['items'] as Record<string, unknown>[]
-        const [newest] = operations.filter(({ kind }) => kind === 'replace-store')
-        assert.deepEqual([newest?.['state'], newest?.['broker']], ['done', id])
-      }
-    },
-    { timeoutMs: 60_000 },
-  )
+  await within(60_000, async () => {
+    for (const { url } of cluster.brokers()) {
+      const { body } = await call(url, '/v1/brokers')
+      const broker = (body['items'] as BrokerBody[]).find((each) => each.id === id)
+      assert.deepEqual([broker?.state, broker?.pendingStore], ['alive', undefined], JSON.stringify(broker))
+      const operations = (await call(url, '/v1/operations')).body['items'] as Record<string, unknown>[]
+      const [newest] = operations.filter(({ kind }) => kind === 'replace-store')
+      assert.deepEqual([newest?.['state'], newest?.['broker']], ['done', id])
+    }
+  })
 }
 
 /** With another broker dead the new store's votes are needed in every partition. */
 async function goesOnWithout(cluster: DevCluster, id: string, producers: LoadProducer[]): Promise<void> {
   const { pid } = cluster.broker(id)
   cluster.signal(id, 'SIGSTOP')
-  const before = producers.reduce((sum, producer) => sum + producer.acknowledged.length, 0)
-  await acknowledgedBeyond(producers, before + 100)
+  await acknowledgedMore(producers, 100)
   cluster.signal(id, 'SIGCONT')
   assert.equal(cluster.broker(id).pid, pid)
 }
@@ -104,18 +91,14 @@ test('a disk replacement continues after the controller is killed', async (t) =>
   const lost = ['1', '2', '3'].find((id) => id !== controller)!
   await loseDisk(cluster, lost)
   const observer = cluster.broker(lost).url
-  await eventually(
-    async () => {
-      const { body } = await call(observer, '/v1/operations')
-      assert.equal((body['items'] as Record<string, unknown>[])[0]?.['kind'], 'replace-store')
-    },
-    { timeoutMs: 30_000 },
-  )
+  await within(30_000, async () => {
+    const { body } = await call(observer, '/v1/operations')
+    assert.equal((body['items'] as Record<string, unknown>[])[0]?.['kind'], 'replace-store')
+  })
   const { pid } = cluster.broker(controller)
   cluster.kill(controller)
   await backAgain(cluster, controller, pid)
   await votesAgain(cluster, lost)
-  const before = producers.reduce((sum, producer) => sum + producer.acknowledged.length, 0)
-  await acknowledgedBeyond(producers, before + 100)
+  await acknowledgedMore(producers, 100)
   await nothingLost(cluster, producers)
 })

@@ -2,9 +2,9 @@ import assert from 'node:assert/strict'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { startDev, type DevCluster } from '../../support/dev-cluster.ts'
-import { eventually } from '../../support/eventually.ts'
+import { within } from '../../support/eventually.ts'
 import { folderBytes } from '../../support/folder-bytes.ts'
-import { call, json, produce, topicOf } from '../api.ts'
+import { call, createTopic, produce, topicOf } from '../api.ts'
 
 const MEBIBYTE = 1024 * 1024
 const VALUE_BYTES = 256 * 1024
@@ -17,30 +17,24 @@ test('Retention bounds every disk, and a broker catches up after its missing rec
   assert.ok(away !== undefined && others[0] !== undefined)
   const { url } = others[0]
   const config = { retentionBytes: KEPT_BYTES }
-  assert.equal((await call(url, '/v1/topics/events', json('PUT', { config }))).status, 201)
+  await createTopic(url, 'events', { config })
   const early = await produce(url, 'events', 'early', { 'Idempotency-Key': 'once' })
   assert.equal(early.status, 201)
   first.kill(away.id)
   for (let index = 0; index < VALUE_COUNT; index++) await produceUntilStored(url, index)
-  await eventually(
-    async () => {
-      for (const { id } of others) {
-        const bytes = await folderBytes(folderOf(first, id))
-        assert.ok(bytes < 24 * MEBIBYTE, `broker ${id} takes ${bytes} bytes for ${KEPT_BYTES}`)
-      }
-    },
-    { timeoutMs: 60_000 },
-  )
+  await within(60_000, async () => {
+    for (const { id } of others) {
+      const bytes = await folderBytes(folderOf(first, id))
+      assert.ok(bytes < 24 * MEBIBYTE, `broker ${id} takes ${bytes} bytes for ${KEPT_BYTES}`)
+    }
+  })
   await first.killAll()
 
   const second = await startDev(t, { folder: first.folder })
-  await eventually(
-    async () => {
-      const [partition] = (await topicOf(second.broker(away.id).url, 'events')).partitions
-      assert.equal(partition?.inSync?.length, 3)
-    },
-    { timeoutMs: 30_000 },
-  )
+  await within(30_000, async () => {
+    const [partition] = (await topicOf(second.broker(away.id).url, 'events')).partitions
+    assert.equal(partition?.inSync?.length, 3)
+  })
   const served = await Promise.all(second.brokers().map((broker) => readFromStart(broker.url)))
   for (const { values, logStart } of served) {
     assert.ok(logStart > 0 && values.length * VALUE_BYTES >= KEPT_BYTES)
@@ -60,15 +54,12 @@ function valueOf(index: number): string {
 
 /** Right after the kill there may be no leader for a moment; a key makes it safe to ask again. */
 async function produceUntilStored(url: string, index: number): Promise<void> {
-  await eventually(
-    async () => {
-      const { status, body } = await produce(url, 'events', valueOf(index), {
-        'Idempotency-Key': `value-${index}`,
-      })
-      assert.ok(status === 200 || status === 201, JSON.stringify(body))
-    },
-    { timeoutMs: 20_000 },
-  )
+  await within(20_000, async () => {
+    const { status, body } = await produce(url, 'events', valueOf(index), {
+      'Idempotency-Key': `value-${index}`,
+    })
+    assert.ok(status === 200 || status === 201, JSON.stringify(body))
+  })
 }
 
 /** What a broker has, in short: the log's start and the beginning of each value. */

@@ -5,9 +5,11 @@ import { readFileSync, statSync } from 'node:fs'
 import { createServer, type AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import { test } from 'node:test'
+import { runSynod } from '../../cli/run-synod.ts'
 import { MAIN, startDev } from '../../support/dev-cluster.ts'
-import { eventually } from '../../support/eventually.ts'
+import { eventually, within } from '../../support/eventually.ts'
 import { folderBytes } from '../../support/folder-bytes.ts'
+import { pluck } from '../../support/lists.ts'
 import { tempDir } from '../../support/temp-dir.ts'
 import { call, json, produce } from '../api.ts'
 
@@ -23,10 +25,7 @@ test('Stops cleanly, leaves no process behind, and finds its data at the next st
   for (const { url } of second.brokers()) {
     await eventually(async () => {
       const page = await call(url, '/v1/topics/greetings/partitions/0/records?from=earliest')
-      assert.deepEqual(
-        (page.body as { records: { text: string }[] }).records.map((record) => record.text),
-        ['hello'],
-      )
+      assert.deepEqual(pluck((page.body as { records: { text: string }[] }).records, 'text'), ['hello'])
     })
   }
   await second.stop()
@@ -67,23 +66,18 @@ test('Takes its brokers with it when it is killed', async (t) => {
   const cluster = await startDev(t)
   const pids = cluster.brokers().map((broker) => broker.pid)
   cluster.killCommand()
-  await eventually(
-    () => {
-      for (const pid of pids) assert.throws(() => process.kill(pid, 0), { code: 'ESRCH' })
-    },
-    { timeoutMs: 15_000 },
-  )
+  await within(15_000, () => {
+    for (const pid of pids) assert.throws(() => process.kill(pid, 0), { code: 'ESRCH' })
+  })
 })
 
 test('Restarts a dead broker, which rejoins the cluster', async (t) => {
   const cluster = await startDev(t)
   const { id, url, pid } = cluster.brokers()[1]!
   cluster.kill(id)
-  await eventually(() => assert.notEqual(cluster.broker(id).pid, pid), { timeoutMs: 20_000 })
-  await eventually(async () => assert.equal((await call(url, '/readyz')).status, 200), { timeoutMs: 20_000 })
-  await eventually(async () => assert.equal((await produce(url, 'greetings', 'again')).status, 201), {
-    timeoutMs: 10_000,
-  })
+  await within(20_000, () => assert.notEqual(cluster.broker(id).pid, pid))
+  await within(20_000, async () => assert.equal((await call(url, '/readyz')).status, 200))
+  await within(10_000, async () => assert.equal((await produce(url, 'greetings', 'again')).status, 201))
 })
 
 test('Says in one sentence that a port is taken', async (t) => {
@@ -91,10 +85,18 @@ test('Says in one sentence that a port is taken', async (t) => {
   t.after(() => server.close())
   await once(server, 'listening')
   const { port } = server.address() as AddressInfo
-  const { code, stderr } = await run(['dev', '--brokers', '1', '--port', String(port), '--data', tempDir(t)])
+  const { code, err } = await runSynod([
+    'dev',
+    '--brokers',
+    '1',
+    '--port',
+    String(port),
+    '--data',
+    tempDir(t),
+  ])
   assert.equal(code, 69)
-  assert.match(stderr, new RegExp(`${port}.*taken|taken.*${port}`))
-  assert.doesNotMatch(stderr, /\n\s+at /, 'no stack')
+  assert.match(err, new RegExp(`${port}.*taken|taken.*${port}`))
+  assert.doesNotMatch(err, /\n\s+at /, 'no stack')
 })
 
 test('Keeps the cluster secret readable by its owner only, and answers a Prepare typed by hand', async (t) => {
@@ -135,13 +137,10 @@ test('Frees the disk of a deleted topic', async (t) => {
   assert.equal((await call(url, '/v1/topics/big', { method: 'DELETE' })).status, 204)
   for (const broker of cluster.brokers()) {
     await eventually(async () => assert.equal((await call(broker.url, '/v1/topics/big')).status, 404))
-    await eventually(
-      async () => {
-        const bytes = await bytesOf(broker.id)
-        assert.ok(bytes < 2_000_000, `the folder of broker ${broker.id} has ${bytes} bytes`)
-      },
-      { timeoutMs: 20_000 },
-    )
+    await within(20_000, async () => {
+      const bytes = await bytesOf(broker.id)
+      assert.ok(bytes < 2_000_000, `the folder of broker ${broker.id} has ${bytes} bytes`)
+    })
   }
   await cluster.killAll()
   const again = await startDev(t, { folder: cluster.folder })
@@ -152,11 +151,3 @@ test('Frees the disk of a deleted topic', async (t) => {
   }
   await again.stop()
 })
-
-async function run(args: readonly string[]): Promise<{ code: number | null; stderr: string }> {
-  const child = spawn(process.execPath, [MAIN, ...args], { stdio: ['ignore', 'ignore', 'pipe'] })
-  let stderr = ''
-  child.stderr.on('data', (data: Buffer) => (stderr += data.toString()))
-  const [code] = (await once(child, 'close')) as [number | null]
-  return { code, stderr }
-}

@@ -7,7 +7,8 @@ import * as consumers from 'node:stream/consumers'
 import { test } from 'node:test'
 import { runSynod } from '../../cli/run-synod.ts'
 import { MAIN, startDev } from '../../support/dev-cluster.ts'
-import { eventually } from '../../support/eventually.ts'
+import { within } from '../../support/eventually.ts'
+import { pluck } from '../../support/lists.ts'
 import { tempDir } from '../../support/temp-dir.ts'
 import { call, json, topicOf } from '../api.ts'
 
@@ -92,7 +93,7 @@ test('export and import preserve records byte for byte, without duplicates', asy
 async function killWhen(check: () => void | Promise<void>, ...args: readonly string[]): Promise<void> {
   const child = spawn(process.execPath, [MAIN, ...args], { stdio: 'ignore' })
   const closed = once(child, 'close')
-  await eventually(check, { timeoutMs: 20_000 })
+  await within(20_000, check)
   child.kill('SIGKILL')
   await closed
 }
@@ -122,7 +123,10 @@ test('a killed import and a killed export resume without duplicates', async (t) 
     .map((line) => JSON.parse(line) as { partition: number; text: string })
   for (let partition = 0; partition < PARTITIONS; partition++)
     assert.deepEqual(
-      stored.filter((record) => record.partition === partition).map(({ text }) => text),
+      pluck(
+        stored.filter((record) => record.partition === partition),
+        'text',
+      ),
       texts.filter((_, index) => index % PARTITIONS === partition),
     )
   assert.equal(stored.length, texts.length)
@@ -144,13 +148,7 @@ test('an export can be imported into fewer partitions, and through a pipe', asyn
   const command = [
     process.execPath,
     MAIN,
-    'topic',
-    'import',
-    'few',
-    '/dev/stdin',
-    '--repartition',
-    '--url',
-    url,
+    ...`topic import few /dev/stdin --repartition --url ${url}`.split(' '),
   ]
   const piped = spawn('sh', ['-c', 'file=$1; shift; cat "$file" | "$@"', 'sh', file, ...command])
   assert.equal(await consumers.text(piped.stdout), stored)

@@ -6,7 +6,7 @@ import { connect } from 'node:net'
 import { test, type TestContext } from 'node:test'
 import { freePorts } from '../../../src/cli/dev/ports.ts'
 import { MAIN } from '../../support/dev-cluster.ts'
-import { eventually } from '../../support/eventually.ts'
+import { eventually, within } from '../../support/eventually.ts'
 import { tempDir } from '../../support/temp-dir.ts'
 
 interface Serving {
@@ -25,9 +25,7 @@ async function serve(t: TestContext, before = 'true'): Promise<Serving> {
 }
 
 async function isReady(port: number): Promise<void> {
-  await eventually(async () => assert.equal((await fetch(`http://127.0.0.1:${port}/readyz`)).status, 200), {
-    timeoutMs: 30_000,
-  })
+  await within(30_000, async () => assert.equal((await fetch(`http://127.0.0.1:${port}/readyz`)).status, 200))
 }
 
 test('A broker survives a closed standard output and stops cleanly', async (t) => {

@@ -1,38 +1,23 @@
 import assert from 'node:assert/strict'
-import { execFile } from 'node:child_process'
 import { readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import { MAIN, startDev, type DevCluster } from '../../support/dev-cluster.ts'
-import { eventually } from '../../support/eventually.ts'
+import { runSynod } from '../../cli/run-synod.ts'
+import { startDev, type DevCluster } from '../../support/dev-cluster.ts'
+import { eventually, within } from '../../support/eventually.ts'
 import { call, json, produce, topicOf } from '../api.ts'
 import { readAll } from '../read-all.ts'
 
 const PARTITIONS = 3
 const VALUES = 60
 
-interface Run {
-  readonly code: number
-  readonly stdout: string
-  readonly stderr: string
-}
-
 /** The command as an operator types it, with the settings that the broker is started with. */
-function recover(folder: string, id: string, ...args: readonly string[]): Promise<Run> {
+function recover(folder: string, id: string, ...args: readonly string[]) {
   const file = JSON.parse(readFileSync(join(folder, 'cluster.json'), 'utf8')) as {
     readonly clusterSecret: string
   }
   const settings = ['--broker-id', id, '--data-folder', join(folder, `broker-${id}`)]
-  const env = { ...process.env, SYNOD_CLUSTER_SECRET: file.clusterSecret }
-  return new Promise((resolve) => {
-    execFile(
-      process.execPath,
-      [MAIN, 'unsafe-recover', ...settings, ...args],
-      { env },
-      (error, stdout, stderr) =>
-        resolve({ code: typeof error?.code === 'number' ? error.code : 0, stdout, stderr }),
-    )
-  })
+  return runSynod(['unsafe-recover', ...settings, ...args], { SYNOD_CLUSTER_SECRET: file.clusterSecret })
 }
 
 async function valuesAt(url: string): Promise<readonly string[]> {
@@ -41,9 +26,8 @@ async function valuesAt(url: string): Promise<readonly string[]> {
 }
 
 async function ended(url: string, id: string): Promise<void> {
-  await eventually(
-    async () => assert.equal((await call(url, `/v1/operations/${id}`)).body['state'], 'done'),
-    { timeoutMs: 60_000 },
+  await within(60_000, async () =>
+    assert.equal((await call(url, `/v1/operations/${id}`)).body['state'], 'done'),
   )
 }
 
@@ -51,29 +35,23 @@ async function ended(url: string, id: string): Promise<void> {
 async function growBack(cluster: DevCluster): Promise<void> {
   const { url } = cluster.broker('1')
   for (let partition = 0; partition < PARTITIONS; partition++) {
-    const moved = await eventually(
-      async () => {
-        const path = `/v1/topics/orders/partitions/${partition}/replicas`
-        const answer = await call(url, path, json('PUT', { brokers: ['1', '2', '3'] }))
-        assert.equal(answer.status, 202, JSON.stringify(answer.body))
-        return String(answer.body['id'])
-      },
-      { timeoutMs: 30_000 },
-    )
+    const moved = await within(30_000, async () => {
+      const path = `/v1/topics/orders/partitions/${partition}/replicas`
+      const answer = await call(url, path, json('PUT', { brokers: ['1', '2', '3'] }))
+      assert.equal(answer.status, 202, JSON.stringify(answer.body))
+      return String(answer.body['id'])
+    })
     await ended(url, moved)
   }
-  await eventually(
-    async () => {
-      const { body } = await call(url, '/v1/operations')
-      const kinds = (body['items'] as Record<string, unknown>[]).map(
-        ({ kind, state }) => `${String(kind)} ${String(state)}`,
-      )
-      assert.equal(kinds.filter((kind) => kind === 'replace-store done').length, 2, kinds.join())
-      const { partitions } = await topicOf(url, 'orders')
-      for (const { inSync } of partitions) assert.equal(inSync?.length, PARTITIONS)
-    },
-    { timeoutMs: 60_000 },
-  )
+  await within(60_000, async () => {
+    const { body } = await call(url, '/v1/operations')
+    const kinds = (body['items'] as Record<string, unknown>[]).map(
+      ({ kind, state }) => `${String(kind)} ${String(state)}`,
+    )
+    assert.equal(kinds.filter((kind) => kind === 'replace-store done').length, 2, kinds.join())
+    const { partitions } = await topicOf(url, 'orders')
+    for (const { inSync } of partitions) assert.equal(inSync?.length, PARTITIONS)
+  })
 }
 
 test('one of three brokers recovers alone after the other disks are lost, and the cluster grows back', async (t) => {
@@ -86,30 +64,27 @@ test('one of three brokers recovers alone after the other disks are lost, and th
   await eventually(async () => assert.deepEqual([...(await valuesAt(one))].sort(), [...values].sort()))
 
   const inUse = await recover(folder, '1', '--yes-lose-data')
-  assert.equal(inUse.code, 73, inUse.stderr)
+  assert.equal(inUse.code, 73, inUse.err)
   // It is started again a while after each time.
-  const alive = await eventually(
-    async () => {
-      first.signal('1', 'SIGKILL')
-      const refused = await recover(folder, '1', '--yes-lose-data')
-      assert.doesNotMatch(refused.stderr, /in use/)
-      return refused
-    },
-    { timeoutMs: 60_000 },
-  )
-  assert.equal(alive.code, 1, alive.stderr)
-  assert.match(alive.stderr, /is a majority of 1, 2, 3: nothing is lost/)
+  const alive = await within(60_000, async () => {
+    first.signal('1', 'SIGKILL')
+    const refused = await recover(folder, '1', '--yes-lose-data')
+    assert.doesNotMatch(refused.err, /in use/)
+    return refused
+  })
+  assert.equal(alive.code, 1, alive.err)
+  assert.match(alive.err, /is a majority of 1, 2, 3: nothing is lost/)
   await first.killAll()
   for (const id of ['2', '3']) rmSync(join(folder, `broker-${id}`), { recursive: true })
 
   const looked = await recover(folder, '1')
   assert.equal(looked.code, 1)
-  assert.match(looked.stdout, /orders\/2 +\d \d \d +1 +20 +20 +20/)
-  assert.match(looked.stderr, /Nothing was changed/)
+  assert.match(looked.out, /orders\/2 +\d \d \d +1 +20 +20 +20/)
+  assert.match(looked.err, /Nothing was changed/)
   const done = await recover(folder, '1', '--yes-lose-data')
-  assert.equal(done.code, 0, done.stderr)
+  assert.equal(done.code, 0, done.err)
   const again = await recover(folder, '1', '--yes-lose-data')
-  assert.match(again.stderr, /is a majority of 1: nothing is lost/)
+  assert.match(again.err, /is a majority of 1: nothing is lost/)
 
   const cluster = await startDev(t, { folder })
   const { url } = cluster.broker('1')
@@ -123,9 +98,7 @@ test('one of three brokers recovers alone after the other disks are lost, and th
   await growBack(cluster)
   cluster.signal('1', 'SIGSTOP')
   const two = cluster.broker('2').url
-  await eventually(async () => assert.equal((await produce(two, 'orders', 'without one')).status, 201), {
-    timeoutMs: 30_000,
-  })
+  await within(30_000, async () => assert.equal((await produce(two, 'orders', 'without one')).status, 201))
   cluster.signal('1', 'SIGCONT')
   const all = [...values, 'after']
   for (const { url: each } of cluster.brokers())

@@ -3,17 +3,13 @@ import { test } from 'node:test'
 import { WebSocket } from 'ws'
 import { startDev } from '../../support/dev-cluster.ts'
 import { eventually } from '../../support/eventually.ts'
-import { call, json, produce, topicOf } from '../api.ts'
+import { pluck } from '../../support/lists.ts'
+import { call, createTopic, produce, topicOf } from '../api.ts'
 
 test('Answers every call on every broker, also on those that hold no replica', async (t) => {
   const cluster = await startDev(t, { brokers: 5 })
   const urls = cluster.brokers().map((broker) => broker.url)
-  const created = await call(
-    urls[0]!,
-    '/v1/topics/orders',
-    json('PUT', { partitions: 1, replicationFactor: 3 }),
-  )
-  assert.equal(created.status, 201)
+  await createTopic(urls[0]!, 'orders', { partitions: 1, replicationFactor: 3 })
   const counts = urls.map((url) => subscribe(t, url))
   await Promise.all(counts.map((count) => count.opened))
   for (const [index, url] of urls.entries()) {
@@ -38,7 +34,7 @@ test('Answers every call on every broker, also on those that hold no replica', a
   }
   await eventually(() =>
     assert.deepEqual(
-      counts.map((count) => count.seen),
+      pluck(counts, 'seen'),
       urls.map(() => urls.length),
     ),
   )
