@@ -3,6 +3,7 @@ import { test } from 'node:test'
 import { slot } from '../../src/types/ids.ts'
 import { ballot, logOf, LoneReplica } from '../paxos/lone-replica.ts'
 import { VirtualCluster } from '../paxos/virtual-cluster.ts'
+import { pluck } from '../support/lists.ts'
 import { seeded } from '../support/random.ts'
 
 const OLD = ballot(1, 1)
@@ -26,10 +27,7 @@ test('bug 10: a follower ignores the commit index of a leader whose log it does 
   const replica = divergedFollower()
   const answers = replica.receive(3, { kind: 'learn', ballot: NEW, commit: slot(3) })
   assert.deepEqual([replica.paxos.commit, texts(replica)], [1, []])
-  assert.deepEqual(
-    answers.map(({ kind }) => kind),
-    ['prepareRequest'],
-  )
+  assert.deepEqual(pluck(answers, 'kind'), ['prepareRequest'])
   const [, , next] = logOf(['a', OLD], ['b', NEW], ['c', NEW])
   replica.receive(3, { kind: 'accept', ballot: NEW, previous: slot(2), entries: [next!], commit: slot(3) })
   assert.deepEqual([replica.paxos.commit, texts(replica)], [1, []])

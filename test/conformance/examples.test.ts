@@ -4,7 +4,8 @@ import { test } from 'node:test'
 import { WebSocket } from 'ws'
 import { parse } from 'yaml'
 import { startDev } from '../support/dev-cluster.ts'
-import { eventually } from '../support/eventually.ts'
+import { eventually, within } from '../support/eventually.ts'
+import { pluck } from '../support/lists.ts'
 import { call, json } from '../system/api.ts'
 
 interface Parameter {
@@ -100,9 +101,8 @@ test('the documented example of every operation works', async (t) => {
     const started = /op\d+$/.exec(response.headers.get('location') ?? '')
     if (started === null) continue
     operation = started[0]
-    await eventually(
-      async () => assert.notEqual((await call(url, `/v1/operations/${operation}`)).body['state'], 'running'),
-      { timeoutMs: 20_000 },
+    await within(20_000, async () =>
+      assert.notEqual((await call(url, `/v1/operations/${operation}`)).body['state'], 'running'),
     )
   }
 })
@@ -143,7 +143,10 @@ test('the documented frame examples work', async (t) => {
     [],
   )
   assert.deepEqual(
-    frames.filter(({ type }) => type === 'subscribed').map(({ id }) => id),
+    pluck(
+      frames.filter(({ type }) => type === 'subscribed'),
+      'id',
+    ),
     ['1', '4'],
   )
   socket.terminate()

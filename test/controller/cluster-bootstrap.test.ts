@@ -7,6 +7,7 @@ import {
   type SeedStatus,
 } from '../../src/controller/cluster-bootstrap.ts'
 import { brokerId, type BrokerId } from '../../src/types/ids.ts'
+import { pluck } from '../support/lists.ts'
 import { turns, VirtualClock } from '../support/virtual-clock.ts'
 
 interface Seed {
@@ -251,10 +252,7 @@ test('only one of two concurrent bootstraps succeeds', async () => {
   const outcomes = await Promise.allSettled(
     ['first', 'second'].map((clusterId) => formation.accept({ clusterId, voters })),
   )
-  assert.deepEqual(
-    outcomes.map(({ status }) => status),
-    ['fulfilled', 'rejected'],
-  )
+  assert.deepEqual(pluck(outcomes, 'status'), ['fulfilled', 'rejected'])
   assert.equal(adopted.length, 1)
 })
 

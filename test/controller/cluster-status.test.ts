@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { TestCluster } from '../support/cluster.ts'
+import { pluck } from '../support/lists.ts'
 
 test('all brokers name the same controller and the same members, with what they carry', async (t) => {
   const cluster = await TestCluster.start(t)
@@ -37,7 +38,7 @@ test('a broker without replicas reports the leader counts of all brokers', async
   for (const id of cluster.ids) {
     const brokers = await cluster.finish(cluster.services(id).status.describe())
     assert.deepEqual(
-      brokers.map(({ leaderCount }) => leaderCount),
+      pluck(brokers, 'leaderCount'),
       cluster.ids.map((each) => cluster.broker(each).engine.registry.leaderCount),
     )
   }
@@ -48,13 +49,7 @@ test('a broker that dies is shown as dead, one that is about to stop as draining
   await cluster.kill(3)
   cluster.broker(2).engine.heartbeats.drain()
   await cluster.until(() =>
-    assert.deepEqual(
-      cluster
-        .services(1)
-        .status.brokers()
-        .map(({ state }) => state),
-      ['alive', 'draining', 'dead'],
-    ),
+    assert.deepEqual(pluck(cluster.services(1).status.brokers(), 'state'), ['alive', 'draining', 'dead']),
   )
 })
 

@@ -8,6 +8,8 @@ import type { CommandOf, Command, OperationSpec } from '../../src/controller/met
 import { Metadata } from '../../src/controller/metadata/metadata.ts'
 import { entryAt, noopAt } from '../partition/entries.ts'
 
+export const ids = (...numbers: number[]) => numbers.map(brokerId)
+
 export function brokerInfo(id: number, change: Partial<BrokerInfo> = {}): BrokerInfo {
   const store = String(id).padStart(32, '0')
   const internalPort = 9_000 + id
@@ -67,6 +69,7 @@ export function commandAt(at: number, command: Command): Entry {
   return entryAt(at, ENTRY_KIND.DATA, encodeCommand(command))
 }
 
+const weighted = <T>(weight: number, arbitrary: fc.Arbitrary<T>) => ({ weight, arbitrary })
 const name = fc.constantFrom('a', 'b', 'a.b', 'constructor')
 /** A small range, so that some ids repeat. */
 const requestId = fc.nat(30).map((number) => `r${number}`)
@@ -94,130 +97,110 @@ const someBroker = fc.integer({ min: 1, max: 4 }).map(brokerId)
 const otherStore = fc.constantFrom(storeId('e'.repeat(32)), storeId('f'.repeat(32)))
 
 const wishArbitrary: fc.Arbitrary<OperationSpec> = fc.oneof(
-  {
-    weight: 4,
-    arbitrary: fc.record({
-      kind: fc.constant('move-replicas' as const),
+  weighted(
+    4,
+    fc.record({
+      kind: fc.constant('move-replicas'),
       topic: name,
       topicId: fc.constantFrom('t1', 't1', 't2'),
       partition: fc.nat(2),
       target,
     }),
-  },
+  ),
   fc.record({ kind: fc.constantFrom('drain-broker' as const, 'repair-broker' as const), broker: someBroker }),
-  fc.record({ kind: fc.constant('remove-broker' as const), broker: someBroker, isForced: fc.boolean() }),
-  {
-    weight: 2,
-    arbitrary: fc.record({
-      kind: fc.constant('replace-store' as const),
-      broker: someBroker,
-      store: otherStore,
-    }),
-  },
+  fc.record({ kind: fc.constant('remove-broker'), broker: someBroker, isForced: fc.boolean() }),
+  weighted(2, fc.record({ kind: fc.constant('replace-store'), broker: someBroker, store: otherStore })),
 )
 
 /** Operations and their steps in any order: most of them come too late or too early. */
 const operationArbitrary: fc.Arbitrary<Command> = fc.oneof(
-  {
-    weight: 4,
-    arbitrary: fc.record({
-      kind: fc.constant('startOperation' as const),
+  weighted(
+    4,
+    fc.record({
+      kind: fc.constant('startOperation'),
       requestId: fc.string({ minLength: 3, maxLength: 8 }),
       startedAtMs: atMs,
       wish: wishArbitrary,
     }),
-  },
+  ),
   fc.record({
-    kind: fc.constant('changeReplicas' as const),
+    kind: fc.constant('changeReplicas'),
     operation,
     group,
     configuration: fc.integer({ min: 1, max: 3 }),
     target,
   }),
-  fc.record({ kind: fc.constant('abandonChange' as const), operation, group }),
-  { weight: 2, arbitrary: fc.record({ kind: fc.constant('switchReplicas' as const), operation, group }) },
-  {
-    weight: 4,
-    arbitrary: fc.record({
-      kind: fc.constant('recordConfiguration' as const),
+  fc.record({ kind: fc.constant('abandonChange'), operation, group }),
+  weighted(2, fc.record({ kind: fc.constant('switchReplicas'), operation, group })),
+  weighted(
+    4,
+    fc.record({
+      kind: fc.constant('recordConfiguration'),
       group,
       number: fc.integer({ min: 1, max: 5 }),
       replicas: target,
       stores: fc.option(fc.array(otherStore, { minLength: 1, maxLength: 4 }), { nil: undefined }),
       atMs,
     }),
-  },
-  fc.record({ kind: fc.constant('cancelOperation' as const), operation, atMs }),
+  ),
+  fc.record({ kind: fc.constant('cancelOperation'), operation, atMs }),
   fc.record({
-    kind: fc.constant('endOperation' as const),
+    kind: fc.constant('endOperation'),
     operation,
     state: fc.constantFrom('done' as const, 'failed' as const),
     atMs,
   }),
-  fc.record({ kind: fc.constant('activateBroker' as const), broker: someBroker }),
+  fc.record({ kind: fc.constant('activateBroker'), broker: someBroker }),
 )
 
 /** Commands on few names, so that they collide. Some are invalid. */
 export const commandArbitrary: fc.Arbitrary<Command> = fc.oneof(
-  { weight: 1, arbitrary: fc.constant<Command>({ kind: 'formCluster', clusterId: 'c' }) },
-  {
-    weight: 3,
-    arbitrary: fc
+  weighted(1, fc.constant<Command>({ kind: 'formCluster', clusterId: 'c' })),
+  weighted(
+    3,
+    fc
       .tuple(fc.integer({ min: 1, max: 4 }), fc.constantFrom('d', 'e'), fc.boolean())
       .map(([id, failureDomain, isOther]) => {
         const store = isOther ? { store: 'f'.repeat(32) } : {}
         return { kind: 'registerBroker', broker: brokerInfo(id, { failureDomain, ...store }) } as const
       }),
-  },
-  {
-    weight: 5,
-    arbitrary: fc
+  ),
+  weighted(
+    5,
+    fc
       .record({ name, requestId, partitions, config: change })
       .map((made) => createTopic({ ...made, partitions: made.partitions.map((each) => [...each]) })),
-  },
-  {
-    weight: 5,
-    arbitrary: fc.record({
-      kind: fc.constant('alterTopic' as const),
+  ),
+  weighted(
+    5,
+    fc.record({
+      kind: fc.constant('alterTopic'),
       name,
       requestId,
       ifRevision: optional(fc.integer({ min: 1, max: 3 })),
       config: optional(change),
       addPartitions: optional(fc.record({ after: fc.integer({ min: 1, max: 3 }), replicas: partitions })),
     }) satisfies fc.Arbitrary<CommandOf<'alterTopic'>>,
-  },
-  { weight: 12, arbitrary: operationArbitrary },
-  {
-    weight: 3,
-    arbitrary: fc.record({
-      kind: fc.constant('replaceStore' as const),
-      broker: someBroker,
-      store: otherStore,
-    }),
-  },
-  {
-    weight: 1,
-    arbitrary: fc.record({
-      kind: fc.constant('deleteTopic' as const),
+  ),
+  weighted(12, operationArbitrary),
+  weighted(3, fc.record({ kind: fc.constant('replaceStore'), broker: someBroker, store: otherStore })),
+  weighted(
+    1,
+    fc.record({
+      kind: fc.constant('deleteTopic'),
       name,
       ifRevision: optional(fc.integer({ min: 1, max: 3 })),
       topicId: optional(fc.constantFrom('t1', 't2')),
     }),
-  },
+  ),
 )
 
 /** A log of the metadata from slot 1; it forms a cluster of brokers 1 to 3 first. */
 export const metadataLogArbitrary: fc.Arbitrary<readonly Entry[]> = fc
-  .array(
-    fc.oneof(
-      { weight: 12, arbitrary: commandArbitrary },
-      { weight: 1, arbitrary: fc.constantFrom('noop', 'garbage') },
-    ),
-    {
-      maxLength: 40,
-      size: 'max',
-    },
-  )
+  .array(fc.oneof(weighted(12, commandArbitrary), weighted(1, fc.constantFrom('noop', 'garbage'))), {
+    maxLength: 40,
+    size: 'max',
+  })
   .map((steps) => [...formed(3), ...steps].map((step, index) => entryOf(step, index + 1)))
 
 function entryOf(step: Command | string, at: number): Entry {

@@ -3,6 +3,7 @@ import { test } from 'node:test'
 import { PeerLost } from '../../src/transport/transport.ts'
 import { CONTROLLER_GROUP } from '../../src/types/ids.ts'
 import { TestCluster } from '../support/cluster.ts'
+import { pluck } from '../support/lists.ts'
 import { turns } from '../support/virtual-clock.ts'
 
 const PLAIN = { partitions: undefined, replicationFactor: undefined, config: {} }
@@ -24,10 +25,7 @@ test('a topic that is created on one broker is found on every other at once', as
   }
   for (const id of cluster.ids) {
     const listed = directory(id).list({ prefix: 'made-', after: '', limit: 10 })
-    assert.deepEqual(
-      listed.map(({ name }) => name),
-      ['made-on-1', 'made-on-2', 'made-on-3'],
-    )
+    assert.deepEqual(pluck(listed, 'name'), ['made-on-1', 'made-on-2', 'made-on-3'])
   }
 })
 
@@ -243,11 +241,7 @@ test('a change that this broker has not learned in time has an unknown outcome',
   // The broker still receives responses, but no Paxos messages.
   const receive = registry.receive.bind(registry)
   registry.receive = () => {}
-  const creating = cluster.services(asker).directory.create('orders', {
-    partitions: undefined,
-    replicationFactor: undefined,
-    config: {},
-  })
+  const creating = cluster.services(asker).directory.create('orders', PLAIN)
   await cluster.refused(creating, 'outcome-unknown')
   registry.receive = receive
   const found = await cluster.finish(cluster.services(controller).directory.find('orders'))

@@ -4,7 +4,8 @@ import { describe, test } from 'node:test'
 import { WebSocket } from 'ws'
 
 import { encodeBinary } from '../gateway/ws/binary-frames.ts'
-import { eventually } from '../support/eventually.ts'
+import { eventually, within } from '../support/eventually.ts'
+import { pluck } from '../support/lists.ts'
 import { useBroker } from './broker.ts'
 
 interface Delivered {
@@ -23,12 +24,7 @@ describe('frame limits and origins', () => {
       const path = `sized/subscribe?from=earliest&maxBytes=1024${style}`
       const { frames } = await webSocket(t, path, { maxPayload: 1024 })
       const delivered = () => frames.flatMap((frame) => JSON.parse(frame) as Delivered | Delivered[])
-      await eventually(() =>
-        assert.deepEqual(
-          delivered().map(({ offset }) => offset),
-          [0, 1, 2, 3, 4],
-        ),
-      )
+      await eventually(() => assert.deepEqual(pluck(delivered(), 'offset'), [0, 1, 2, 3, 4]))
       const [omitted, ...more] = delivered().filter((record) => record.omitted)
       assert.deepEqual([(await send('GET', omitted!.href!)).text, more], [records[3]!.text, []])
     }
@@ -50,7 +46,7 @@ describe('frame limits and origins', () => {
     const simple = await webSocket(t, 'inflated/subscribe?from=earliest&batch=10')
     for (const { frames } of [session, simple]) {
       const offsets = () => frames.flatMap((frame) => frame.match(/(?<="offset":)\d/g) ?? [])
-      await eventually(() => assert.deepEqual(offsets(), ['0', '1', '2']), { timeoutMs: 30_000 })
+      await within(30_000, () => assert.deepEqual(offsets(), ['0', '1', '2']))
       const { limits } = JSON.parse(session.frames[0]!) as { limits: { serverFrameBytes: number } }
       assert.ok(frames.every((frame) => frame.length <= limits.serverFrameBytes))
     }

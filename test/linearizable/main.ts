@@ -8,8 +8,8 @@ import { ChaosCluster } from '../chaos/chaos-cluster.ts'
 import { inflict } from '../chaos/faults.ts'
 import { untilInSync } from '../chaos/final-state.ts'
 import { DAMAGE_KINDS, DISK_KINDS, schedule, showFault } from '../chaos/schedule.ts'
+import { within } from '../support/eventually.ts'
 import { Random } from '../support/random.ts'
-import { eventually } from '../support/eventually.ts'
 import { call, json } from '../system/api.ts'
 import { Client } from './client.ts'
 import { EndClients } from './end-clients.ts'
@@ -79,18 +79,11 @@ async function load(
   const cluster = await ChaosCluster.start({ folder, brokers })
   try {
     const { urls } = cluster
-    await eventually(
-      async () => {
-        const { status } = await call(
-          urls[0]!,
-          `/v1/topics/${TOPIC}`,
-          json('PUT', { partitions: PARTITIONS }),
-        )
-        if (status !== 200 && status !== 201)
-          throw new Error(`Creating the topic failed with status ${status}.`)
-      },
-      { timeoutMs: 30_000 },
-    )
+    await within(30_000, async () => {
+      const { status } = await call(urls[0]!, `/v1/topics/${TOPIC}`, json('PUT', { partitions: PARTITIONS }))
+      if (status !== 200 && status !== 201)
+        throw new Error(`Creating the topic failed with status ${status}.`)
+    })
     const [topics, ends] = [
       new History(join(folder, 'topics.jsonl')),
       new History(join(folder, 'ends.jsonl')),

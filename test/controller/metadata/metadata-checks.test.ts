@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { brokerId, GROUP_ID_MAX, topicId } from '../../../src/types/ids.ts'
+import { GROUP_ID_MAX, topicId } from '../../../src/types/ids.ts'
 import { DEFAULT_TOPIC_CONFIG } from '../../../src/types/topic-settings.ts'
 import {
   PARTITIONS_PER_CLUSTER_MAX,
@@ -13,17 +13,16 @@ import {
   topicDifferences,
 } from '../../../src/controller/metadata/metadata-checks.ts'
 import { MemberTable } from '../../../src/controller/metadata/member-table.ts'
-import { brokerInfo, member, placedOn } from '../command-arbitrary.ts'
+import { brokerInfo, ids, member, placedOn } from '../command-arbitrary.ts'
 
 const brokers = new MemberTable()
 for (const id of [1, 2, 3]) brokers.put(member(id))
-const replicas = (...ids: number[]) => ids.map(brokerId)
 
 test('replicas are as many as asked for, on different brokers that are registered', () => {
-  assert.equal(placementProblem([replicas(1, 2), replicas(3, 1)], 2, brokers), undefined)
-  assert.equal(placementProblem([replicas(1, 2), replicas(3)], 2, brokers)?.code, 'invalid-config')
-  assert.equal(placementProblem([replicas(1, 1)], 2, brokers)?.code, 'not-enough-brokers')
-  assert.match(placementProblem([replicas(1, 4)], 2, brokers)!.detail, /Broker 4/)
+  assert.equal(placementProblem([ids(1, 2), ids(3, 1)], 2, brokers), undefined)
+  assert.equal(placementProblem([ids(1, 2), ids(3)], 2, brokers)?.code, 'invalid-config')
+  assert.equal(placementProblem([ids(1, 1)], 2, brokers)?.code, 'not-enough-brokers')
+  assert.match(placementProblem([ids(1, 4)], 2, brokers)!.detail, /Broker 4/)
 })
 
 test('partitions fit exactly up to both bounds', () => {

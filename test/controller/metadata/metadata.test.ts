@@ -1,9 +1,16 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
-import { BROKERS_PER_CLUSTER_MAX, brokerId, groupId, slot, storeId } from '../../../src/types/ids.ts'
+import {
+  BROKERS_PER_CLUSTER_MAX,
+  brokerId,
+  groupId,
+  slot,
+  storeId,
+  type BrokerId,
+} from '../../../src/types/ids.ts'
 import { InvariantError } from '../../../src/types/invariant.ts'
-import type { Topic } from '../../../src/types/topic.ts'
+import type { BrokerInfo, Topic } from '../../../src/types/topic.ts'
 import { ENTRY_KIND } from '../../../src/paxos/state.ts'
 import {
   PARTITIONS_PER_CLUSTER_MAX,
@@ -16,11 +23,13 @@ import { Metadata } from '../../../src/controller/metadata/metadata.ts'
 import type { MetadataApplied } from '../../../src/controller/metadata/outcomes.ts'
 import { entryAt, noopAt } from '../../partition/entries.ts'
 import { RowStore } from '../../partition/log-arbitrary.ts'
+import { pluck } from '../../support/lists.ts'
 import {
   brokerInfo,
   commandAt,
   createTopic,
   formedMetadata,
+  ids,
   member,
   metadataLogArbitrary,
   placedOn,
@@ -37,8 +46,6 @@ function open(brokerCount = 3) {
 function kindOf({ outcome }: MetadataApplied): string {
   return outcome.kind === 'refused' ? outcome.code : outcome.kind
 }
-
-const replicas = (...ids: number[]) => ids.map(brokerId)
 
 test('a cluster is formed once, and nothing happens before', () => {
   const metadata = new Metadata()
@@ -67,10 +74,7 @@ test('a broker may change its address, and its store never', () => {
     events: [],
   })
   assert.deepEqual(metadata.broker(brokerId(2)), moved)
-  assert.deepEqual(
-    metadata.brokers().map((broker) => broker.id),
-    [1, 2, 3],
-  )
+  assert.deepEqual(pluck(metadata.brokers(), 'id'), [1, 2, 3])
 })
 
 test('a pending store is recorded, and cleared when the registered store returns', () => {
@@ -94,15 +98,7 @@ test('a pending store is recorded, and cleared when the registered store returns
 
 test('a topic gets an id and its partitions get groups, counted up', () => {
   const { metadata, run } = open()
-  const result = run(
-    createTopic({
-      name: 'a',
-      partitions: [
-        [1, 2, 3],
-        [2, 3, 1],
-      ],
-    }),
-  )
+  const result = run(createTopic({ name: 'a', partitions: [ids(1, 2, 3), ids(2, 3, 1)] }))
   const topic = metadata.topic('a')!
   assert.deepEqual(result, {
     outcome: { kind: 'created', topic },
@@ -166,7 +162,7 @@ test('a duplicate command returns the same outcome and takes effect once', () =>
     name: 'a',
     requestId: 'r',
     ifRevision: 1,
-    addPartitions: { after: 1, replicas: [replicas(3, 1, 2)] },
+    addPartitions: { after: 1, replicas: [ids(3, 1, 2)] },
   }
   assert.equal(kindOf(run(alter)), 'altered')
   assert.deepEqual(run(alter), { outcome: { kind: 'altered', topic: metadata.topic('a') }, events: [] })
@@ -207,19 +203,15 @@ test('a change or delete of another revision than expected does nothing', () => 
 test('partitions are added once, after those they were placed for', () => {
   const { metadata, run, alter } = open()
   run(createTopic({ name: 'a' }))
-  const result = alter('a', { addPartitions: { after: 1, replicas: [replicas(2, 3, 1), replicas(3, 1, 2)] } })
+  const result = alter('a', { addPartitions: { after: 1, replicas: [ids(2, 3, 1), ids(3, 1, 2)] } })
   const topic = metadata.topic('a')!
   const added = topic.partitions.slice(1)
   assert.deepEqual(result.events, [{ kind: 'partitions-created', topic, placements: added }])
   assert.deepEqual(added, [placedOn(1, 2, 2, 3, 1), placedOn(2, 3, 3, 1, 2)])
-  assert.equal(
-    kindOf(alter('a', { addPartitions: { after: 1, replicas: [replicas(1, 2, 3)] } })),
-    'partitions-differ',
-  )
-  assert.equal(
-    kindOf(alter('a', { addPartitions: { after: 3, replicas: [replicas(1, 2)] } })),
-    'invalid-config',
-  )
+  const add = (after: number, placed: BrokerId[]) =>
+    kindOf(alter('a', { addPartitions: { after, replicas: [placed] } }))
+  assert.equal(add(1, ids(1, 2, 3)), 'partitions-differ')
+  assert.equal(add(3, ids(1, 2)), 'invalid-config')
 })
 
 test('replicas are registered brokers, different ones, as many for each partition', () => {
@@ -227,13 +219,7 @@ test('replicas are registered brokers, different ones, as many for each partitio
   const create = (partitions: number[][]) => kindOf(run(createTopic({ name: 'a', partitions })))
   assert.equal(create([[1, 2, 9]]), 'not-enough-brokers')
   assert.equal(create([[1, 1, 2]]), 'not-enough-brokers')
-  assert.equal(
-    create([
-      [1, 2, 3],
-      [1, 2],
-    ]),
-    'invalid-config',
-  )
+  assert.equal(create([ids(1, 2, 3), ids(1, 2)]), 'invalid-config')
   assert.equal(kindOf(run(createTopic({ name: 'a', config: { minInSync: 1 } }))), 'invalid-config')
   assert.equal(metadata.topicCount, 0)
   assert.deepEqual(metadata.takeRows(), [])
@@ -243,7 +229,7 @@ test('a topic and a cluster hold as many partitions as their bounds say', () => 
   const { metadata, run, alter } = open()
   const full = Array.from({ length: PARTITIONS_PER_TOPIC_MAX }, () => [1])
   run(createTopic({ name: 'x1', partitions: full }))
-  const more = { after: PARTITIONS_PER_TOPIC_MAX, replicas: [replicas(1)] }
+  const more = { after: PARTITIONS_PER_TOPIC_MAX, replicas: [ids(1)] }
   assert.equal(kindOf(alter('x1', { addPartitions: more })), 'invalid-config')
   for (let index = 2; index <= PARTITIONS_PER_CLUSTER_MAX / PARTITIONS_PER_TOPIC_MAX; index++) {
     assert.equal(kindOf(run(createTopic({ name: `x${index}`, partitions: full }))), 'created')
@@ -256,15 +242,10 @@ test('a topic and a cluster hold as many partitions as their bounds say', () => 
 
 test('a cluster has as many brokers as its bound says', () => {
   const { metadata, run } = open(BROKERS_PER_CLUSTER_MAX)
-  assert.equal(
-    kindOf(run({ kind: 'registerBroker', broker: brokerInfo(BROKERS_PER_CLUSTER_MAX + 1) })),
-    'overloaded',
-  )
+  const register = (broker: BrokerInfo) => kindOf(run({ kind: 'registerBroker', broker }))
+  assert.equal(register(brokerInfo(BROKERS_PER_CLUSTER_MAX + 1)), 'overloaded')
   assert.equal(metadata.brokers().length, BROKERS_PER_CLUSTER_MAX)
-  assert.equal(
-    kindOf(run({ kind: 'registerBroker', broker: brokerInfo(1, { version: '0.2.0' }) })),
-    'registered',
-  )
+  assert.equal(register(brokerInfo(1, { version: '0.2.0' })), 'registered')
 })
 
 test('names of Object.prototype members are ordinary topic names', () => {
@@ -308,16 +289,7 @@ test('rows are written for what changed only', () => {
 
 test('the load of each broker follows what is placed', () => {
   const { metadata, run } = open()
-  run(
-    createTopic({
-      name: 'a',
-      partitions: [
-        [1, 2],
-        [2, 3],
-        [2, 1],
-      ],
-    }),
-  )
+  run(createTopic({ name: 'a', partitions: [ids(1, 2), ids(2, 3), ids(2, 1)] }))
   const loads = () =>
     metadata.loads().map(({ id, replicaCount, leaderCount }) => [id, replicaCount, leaderCount])
   assert.deepEqual(loads(), [
@@ -398,8 +370,8 @@ test('the state after a finished replacement equals the state restored from its 
   run({ kind: 'startOperation', requestId: 'r', startedAtMs: 0, wish })
   run({ kind: 'endOperation', operation: 'op1', state: 'done', atMs: 0 })
   assert.equal(metadata.broker(brokerId(2))?.store, store)
-  run(createTopic({ name: 'a', partitions: [replicas(1, 2, 3)] }))
-  const recorded = { kind: 'recordConfiguration', group: groupId(1), replicas: replicas(2, 3, 1) } as const
+  run(createTopic({ name: 'a', partitions: [ids(1, 2, 3)] }))
+  const recorded = { kind: 'recordConfiguration', group: groupId(1), replicas: ids(2, 3, 1) } as const
   run({ ...recorded, number: 2, stores: [store, store, store], atMs: 0 })
   run({ ...recorded, number: 3, atMs: 0 })
   assert.equal(metadata.partition(groupId(1))?.placement.configuration, 3)
@@ -446,13 +418,13 @@ test('no group and no topic id is ever given twice', () => {
     fc.property(metadataLogArbitrary, (log) => {
       const metadata = new Metadata()
       const groups = new Set<number>()
-      const ids = new Set<string>()
+      const topicIds = new Set<string>()
       for (const entry of log) {
         for (const event of metadata.apply(entry).events) {
           if (event.kind !== 'partitions-created') continue
           if (event.placements[0]!.partition === 0) {
-            assert.ok(!ids.has(event.topic.id))
-            ids.add(event.topic.id)
+            assert.ok(!topicIds.has(event.topic.id))
+            topicIds.add(event.topic.id)
           }
           for (const { group } of event.placements) {
             assert.ok(!groups.has(group))

@@ -12,9 +12,9 @@ import {
 import type { MetadataApplied } from '../../../src/controller/metadata/outcomes.ts'
 import { holdersOf, sameBrokers } from '../../../src/controller/placement/placement-change.ts'
 import { ENTRY_KIND } from '../../../src/paxos/state.ts'
-import { brokerInfo, createTopic, formedMetadata, metadataLogArbitrary } from '../command-arbitrary.ts'
+import { pluck } from '../../support/lists.ts'
+import { brokerInfo, createTopic, formedMetadata, ids, metadataLogArbitrary } from '../command-arbitrary.ts'
 
-const ids = (...numbers: number[]) => numbers.map(brokerId)
 const GROUP = groupId(1)
 
 /** Metadata with topic 'a' of one partition on brokers 1, 2 and 3. */
@@ -139,10 +139,7 @@ test('a broker is removed when it holds nothing, and comes back with a new store
   start({ kind: 'remove-broker', broker: brokerId(5), isForced: false })
   assert.equal(metadata.operation('op1')!.stepsTotal, 1)
   const ended = end('op1')
-  assert.deepEqual(
-    ended.events.map(({ kind }) => kind),
-    ['broker-removed'],
-  )
+  assert.deepEqual(pluck(ended.events, 'kind'), ['broker-removed'])
   assert.equal(membership(5), 'removed')
   assert.equal(metadata.brokers().length, 4)
   assert.equal(kindOf(run({ kind: 'registerBroker', broker: brokerInfo(5) })), 'removed')

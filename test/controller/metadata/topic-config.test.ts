@@ -58,20 +58,12 @@ test('minInSync lies between a majority and all replicas', () => {
 })
 
 test('the dedup window of an existing topic cannot change', () => {
-  const after = (change: Partial<TopicConfig>) => mergeConfig(DEFAULT_TOPIC_CONFIG, change)
-  assert.equal(
-    changeProblem(DEFAULT_TOPIC_CONFIG, after({ dedupWindowMs: 1_000 }), 3)?.field,
-    'dedupWindowMs',
-  )
-  assert.equal(
-    changeProblem(DEFAULT_TOPIC_CONFIG, after({ dedupWindowCount: 9 }), 3)?.field,
-    'dedupWindowCount',
-  )
-  assert.equal(
-    changeProblem(DEFAULT_TOPIC_CONFIG, after({ dedupWindowMs: 600_000, closed: true }), 3),
-    undefined,
-  )
-  assert.equal(changeProblem(DEFAULT_TOPIC_CONFIG, after({ minInSync: 1 }), 3)?.field, 'minInSync')
+  const after = (change: Partial<TopicConfig>) =>
+    changeProblem(DEFAULT_TOPIC_CONFIG, mergeConfig(DEFAULT_TOPIC_CONFIG, change), 3)
+  assert.equal(after({ dedupWindowMs: 1_000 })?.field, 'dedupWindowMs')
+  assert.equal(after({ dedupWindowCount: 9 })?.field, 'dedupWindowCount')
+  assert.equal(after({ dedupWindowMs: 600_000, closed: true }), undefined)
+  assert.equal(after({ minInSync: 1 })?.field, 'minInSync')
 })
 
 test('a problem becomes an error that names the value and what is allowed', () => {

@@ -4,6 +4,7 @@ import fc from 'fast-check'
 import { groupId, topicId } from '../../../src/types/ids.ts'
 import { DEFAULT_TOPIC_CONFIG } from '../../../src/types/topic-settings.ts'
 import { SUGGESTION_LETTERS_MAX, TopicTable } from '../../../src/controller/metadata/topic-table.ts'
+import { pluck } from '../../support/lists.ts'
 import { placedOn } from '../command-arbitrary.ts'
 
 function tableOf(names: readonly string[]): TopicTable {
@@ -57,10 +58,7 @@ test('a deleted topic disappears from every view', () => {
       const gone = new Set(deleted.map((index) => all[index]).filter((name) => name !== undefined))
       for (const name of gone) table.delete(name)
       const left = all.filter((name) => !gone.has(name))
-      assert.deepEqual(
-        [...table.all()].map((topic) => topic.name),
-        [...left].sort(),
-      )
+      assert.deepEqual(pluck([...table.all()], 'name'), [...left].sort())
       assert.equal(table.partitionCount, left.length)
       for (const [index, name] of all.entries()) {
         assert.equal(table.partition(groupId(index + 1))?.topic.name, gone.has(name) ? undefined : name)

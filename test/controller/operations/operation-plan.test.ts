@@ -10,9 +10,8 @@ import {
   planChanges,
   type ClusterSnapshot,
 } from '../../../src/controller/operations/operation-plan.ts'
-import { placedOn } from '../command-arbitrary.ts'
-
-const ids = (...numbers: number[]) => numbers.map(brokerId)
+import { pluck } from '../../support/lists.ts'
+import { ids, placedOn } from '../command-arbitrary.ts'
 
 interface Scene {
   readonly partitions: readonly (readonly number[])[]
@@ -76,10 +75,7 @@ test('a replica without a target waits, unless its broker is removed by force', 
   assert.equal(isStuck(drain(1), snapshotOf(scene)), true)
   assert.equal(isStuck(drain(1), snapshotOf({ ...scene, brokers: { 2: 'x', 3: 'y', 4: 'z' } })), false)
   const forced = { kind: 'remove-broker', broker: brokerId(1), isForced: true } as const
-  assert.deepEqual(
-    planChanges(forced, snapshotOf(scene), 8).map(({ target }) => target),
-    [ids(2, 3), ids(2)],
-  )
+  assert.deepEqual(pluck(planChanges(forced, snapshotOf(scene), 8), 'target'), [ids(2, 3), ids(2)])
   assert.deepEqual(targets({ ...scene, brokers: { 2: 'x', 3: 'y', 4: 'z' }, dead: [4] }), [ids(2)])
 })
 

@@ -10,6 +10,14 @@ import type { Topic } from '../../../src/types/topic.ts'
 
 const ON = { config: { leaderBalance: 'on' } } as const
 
+/** Keeps a broker down long enough to lose its leaderships. */
+async function restart(cluster: TestCluster, id: number): Promise<void> {
+  await cluster.kill(id)
+  await cluster.pass(3_000)
+  await cluster.open(id)
+  await cluster.allReady()
+}
+
 function preferredCount(cluster: TestCluster, topic: Topic): number {
   return topic.partitions.filter(
     ({ partition, replicas }) => cluster.leaderOf(topic, partition) === replicas[0],
@@ -38,10 +46,7 @@ test('another controller goes on where one died', async (t) => {
   const topic = await cluster.topic('orders', {}, 10)
   const controller = cluster.services(1).status.controller()!
   const away = cluster.others(controller)[0]!
-  await cluster.kill(away)
-  await cluster.pass(3_000)
-  await cluster.open(away)
-  await cluster.allReady()
+  await restart(cluster, away)
   await cluster.kill(controller)
   await cluster.until(
     () => {
@@ -55,10 +60,7 @@ test('another controller goes on where one died', async (t) => {
 test('where the balance is off leaders stay where they are', async (t) => {
   const cluster = await TestCluster.start(t)
   await cluster.topic('orders', {}, 6)
-  await cluster.kill(3)
-  await cluster.pass(3_000)
-  await cluster.open(3)
-  await cluster.allReady()
+  await restart(cluster, 3)
   await cluster.pass(90_000)
   assert.equal(cluster.broker(3).engine.registry.leaderCount, 0)
 })
@@ -132,10 +134,7 @@ test('a broker whose disk answers slowly gets nothing back while it is written t
   const cluster = await TestCluster.start(t, ON)
   const topic = await cluster.topic('orders', {}, 3)
   const { partition } = topic.partitions.find(({ replicas }) => replicas[0] === 3)!
-  await cluster.kill(3)
-  await cluster.pass(3_000)
-  await cluster.open(3)
-  await cluster.allReady()
+  await restart(cluster, 3)
   const { journal } = cluster.disk(3)
   const write = journal.batch.bind(journal)
   const slow = t.mock.method(journal, 'batch', async (...asked: Parameters<typeof write>) => {

@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { brokerId } from '../../../src/types/ids.ts'
 import {
   beginChange,
   cancelChange,
@@ -10,9 +9,8 @@ import {
   sameBrokers,
   switchOver,
 } from '../../../src/controller/placement/placement-change.ts'
-import { placedOn } from '../command-arbitrary.ts'
+import { ids, placedOn } from '../command-arbitrary.ts'
 
-const ids = (...numbers: number[]) => numbers.map(brokerId)
 const PLACED = placedOn(0, 7, 1, 2, 3)
 
 test('the new replicas learn first, and the old ones go when the new configuration is recorded', () => {

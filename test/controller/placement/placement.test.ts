@@ -4,6 +4,7 @@ import fc from 'fast-check'
 import { brokerId, type BrokerId } from '../../../src/types/ids.ts'
 import { SynodError } from '../../../src/errors.ts'
 import { place, type BrokerLoad } from '../../../src/controller/placement/placement.ts'
+import { pluck } from '../../support/lists.ts'
 
 function broker(id: number, failureDomain: string, replicaCount = 0, leaderCount = 0): BrokerLoad {
   return { id: brokerId(id), failureDomain, replicaCount, leaderCount }
@@ -24,6 +25,7 @@ function spread(counts: readonly number[]): number {
   return Math.max(...counts) - Math.min(...counts)
 }
 
+const oneTo = (max: number) => fc.integer({ min: 1, max })
 const seed = fc.integer({ min: 0, max: 0xffffffff })
 const anyCluster = fc
   .array(fc.record({ domain: fc.nat(4), replicaCount: fc.nat(20), leaderShare: fc.nat(20) }), {
@@ -38,54 +40,31 @@ const anyCluster = fc
 
 test('replicas are on different brokers, in as many failure domains as there can be', () => {
   fc.assert(
-    fc.property(
-      anyCluster,
-      fc.integer({ min: 1, max: 20 }),
-      fc.nat(6),
-      seed,
-      (brokers, partitionCount, factor, with_) => {
-        const replicationFactor = 1 + (factor % Math.min(7, brokers.length))
-        const placed = place({ partitionCount, replicationFactor, brokers, seed: with_ })
-        assert.equal(placed.length, partitionCount)
-        const domainOf = new Map(brokers.map((each) => [each.id, each.failureDomain]))
-        const domainCount = new Set(domainOf.values()).size
-        for (const replicas of placed) {
-          assert.equal(new Set(replicas).size, replicationFactor)
-          const domains = new Set(replicas.map((id) => domainOf.get(id)))
-          assert.equal(domains.size, Math.min(domainCount, replicationFactor))
-        }
-      },
-    ),
+    fc.property(anyCluster, oneTo(20), fc.nat(6), seed, (brokers, partitionCount, factor, with_) => {
+      const replicationFactor = 1 + (factor % Math.min(7, brokers.length))
+      const placed = place({ partitionCount, replicationFactor, brokers, seed: with_ })
+      assert.equal(placed.length, partitionCount)
+      const domainOf = new Map(brokers.map((each) => [each.id, each.failureDomain]))
+      const domainCount = new Set(domainOf.values()).size
+      for (const replicas of placed) {
+        assert.equal(new Set(replicas).size, replicationFactor)
+        const domains = new Set(replicas.map((id) => domainOf.get(id)))
+        assert.equal(domains.size, Math.min(domainCount, replicationFactor))
+      }
+    }),
   )
 })
 
 test('a fresh cluster with equal domains carries replicas and leaders evenly, within one', () => {
-  const shape = fc.record({
-    domainCount: fc.integer({ min: 1, max: 5 }),
-    size: fc.integer({ min: 1, max: 4 }),
-  })
+  const shape = fc.record({ domainCount: oneTo(5), size: oneTo(4) })
   fc.assert(
-    fc.property(
-      shape,
-      fc.integer({ min: 1, max: 60 }),
-      fc.nat(6),
-      seed,
-      ({ domainCount, size }, partitionCount, factor, with_) => {
-        const brokers = evenCluster(domainCount, size)
-        const replicationFactor = 1 + (factor % Math.min(7, brokers.length))
-        const placed = place({ partitionCount, replicationFactor, brokers, seed: with_ })
-        assert.ok(spread(countBy(placed.flat(), brokers)) <= 1, 'replicas')
-        assert.ok(
-          spread(
-            countBy(
-              placed.map((replicas) => replicas[0]!),
-              brokers,
-            ),
-          ) <= 1,
-          'leaders',
-        )
-      },
-    ),
+    fc.property(shape, oneTo(60), fc.nat(6), seed, ({ domainCount, size }, partitionCount, factor, with_) => {
+      const brokers = evenCluster(domainCount, size)
+      const replicationFactor = 1 + (factor % Math.min(7, brokers.length))
+      const placed = place({ partitionCount, replicationFactor, brokers, seed: with_ })
+      assert.ok(spread(countBy(placed.flat(), brokers)) <= 1, 'replicas')
+      assert.ok(spread(countBy(pluck(placed, 0), brokers)) <= 1, 'leaders')
+    }),
     { numRuns: 300 },
   )
 })
@@ -95,10 +74,7 @@ test('topics created one after the other fill a cluster as evenly as one would',
   for (let topic = 0; topic < 50; topic++) {
     const placed = place({ partitionCount: 1, replicationFactor: 3, brokers, seed: topic })
     const replicas = countBy(placed.flat(), brokers)
-    const leaders = countBy(
-      placed.map((each) => each[0]!),
-      brokers,
-    )
+    const leaders = countBy(pluck(placed, 0), brokers)
     brokers = brokers.map((each, index) => ({
       ...each,
       replicaCount: each.replicaCount + replicas[index]!,
@@ -118,14 +94,7 @@ test('a broker that is new takes its share first', () => {
 test('the partitions of one leader have different second replicas', () => {
   const brokers = evenCluster(5, 1)
   const placed = place({ partitionCount: 100, replicationFactor: 3, brokers, seed: 7 })
-  assert.ok(
-    spread(
-      countBy(
-        placed.map((replicas) => replicas[1]!),
-        brokers,
-      ),
-    ) <= 10,
-  )
+  assert.ok(spread(countBy(pluck(placed, 1), brokers)) <= 10)
   const heirs = new Set(placed.filter((replicas) => replicas[0] === 1).map((replicas) => replicas[1]))
   assert.equal(heirs.size, 4)
 })

@@ -3,6 +3,7 @@ import { test } from 'node:test'
 import fc from 'fast-check'
 import { brokerId, type BrokerId } from '../../../src/types/ids.ts'
 import { balanceLeaders } from '../../../src/controller/placement/preferred-leaders.ts'
+import { ids } from '../command-arbitrary.ts'
 
 const [a, b, c] = [brokerId(1), brokerId(2), brokerId(3)]
 
@@ -18,23 +19,8 @@ function sumOfSquares(counts: ReadonlyMap<BrokerId, number>): number {
 
 test('leaderships move along chains of partitions', () => {
   const present = new Map([[a, 2]])
-  const leaders = balanceLeaders(
-    [
-      [a, b],
-      [a, b],
-      [b, c],
-      [b, c],
-    ],
-    present,
-  )
-  assert.deepEqual(
-    totals(leaders, present),
-    new Map([
-      [a, 2],
-      [b, 2],
-      [c, 2],
-    ]),
-  )
+  const leaders = balanceLeaders([ids(a, b), ids(a, b), ids(b, c), ids(b, c)], present)
+  assert.deepEqual(Object.fromEntries(totals(leaders, present)), { [a]: 2, [b]: 2, [c]: 2 })
 })
 
 test('a partition with one replica has no choice', () => {
