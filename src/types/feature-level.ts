@@ -1,6 +1,7 @@
 /**
  * What each feature level adds to the replicated data (docs/upgrades.md). A broker proposes such data only when the
  * cluster's active level, `metadata.level`, allows it. Add one level per release that needs one.
+ * Level 2 is not released yet, so new features still go into it.
  */
 const FEATURE_LEVELS = {
   1: 'Topics, records, operations and steps of append time.',

@@ -6,12 +6,11 @@ import { wholeNumber } from '../server/request.ts'
 import { redirected, sendProduced } from '../server/response.ts'
 import {
   append,
-  checkSize,
+  checkRecord,
   possiblePartitions,
   choosePartition,
   producedHeaders,
   receiptJson,
-  recordBytesMax,
   parseAppendOptions,
 } from '../records/append.ts'
 import type { ProduceInput } from '../records/append.ts'
@@ -30,7 +29,7 @@ export async function produceRecord(
   const named = wholeNumber(query, 'partition', { min: 0, max: 99_999 })
   const appendOptions = parseAppendOptions(request, context.search, input)
   const topic = await parts.creator.findOrCreate(context, context.params[0] ?? '')
-  checkSize(draft, { bytesMax: recordBytesMax(context, topic), pointer: '' })
+  checkRecord(context, topic, draft)
   const placed = { draft, partition: named }
   if (
     redirected(response, context, {

@@ -96,21 +96,16 @@ export function* possiblePartitions(
   else yield* new Set(placed.map((record) => choosePartition(record, topic, appendOptions, () => 0)))
 }
 
-/** `pointer` identifies the record within a batch. Errors: 'record-too-large'. */
-export function checkSize(
-  draft: RecordDraft,
-  limits: { readonly bytesMax: number; readonly pointer: string },
-): void {
+/** Checks a record against its topic's settings. `index` is its position in a batch. Errors: 'record-too-large'. */
+export function checkRecord(context: RequestContext, topic: Topic, draft: RecordDraft, index?: number): void {
+  const bytesMax = Math.min(context.options.recordBytesMax, topic.config.recordBytesMax)
   const byteCount = draftBytes(draft)
-  if (byteCount <= limits.bytesMax) return
-  throw new SynodError('record-too-large', `The record${limits.pointer} has ${byteCount} bytes.`, {
-    hint: `A record of this topic has at most ${limits.bytesMax} bytes: split it, or raise recordBytesMax with PATCH.`,
-    facts: { recordBytesMax: limits.bytesMax },
+  if (byteCount <= bytesMax) return
+  const pointer = index === undefined ? '' : ` /records/${index}`
+  throw new SynodError('record-too-large', `The record${pointer} has ${byteCount} bytes.`, {
+    hint: `A record of this topic has at most ${bytesMax} bytes: split it, or raise recordBytesMax with PATCH.`,
+    facts: { recordBytesMax: bytesMax },
   })
-}
-
-export function recordBytesMax(context: RequestContext, topic: Topic): number {
-  return Math.min(context.options.recordBytesMax, topic.config.recordBytesMax)
 }
 
 /**

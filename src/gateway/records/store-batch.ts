@@ -6,10 +6,9 @@ import { severity, toProblem } from '../problem.ts'
 import type { Problem } from '../problem.ts'
 import {
   append,
-  checkSize,
+  checkRecord,
   choosePartition,
   receiptJson,
-  recordBytesMax,
   type PlacedDraft,
   type ProduceParts,
   type AppendOptions,
@@ -38,9 +37,7 @@ export async function findTopicFor(
   { topicName, placed }: { readonly topicName: string; readonly placed: readonly PlacedDraft[] },
 ): Promise<Topic> {
   const topic = await creator.findOrCreate(context, topicName)
-  const bytesMax = recordBytesMax(context, topic)
-  for (const [index, { draft }] of placed.entries())
-    checkSize(draft, { bytesMax, pointer: ` /records/${index}` })
+  for (const [index, { draft }] of placed.entries()) checkRecord(context, topic, draft, index)
   return topic
 }
 

@@ -16,8 +16,8 @@ export interface AppliedPoint {
 /** The same entries in the same order must give the same state on every replica: no clock, no randomness. */
 export interface StateMachine<Result> {
   /**
-   * Receives each entry once, in slot order. Only `ENTRY_KIND.DATA` entries carry commands. A malformed body must change nothing.
-   * A body from a newer version must throw, which stops the broker, because skipping it would make the replicas diverge.
+   * Receives each entry once, in slot order. Only `ENTRY_KIND.DATA` entries carry commands. Validate a command before proposing
+   * it. An unreadable one then comes from a newer version: throw `unknownFeature`, because skipping it would make replicas diverge.
    */
   apply(entry: Entry): Result
   /** The rows that changed since the last call. The index stores them, so that a restart need not replay the log. */

@@ -12,20 +12,28 @@ import {
 } from '../../../src/partition/replica/state-machine.ts'
 import { json } from '../../../src/partition/routing/call.ts'
 import type { Router } from '../../../src/partition/routing/router.ts'
+import { unknownFeature } from '../../../src/types/feature-level.ts'
 
 const encode = (value: number) => Buffer.from(String(value))
 const decode = (bytes: Uint8Array | undefined) => Number(Buffer.from(bytes ?? []).toString())
 
 class Counter implements StateMachine<number> {
   total = 0
+  #isChanged = false
 
   apply({ kind, body }: Entry): number {
-    if (kind === ENTRY_KIND.DATA) this.total += decode(body)
+    if (kind !== ENTRY_KIND.DATA) return this.total
+    const amount = decode(body)
+    if (!Number.isInteger(amount)) throw unknownFeature('a newer command of the counter')
+    this.total += amount
+    this.#isChanged = true
     return this.total
   }
 
   takeRows(): Row[] {
-    return this.allRows()
+    const rows = this.#isChanged ? this.allRows() : []
+    this.#isChanged = false
+    return rows
   }
 
   allRows(): Row[] {
@@ -61,11 +69,22 @@ export function counterService(
       return result
     },
   })
-  return {
-    /** Works at any broker, and resolves with the new total. */
-    async add(amount: number): Promise<number> {
-      const { partitions } = await directory.internal(COUNTER_TOPIC)
-      return router.atLeader(partitions[0]!, add, amount, 5_000)
+  const get = router.calls.define({
+    name: 'counter.get',
+    request: json<undefined>(),
+    reply: json<number>(),
+    effect: () => 'read-only',
+    async run(_request, { group }) {
+      const { replica, machine } = registry.leading(group, CounterGroup)
+      // Without the barrier, a deposed leader could return an old total.
+      await replica.readBarrier()
+      return machine.total
     },
+  })
+  const placement = async () => (await directory.internal(COUNTER_TOPIC)).partitions[0]!
+  // Both work at any broker, and resolve with the total.
+  return {
+    add: async (amount: number) => router.atLeader(await placement(), add, amount, 5_000),
+    get: async () => router.atLeader(await placement(), get, undefined, 5_000),
   }
 }

@@ -16,12 +16,13 @@ async function withCounter(t: TestContext, options?: ClusterOptions) {
   const hosted = (id: number) => cluster.broker(id).engine.registry.get(group, CounterGroup)
   const reaches = (id: number, total: number) =>
     cluster.until(() => assert.equal(hosted(id)?.machine.total, total))
-  return { cluster, topic, replicas, add, hosted, reaches }
+  return { cluster, services, topic, replicas, add, hosted, reaches }
 }
 
 test('another state machine works from any broker, and moves when a broker is drained', async (t) => {
-  const { cluster, replicas, add, hosted, reaches } = await withCounter(t, { size: 4 })
+  const { cluster, services, replicas, add, hosted, reaches } = await withCounter(t, { size: 4 })
   for (const id of cluster.ids) assert.equal(await add(id), id)
+  for (const service of services) assert.equal(await cluster.finish(service.get()), 4)
   const spare = cluster.ids.find((id) => hosted(id) === undefined)!
   await cluster.finish(cluster.services(1).operations.drain(replicas[0]!))
   await cluster.until(() => assert.equal(hosted(replicas[0]!), undefined), { withinMs: 60_000 })

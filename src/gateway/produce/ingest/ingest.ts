@@ -3,13 +3,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http'
 import { SynodError } from '../../../errors.ts'
 import type { Topic } from '../../../types/topic.ts'
 import { SYSTEM_CLOCK, type Timers } from '../../../time/clock.ts'
-import {
-  checkSize,
-  choosePartition,
-  ingestProducer,
-  parseAppendOptions,
-  recordBytesMax,
-} from '../../records/append.ts'
+import { checkRecord, choosePartition, ingestProducer, parseAppendOptions } from '../../records/append.ts'
 import type { PlacedDraft, ProduceParts, AppendOptions } from '../../records/append.ts'
 import { parseRecord } from '../../records/batch-body.ts'
 import { partitionOfKey } from '../../records/topic-lookup.ts'
@@ -199,7 +193,7 @@ class Ingest {
     const { context, appendOptions, parts } = this.#parts
     try {
       const placed = parseRecord(line.source)
-      checkSize(placed.draft, { bytesMax: recordBytesMax(context, this.#topic), pointer: '' })
+      checkRecord(context, this.#topic, placed.draft)
       const fallback = (): number => (this.#fallback ??= parts.sticky.next(this.#topic))
       // Lines without a key or partition stay in one partition, even if the topic grows meanwhile.
       const isFree = placed.partition === undefined && placed.draft.key === undefined
