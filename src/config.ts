@@ -1,16 +1,12 @@
 import { readFileSync } from 'node:fs'
 import { parse as parseYaml } from 'yaml'
-import { bytesOfSize, MEMORY_BYTES_MIN, memoryShares } from './config/memory.ts'
-import type { MemoryShares } from './config/memory.ts'
-import { configFields, SCHEMA, valueAt, valueOfText } from './config/schema.ts'
-import type { Settings } from './config/schema.ts'
+import { bytesOfSize, MEMORY_BYTES_MIN, memoryShares, type MemoryShares } from './config/memory.ts'
+import { configFields, SCHEMA, valueAt, valueOfText, type Settings } from './config/schema.ts'
 import { didYouMean, firstOfEach, sentencesOfIssue } from './config/sentences.ts'
-import { parseSeed, readSecret } from './config/values.ts'
-import type { Seed } from './config/values.ts'
+import { parseSeed, readSecret, type Seed } from './config/values.ts'
 import { SynodError } from './errors.ts'
 import type { LevelRange } from './types/feature-level.ts'
-import { brokerId } from './types/ids.ts'
-import type { BrokerId } from './types/ids.ts'
+import { brokerId, type BrokerId } from './types/ids.ts'
 import { isLoopback } from './types/loopback.ts'
 
 /** Settings that are parsed or derived after validation. */
@@ -152,8 +148,6 @@ function check(settings: Settings): BrokerConfig {
     brokerId: id,
     seeds,
     clusterSecret: secret,
-    replaceAfterMs: settings.replaceAfterMs,
-    upgrade: settings.upgrade,
     memory: memoryShares(memoryBytes ?? MEMORY_BYTES_MIN),
     publicUrl: settings.publicUrl?.replace(/\/+$/, ''),
     failureDomain: settings.failureDomain === '' ? `broker-${id}` : settings.failureDomain,

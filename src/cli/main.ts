@@ -1,9 +1,8 @@
 #!/usr/bin/env node
 import { Command, CommanderError } from 'commander'
 import { VERSION } from '../version.ts'
-import { CommandError, EXIT, EXIT_CODES_TEXT } from './exit-codes.ts'
-import { errorColors, processOutput } from './output.ts'
-import type { Output } from './output.ts'
+import { CommandError, EXIT, EXIT_CODES_TEXT, messageOf } from './exit-codes.ts'
+import { errorColors, processOutput, type Output } from './output.ts'
 import { ignoreReloadSignals, keepDebuggerClosed } from './signals.ts'
 
 interface CommandModule {
@@ -65,8 +64,7 @@ async function buildProgram(asked: string | undefined, output: Output): Promise<
 function explain(error: unknown): number {
   // Commander has already printed its message or the help.
   if (error instanceof CommanderError) return error.exitCode === 0 ? EXIT.ok : EXIT.usage
-  const sentence = error instanceof Error ? error.message : String(error)
-  process.stderr.write(`${errorColors.red('synod:')} ${sentence}\n`)
+  process.stderr.write(`${errorColors.red('synod:')} ${messageOf(error)}\n`)
   if (error instanceof CommandError) {
     if (error.hint !== undefined) process.stderr.write(`${error.hint}\n`)
     return error.exitCode

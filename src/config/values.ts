@@ -1,6 +1,5 @@
 import { readFileSync, statSync } from 'node:fs'
-import { brokerId } from '../types/ids.ts'
-import type { BrokerId } from '../types/ids.ts'
+import { brokerId, type BrokerId } from '../types/ids.ts'
 import type { Settings } from './schema.ts'
 
 /** Where a listener binds. Port 0 lets the system choose one. */

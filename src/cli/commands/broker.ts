@@ -1,19 +1,13 @@
 import type { Command } from 'commander'
 import { call, callJson } from '../http.ts'
-import { bytesText, table } from '../output.ts'
-import type { Output } from '../output.ts'
-import { wholeNumber, withClientOptions } from './client-options.ts'
-import type { ClientOptions } from './client-options.ts'
-import { waitFor } from './operation.ts'
-import type { OperationJson, WaitOptions } from './operation.ts'
+import { bytesText, table, type Output } from '../output.ts'
+import { wholeNumber, withClientOptions, type ClientOptions } from './client-options.ts'
+import type { BrokerJson } from './cluster.ts'
+import { waitFor, type OperationJson, type WaitOptions } from './operation.ts'
 
-interface BrokerJson {
-  readonly id: string
-  readonly url: string
-  readonly state: string
+interface BrokerDetails extends BrokerJson {
   readonly membership: string
   readonly failureDomain: string
-  readonly leaderCount: number
   readonly replicaCount: number
   readonly diskFreeBytes?: number
   readonly lag?: { readonly slots: number; readonly ms: number }
@@ -44,7 +38,7 @@ export function addCommand(program: Command, output: Output): void {
 }
 
 async function list(options: ClientOptions, output: Output): Promise<void> {
-  const { items } = await callJson<{ items: readonly BrokerJson[] }>(options.url, 'v1/brokers')
+  const { items } = await callJson<{ items: readonly BrokerDetails[] }>(options.url, 'v1/brokers')
   if (options.json === true) return output.line(JSON.stringify(items))
   const rows = items.map((broker) => [
     broker.id,

@@ -1,12 +1,9 @@
 import type { Command } from 'commander'
-import { call, callJson } from '../http.ts'
-import type { CallOptions } from '../http.ts'
-import { table } from '../output.ts'
-import type { Output } from '../output.ts'
-import { withClientOptions } from './client-options.ts'
-import type { ClientOptions } from './client-options.ts'
+import { call, callJson, type CallOptions } from '../http.ts'
+import { table, type Output } from '../output.ts'
+import { withClientOptions, type ClientOptions } from './client-options.ts'
 
-interface BrokerJson {
+export interface BrokerJson {
   readonly id: string
   readonly url: string
   readonly state: string

@@ -1,7 +1,5 @@
-import { Argument } from 'commander'
-import type { Command } from 'commander'
-import { completionScript, SHELLS } from '../completion/scripts.ts'
-import type { Shell } from '../completion/scripts.ts'
+import { Argument, type Command } from 'commander'
+import { completionScript, SHELLS, type Shell } from '../completion/scripts.ts'
 import { completionNodes } from '../completion/tree.ts'
 import type { Output } from '../output.ts'
 

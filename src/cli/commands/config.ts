@@ -1,10 +1,7 @@
 import type { Command } from 'commander'
-import { loadConfig } from '../../config.ts'
-import type { ConfigSource, LoadedConfig } from '../../config.ts'
-import { configFields, valueAt } from '../../config/schema.ts'
-import type { ConfigField } from '../../config/schema.ts'
-import { table } from '../output.ts'
-import type { Output } from '../output.ts'
+import { loadConfig, type ConfigSource, type LoadedConfig } from '../../config.ts'
+import { configFields, valueAt, type ConfigField } from '../../config/schema.ts'
+import { table, type Output } from '../output.ts'
 import { asCommandError } from '../start-failure.ts'
 import { addConfigFlags } from './serve.ts'
 

@@ -5,8 +5,7 @@ import { forgetBroker, prepareCluster } from '../dev/prepare.ts'
 import { watchSlowStart } from '../dev/slow-start.ts'
 import { untilReady } from '../dev/until-ready.ts'
 import { brokerSpecs, type BrokerOptions } from '../dev/specs.ts'
-import { Supervisor } from '../dev/supervisor.ts'
-import type { BrokerEvent, RunningProcess } from '../dev/supervisor.ts'
+import { Supervisor, type BrokerEvent, type RunningProcess } from '../dev/supervisor.ts'
 import { watchCluster } from '../dev/watch.ts'
 import { welcomeText } from '../dev/welcome.ts'
 import { localUrl } from '../http.ts'
@@ -151,15 +150,9 @@ function jsonReporter(output: Output): Reporter {
     event(event, brokers) {
       if (isReady) report({ event: event.kind, id: event.id, pid: event.pid, brokers })
     },
-    change(change) {
-      report({ event: 'changed', change })
-    },
-    stopping() {
-      report({ event: 'stopping' })
-    },
-    stopped() {
-      report({ event: 'stopped' })
-    },
+    change: (change) => report({ event: 'changed', change }),
+    stopping: () => report({ event: 'stopping' }),
+    stopped: () => report({ event: 'stopped' }),
   }
 }
 

@@ -1,18 +1,14 @@
 import type { Command } from 'commander'
-import { loadConfig } from '../../config.ts'
-import type { BrokerConfig } from '../../config.ts'
+import { loadConfig, type BrokerConfig } from '../../config.ts'
 import { checkCluster } from '../doctor/cluster.ts'
-import { ok, problem, warning } from '../doctor/finding.ts'
-import type { Finding } from '../doctor/finding.ts'
+import { ok, problem, warning, type Finding } from '../doctor/finding.ts'
 import { probeReadiness, brokerAt, probeCluster, probePartitions } from '../doctor/probe.ts'
 import { checkDisk, checkFolder, checkNode, checkPort } from '../doctor/machine.ts'
 import { checkPartitions } from '../doctor/partitions.ts'
-import { CommandError, EXIT } from '../exit-codes.ts'
+import { CommandError, EXIT, messageOf } from '../exit-codes.ts'
 import { localUrl, NoResponseError } from '../http.ts'
-import { countText, outColors } from '../output.ts'
-import type { Output } from '../output.ts'
-import { withClientOptions } from './client-options.ts'
-import type { ClientOptions } from './client-options.ts'
+import { countText, outColors, type Output } from '../output.ts'
+import { withClientOptions, type ClientOptions } from './client-options.ts'
 import { addConfigFlags, type ConfigFlags } from './serve.ts'
 
 interface DoctorOptions extends ClientOptions {
@@ -71,14 +67,7 @@ function checkClock(nowMs: number): Finding {
 }
 
 /** If no broker id is configured, the checks apply to the machine in general and use a placeholder id. */
-function settingsOf(
-  options: DoctorOptions,
-  flags: ConfigFlags,
-): {
-  readonly config: BrokerConfig | undefined
-  readonly isNamed: boolean
-  readonly found: readonly Finding[]
-} {
+function settingsOf(options: DoctorOptions, flags: ConfigFlags) {
   const isNamed =
     options.config !== undefined ||
     flags['brokerId'] !== undefined ||
@@ -92,7 +81,7 @@ function settingsOf(
     const sentence = isNamed ? 'The settings are valid.' : 'No broker id is set. Checking the defaults.'
     return { config, isNamed, found: [ok('settings', sentence)] }
   } catch (error) {
-    const sentences = (error instanceof Error ? error.message : String(error)).split('\n')
+    const sentences = messageOf(error).split('\n')
     const todo = 'Correct the setting. `synod serve --help` lists all settings.'
     const found = sentences.map((sentence) => problem('settings', sentence, todo))
     return { config: undefined, isNamed, found }

@@ -1,14 +1,11 @@
 import { setTimeout as delay } from 'node:timers/promises'
-import { InvalidArgumentError } from 'commander'
-import type { Command } from 'commander'
+import { InvalidArgumentError, type Command } from 'commander'
 import { CommandError, EXIT } from '../exit-codes.ts'
 import { callJson } from '../http.ts'
 import { progressBar } from '../progress-bar.ts'
 import { isTransient } from '../retry.ts'
-import { table } from '../output.ts'
-import type { Output } from '../output.ts'
-import { withClientOptions } from './client-options.ts'
-import type { ClientOptions } from './client-options.ts'
+import { table, type Output } from '../output.ts'
+import { withClientOptions, type ClientOptions } from './client-options.ts'
 
 export interface OperationJson {
   readonly id: string

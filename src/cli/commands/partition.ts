@@ -1,11 +1,9 @@
-import { InvalidArgumentError } from 'commander'
-import type { Command } from 'commander'
+import { InvalidArgumentError, type Command } from 'commander'
 import { CommandError, EXIT } from '../exit-codes.ts'
 import { callJson } from '../http.ts'
 import type { Output } from '../output.ts'
 import { wholeNumber, withClientOptions } from './client-options.ts'
-import { waitFor } from './operation.ts'
-import type { OperationJson, WaitOptions } from './operation.ts'
+import { waitFor, type OperationJson, type WaitOptions } from './operation.ts'
 import { topicPath } from '../topic-api.ts'
 
 interface MoveOptions extends WaitOptions {
@@ -28,13 +26,7 @@ export function addCommand(program: Command, output: Output): void {
     .option('--leader <broker>', 'id of the new leader', wholeNumber)
     .option('--replicas <brokers>', 'ids of the new replicas, preferred leader first: 1,2,4', brokers)
     .option('--wait', 'with --replicas: wait until the move is complete')
-    .action((topic: string, number: number, options: MoveOptions) => {
-      const isOne = (options.leader === undefined) !== (options.replicas === undefined)
-      if (!isOne) throw new CommandError(EXIT.usage, 'Specify either --leader or --replicas.')
-      return options.replicas === undefined
-        ? moveLeader(topic, number, options, output)
-        : moveReplicas(topic, number, options, output)
-    })
+    .action((topic: string, number: number, options: MoveOptions) => move(topic, number, options, output))
 }
 
 function brokers(text: string): readonly string[] {
@@ -43,34 +35,20 @@ function brokers(text: string): readonly string[] {
   throw new InvalidArgumentError('Expected broker ids separated by commas, such as 1,2,4.')
 }
 
-async function moveLeader(
-  topic: string,
-  partition: number,
-  options: MoveOptions,
-  output: Output,
-): Promise<void> {
-  const answer = await callJson<{ broker: string }>(
-    options.url,
-    `${topicPath(topic)}/partitions/${partition}/leader`,
-    { method: 'POST', json: { broker: String(options.leader) } },
-  )
+async function move(topic: string, partition: number, options: MoveOptions, output: Output): Promise<void> {
+  const { url, leader, replicas } = options
+  if ((leader === undefined) === (replicas === undefined))
+    throw new CommandError(EXIT.usage, 'Specify either --leader or --replicas.')
+  const path = `${topicPath(topic)}/partitions/${partition}`
+  if (replicas !== undefined) {
+    const request = { method: 'PUT', json: { brokers: replicas } }
+    return waitFor(await callJson<OperationJson>(url, `${path}/replicas`, request), options, output)
+  }
+  const request = { method: 'POST', json: { broker: String(leader) } }
+  const answer = await callJson<{ broker: string }>(url, `${path}/leader`, request)
   output.line(
     options.json === true
       ? JSON.stringify({ topic, partition, leader: answer.broker })
       : `Broker ${answer.broker} is about to lead partition ${partition} of ${topic}.`,
   )
-}
-
-async function moveReplicas(
-  topic: string,
-  partition: number,
-  options: MoveOptions,
-  output: Output,
-): Promise<void> {
-  const operation = await callJson<OperationJson>(
-    options.url,
-    `${topicPath(topic)}/partitions/${partition}/replicas`,
-    { method: 'PUT', json: { brokers: options.replicas } },
-  )
-  await waitFor(operation, options, output)
 }

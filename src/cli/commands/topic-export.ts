@@ -52,9 +52,7 @@ export async function exportTopic(name: string, options: ExportOptions, output: 
     throw new CommandError(
       EXIT.refused,
       `${path} is an export of another topic, not of the current ${name}.`,
-      {
-        hint: 'Export into a new file.',
-      },
+      { hint: 'Export into a new file.' },
     )
   const ranges = saved?.ranges ?? (await resolveRanges(topic, options, output))
   let file: ExportFile | undefined

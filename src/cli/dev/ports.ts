@@ -1,6 +1,5 @@
 import { once } from 'node:events'
-import { createServer } from 'node:net'
-import type { Server } from 'node:net'
+import { createServer, type Server } from 'node:net'
 import { codeOf } from '../exit-codes.ts'
 
 /**
@@ -27,7 +26,7 @@ export async function freePorts(count: number, host: string, except: ReadonlySet
       ports.push(port)
     }
   } finally {
-    await Promise.all(held.map(close))
+    await Promise.all(held.map((server) => once(server.close(), 'close')))
   }
   return ports
 }
@@ -35,7 +34,7 @@ export async function freePorts(count: number, host: string, except: ReadonlySet
 export async function isPortFree(port: number, host: string): Promise<boolean> {
   const server = await tryListen(port, host)
   if (server === undefined) return false
-  await close(server)
+  await once(server.close(), 'close')
   return true
 }
 
@@ -50,9 +49,4 @@ async function tryListen(port: number, host: string): Promise<Server | undefined
     if (['EADDRINUSE', 'EACCES'].includes(codeOf(error))) return undefined
     throw error
   }
-}
-
-async function close(server: Server): Promise<void> {
-  server.close()
-  await once(server, 'close')
 }

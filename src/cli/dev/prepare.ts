@@ -1,8 +1,13 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { CommandError, EXIT } from '../exit-codes.ts'
-import { newClusterSecret, readClusterFile, writeClusterFile } from './cluster-file.ts'
-import type { DevBroker, DevClusterFile } from './cluster-file.ts'
+import {
+  newClusterSecret,
+  readClusterFile,
+  writeClusterFile,
+  type DevBroker,
+  type DevClusterFile,
+} from './cluster-file.ts'
 import { freePorts, isPortFree } from './ports.ts'
 
 /** Command-line options. An undefined option keeps its previous value, or the default. */

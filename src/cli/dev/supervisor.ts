@@ -1,5 +1,4 @@
-import { spawn } from 'node:child_process'
-import type { ChildProcess } from 'node:child_process'
+import { spawn, type ChildProcess } from 'node:child_process'
 import { closeSync, openSync, renameSync, statSync } from 'node:fs'
 import { createInterface } from 'node:readline'
 import { CommandError, EXIT } from '../exit-codes.ts'
@@ -36,11 +35,11 @@ export interface SupervisorOptions {
 
 interface Broker {
   readonly spec: BrokerSpec
-  child: ChildProcess | undefined
-  url: string | undefined
+  child?: ChildProcess | undefined
+  url?: string | undefined
   isRemoved: boolean
   ended: Promise<void>
-  restartTimer: NodeJS.Timeout | undefined
+  restartTimer?: NodeJS.Timeout
 }
 
 export interface RunningProcess {
@@ -62,14 +61,7 @@ export class Supervisor {
 
   constructor(specs: readonly BrokerSpec[], options: SupervisorOptions) {
     this.#options = options
-    this.#brokers = specs.map((spec) => ({
-      spec,
-      child: undefined,
-      url: undefined,
-      isRemoved: false,
-      ended: Promise.resolve(),
-      restartTimer: undefined,
-    }))
+    this.#brokers = specs.map((spec) => ({ spec, isRemoved: false, ended: Promise.resolve() }))
   }
 
   /** The running brokers that have reported ready. */

@@ -1,5 +1,4 @@
-import { readCluster } from '../commands/cluster.ts'
-import type { ClusterJson } from '../commands/cluster.ts'
+import { readCluster, type ClusterJson } from '../commands/cluster.ts'
 
 /** Describes each difference between two views of the cluster. */
 export function changesBetween(before: ClusterJson, after: ClusterJson): string[] {

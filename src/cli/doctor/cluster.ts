@@ -1,5 +1,4 @@
-import type { Finding } from './finding.ts'
-import { ok, problem, warning } from './finding.ts'
+import { ok, problem, warning, type Finding } from './finding.ts'
 
 /** A broker as the cluster reports it, plus the broker's own response. */
 export interface BrokerView {
@@ -36,122 +35,101 @@ const CLOCK_APART_MS_MAX = 2_000
 export const BROKERS_WANTED = 3
 
 export function checkCluster(cluster: ClusterView): readonly Finding[] {
-  const { controller, brokers, id } = cluster
-  const findings: Finding[] = []
+  return [...findingsOf(cluster)]
+}
+
+function* findingsOf({ id, controller, brokers }: ClusterView): Generator<Finding> {
   if (controller === undefined)
-    findings.push(
-      problem(
-        'cluster',
-        `Cluster ${id} has no controller: no majority of its brokers is connected.`,
-        'Start the missing brokers.',
-      ),
+    yield problem(
+      'cluster',
+      `Cluster ${id} has no controller: no majority of its brokers is connected.`,
+      'Start the missing brokers.',
     )
   else
-    findings.push(
-      ok('cluster', `Broker ${controller} is the controller of cluster ${id} (size ${brokers.length}).`),
-    )
-  for (const broker of brokers) findings.push(...checkBroker(broker, controller !== undefined))
+    yield ok('cluster', `Broker ${controller} is the controller of cluster ${id} (size ${brokers.length}).`)
+  for (const broker of brokers) {
+    const faults = [...checkBroker(broker, controller !== undefined)]
+    if (faults.length > 0) yield* faults
+    else yield ok('cluster', `Broker ${broker.id} at ${broker.url} is ${broker.state} and ready.`)
+  }
   const versions = [...new Set(brokers.map(({ version }) => version ?? 'unknown'))]
   if (versions.length > 1)
-    findings.push(
-      warning(
-        'cluster',
-        `Brokers run different versions: ${versions.join(', ')}.`,
-        'Finish the upgrade, one broker at a time.',
-      ),
+    yield warning(
+      'cluster',
+      `Brokers run different versions: ${versions.join(', ')}.`,
+      'Finish the upgrade, one broker at a time.',
     )
   if (brokers.length < BROKERS_WANTED)
-    findings.push(
-      warning(
-        'cluster',
-        `A cluster of ${brokers.length === 1 ? 'one broker' : 'two brokers'} tolerates no failure.`,
-        'Run at least three brokers, on separate machines.',
-      ),
+    yield warning(
+      'cluster',
+      `A cluster of ${brokers.length === 1 ? 'one broker' : 'two brokers'} tolerates no failure.`,
+      'Run at least three brokers, on separate machines.',
     )
-  return findings
 }
 
-function checkBroker(
+function* checkBroker(
   { id, url, state, reason, pendingStore, disk, own }: BrokerView,
   hasController: boolean,
-): readonly Finding[] {
+): Generator<Finding> {
   if (state === 'dead' && own.hasResponded)
-    return [
-      problem(
-        'cluster',
-        `Broker ${id} responds at ${url}, but the other brokers cannot reach it.`,
-        'Check its log, that its internal port is reachable, and that all brokers use the same cluster secret.',
-      ),
-    ]
+    return yield problem(
+      'cluster',
+      `Broker ${id} responds at ${url}, but the other brokers cannot reach it.`,
+      'Check its log, that its internal port is reachable, and that all brokers use the same cluster secret.',
+    )
   if (state === 'dead')
-    return [
-      problem(
-        'cluster',
-        `Broker ${id} at ${url} is down.`,
-        `Start it. If it is permanently lost, run: synod broker remove ${id} --force`,
-      ),
-    ]
-  const findings: Finding[] = []
+    return yield problem(
+      'cluster',
+      `Broker ${id} at ${url} is down.`,
+      `Start it. If it is permanently lost, run: synod broker remove ${id} --force`,
+    )
   if (state === 'fenced')
-    findings.push(
-      problem(
-        'cluster',
-        `Broker ${id} is fenced and does not vote: ${inSentence(reason ?? 'its disk lost writes')}.`,
-        fencedAdvice(pendingStore !== undefined, hasController),
-      ),
+    yield problem(
+      'cluster',
+      `Broker ${id} is fenced and does not vote: ${inSentence(reason ?? 'its disk lost writes')}.`,
+      fencedAdvice(pendingStore !== undefined, hasController),
     )
   if (!own.hasResponded)
-    findings.push(
-      problem(
-        'cluster',
-        `Broker ${id} does not respond at ${url}, although the other brokers reach it.`,
-        'Check its publicUrl, and that clients can reach its public port.',
-      ),
+    yield problem(
+      'cluster',
+      `Broker ${id} does not respond at ${url}, although the other brokers reach it.`,
+      'Check its publicUrl, and that clients can reach its public port.',
     )
   else if (!own.isReady)
-    findings.push(
-      (state === 'alive' ? problem : warning)(
-        'cluster',
-        `Broker ${id} is not ready: ${inSentence(own.reason ?? 'it gives no reason')}.`,
-        'If it is starting or stopping, wait; otherwise see its log.',
-      ),
+    yield (state === 'alive' ? problem : warning)(
+      'cluster',
+      `Broker ${id} is not ready: ${inSentence(own.reason ?? 'it gives no reason')}.`,
+      'If it is starting or stopping, wait; otherwise see its log.',
     )
-  findings.push(...checkDisk(id, disk), ...checkClock(id, own))
-  return findings.length > 0 ? findings : [ok('cluster', `Broker ${id} at ${url} is ${state} and ready.`)]
+  yield* checkDisk(id, disk)
+  yield* checkClock(id, own)
 }
 
-function checkDisk(id: string, disk: string | undefined): readonly Finding[] {
+function* checkDisk(id: string, disk: string | undefined): Generator<Finding> {
   if (disk === 'full')
-    return [
-      problem(
-        'disk',
-        `The disk of broker ${id} is nearly full: partitions that no other broker can lead refuse writes.`,
-        'Add space, or delete or trim topics.',
-      ),
-    ]
+    yield problem(
+      'disk',
+      `The disk of broker ${id} is nearly full: partitions that no other broker can lead refuse writes.`,
+      'Add space, or delete or trim topics.',
+    )
   if (disk === 'stalled')
-    return [
-      problem('disk', `The disk of broker ${id} does not complete writes.`, 'Check the disk and its mount.'),
-    ]
-  return []
+    yield problem(
+      'disk',
+      `The disk of broker ${id} does not complete writes.`,
+      'Check the disk and its mount.',
+    )
 }
 
-function checkClock(id: string, own: Readiness): readonly Finding[] {
-  const findings: Finding[] = []
+function* checkClock(id: string, own: Readiness): Generator<Finding> {
   if (own.clockWarning !== undefined)
-    findings.push(
-      warning('clock', `Broker ${id} reports: ${own.clockWarning}`, 'Check its time service (NTP).'),
-    )
+    yield warning('clock', `Broker ${id} reports: ${own.clockWarning}`, 'Check its time service (NTP).')
   const apartMs = Math.abs(own.clockAheadMs ?? 0)
   if (apartMs > CLOCK_APART_MS_MAX)
-    findings.push(
-      warning(
-        'clock',
-        `The clock of broker ${id} differs from the local clock by ${(apartMs / 1_000).toFixed(0)} s.`,
-        'Synchronize both with NTP. Timestamps and retention depend on the clock.',
-      ),
+    yield warning(
+      'clock',
+      `The clock of broker ${id} differs from the local clock by ${(apartMs / 1_000).toFixed(0)} s.`,
+      'Synchronize both with NTP. Timestamps and retention depend on the clock.',
     )
-  return findings
 }
 
 /** A fenced broker keeps its store until the next start, which sets the store aside and creates an empty one. */

@@ -5,8 +5,7 @@ import { dirname, join, resolve } from 'node:path'
 import { isPortFree } from '../dev/ports.ts'
 import { messageOf } from '../exit-codes.ts'
 import { bytesText } from '../output.ts'
-import { ok, problem, warning } from './finding.ts'
-import type { Finding } from './finding.ts'
+import { ok, problem, warning, type Finding } from './finding.ts'
 
 const NODE_MIN = { major: 20, minor: 19 }
 /** Node 20 has had no security fixes since April 2026. */
@@ -111,12 +110,9 @@ function checkStore(folder: string, broker: number | undefined): Finding {
 export async function checkDisk(folder: string): Promise<readonly Finding[]> {
   const path = existing(resolve(folder))
   if (!statSync(path).isDirectory()) return []
-  return [await measureFreeSpace(path), await checkSync(path)]
-}
-
-async function measureFreeSpace(path: string): Promise<Finding> {
   const { bavail, bsize, blocks } = await statfs(path)
-  return checkFreeSpace(path, { freeBytes: bavail * bsize, totalBytes: blocks * bsize })
+  const space = { freeBytes: bavail * bsize, totalBytes: blocks * bsize }
+  return [checkFreeSpace(path, space), await checkSync(path)]
 }
 
 export function checkFreeSpace(

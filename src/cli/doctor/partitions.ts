@@ -1,4 +1,5 @@
 import { majority } from '../../types/majority.ts'
+import type { PartitionJson } from '../topic-api.ts'
 import { BROKERS_WANTED } from './cluster.ts'
 import { ok, problem, warning, type Finding } from './finding.ts'
 
@@ -10,13 +11,8 @@ export interface TopicRules {
   readonly closed?: boolean
 }
 
-export interface PartitionView {
+export interface PartitionView extends PartitionJson {
   readonly topic: string
-  readonly partition: number
-  readonly leader?: string | null
-  readonly replicas: readonly string[]
-  readonly inSync?: readonly string[] | null
-  readonly sizeBytes?: number
   readonly config?: TopicRules
 }
 
@@ -45,8 +41,8 @@ const CHECKS: readonly Check[] = [
   },
   {
     level: problem,
-    applies: ({ config, sizeBytes = 0 }) =>
-      config?.onFull === 'reject' && sizeBytes >= (config.retentionBytes ?? Infinity),
+    applies: ({ config, sizeBytes }) =>
+      config?.onFull === 'reject' && (sizeBytes ?? 0) >= (config.retentionBytes ?? Infinity),
     text: 'are full and refuse writes',
     todo: 'Trim them (synod topic trim), raise retentionBytes, or set onFull to "trim".',
   },

@@ -1,8 +1,8 @@
 import { readCluster } from '../commands/cluster.ts'
-import { addressOf, call, callJson, ProblemError } from '../http.ts'
-import { listTopicNames, topicPath } from '../topic-api.ts'
+import { addressOf, call, ProblemError } from '../http.ts'
+import { getTopic, listTopicNames } from '../topic-api.ts'
 import type { ClusterView, Readiness } from './cluster.ts'
-import type { PartitionView, TopicRules } from './partitions.ts'
+import type { PartitionView } from './partitions.ts'
 
 const CALL_TIMEOUT_MS = 5_000
 const TOPICS_AT_ONCE = 8
@@ -53,21 +53,16 @@ export async function brokerAt(url: string): Promise<string | undefined> {
 export async function probePartitions(url: string): Promise<readonly PartitionView[]> {
   const names = await listTopicNames(url, { limit: '1000' }, { timeoutMs: CALL_TIMEOUT_MS })
   const partitions: PartitionView[] = []
-  for (let at = 0; at < names.length; at += TOPICS_AT_ONCE)
-    partitions.push(
-      ...(
-        await Promise.all(names.slice(at, at + TOPICS_AT_ONCE).map((name) => partitionsOf(url, name)))
-      ).flat(),
-    )
+  for (let at = 0; at < names.length; at += TOPICS_AT_ONCE) {
+    const topics = names.slice(at, at + TOPICS_AT_ONCE).map((name) => partitionsOf(url, name))
+    partitions.push(...(await Promise.all(topics)).flat())
+  }
   return partitions
 }
 
 async function partitionsOf(url: string, topic: string): Promise<readonly PartitionView[]> {
   try {
-    const answer = await callJson<{
-      config: TopicRules
-      partitions: readonly Omit<PartitionView, 'topic'>[]
-    }>(url, topicPath(topic), { timeoutMs: CALL_TIMEOUT_MS })
+    const answer = await getTopic(url, topic, { timeoutMs: CALL_TIMEOUT_MS })
     return answer.partitions.map((partition) => ({ ...partition, topic, config: answer.config }))
   } catch (error) {
     // The topic was deleted after it was listed.

@@ -1,6 +1,5 @@
 import { existsSync, readFileSync } from 'node:fs'
-import { open, rename, rm, writeFile } from 'node:fs/promises'
-import type { FileHandle } from 'node:fs/promises'
+import { open, rename, rm, writeFile, type FileHandle } from 'node:fs/promises'
 import { CommandError, EXIT } from '../exit-codes.ts'
 
 /** The records of one partition that are not exported yet. */
@@ -88,9 +87,7 @@ export class ExportFile {
       throw new CommandError(
         EXIT.dataFolder,
         `${path} is shorter than it was when the export was interrupted.`,
-        {
-          hint: `Remove it and ${progressFile(path)}, and export again.`,
-        },
+        { hint: `Remove it and ${progressFile(path)}, and export again.` },
       )
     }
     await handle.truncate(progress.bytes)

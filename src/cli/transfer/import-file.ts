@@ -2,8 +2,7 @@ import { createHash } from 'node:crypto'
 import { createReadStream, statSync } from 'node:fs'
 import { CommandError, EXIT } from '../exit-codes.ts'
 import { LineSource } from '../line-source.ts'
-import { recordOfLine } from './record-line.ts'
-import type { ImportedRecord, Placement } from './record-line.ts'
+import { recordOfLine, type ImportedRecord, type Placement } from './record-line.ts'
 
 /** The size of a regular file. Undefined for a pipe such as `<(zcat …)`, which can be read only once. */
 export function repeatableSize(file: string): number | undefined {
