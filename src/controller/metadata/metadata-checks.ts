@@ -29,9 +29,7 @@ export function placementProblem(
       }
     }
     const unknown = replicas.find((broker) => brokers.present(broker) === undefined)
-    if (unknown !== undefined) {
-      return unknownBroker(unknown)
-    }
+    if (unknown !== undefined) return unknownBroker(unknown)
   }
   return undefined
 }
@@ -51,19 +49,13 @@ export function groupCountProblem(count: {
 }): Problem | undefined {
   if (count.before + count.added > PARTITIONS_PER_TOPIC_MAX) {
     const detail = `The topic would have ${count.before + count.added} partitions.`
-    return {
-      code: 'invalid-config',
-      detail,
-      hint: `A topic has at most ${PARTITIONS_PER_TOPIC_MAX} partitions.`,
-    }
+    const hint = `A topic has at most ${PARTITIONS_PER_TOPIC_MAX} partitions.`
+    return { code: 'invalid-config', detail, hint }
   }
   if (count.inCluster + count.added > PARTITIONS_PER_CLUSTER_MAX) {
     const detail = `The cluster would have ${count.inCluster + count.added} partitions.`
-    return {
-      code: 'invalid-config',
-      detail,
-      hint: `A cluster has at most ${PARTITIONS_PER_CLUSTER_MAX} partitions.`,
-    }
+    const hint = `A cluster has at most ${PARTITIONS_PER_CLUSTER_MAX} partitions.`
+    return { code: 'invalid-config', detail, hint }
   }
   if (count.nextGroup + count.added > GROUP_ID_MAX + 1) {
     return {

@@ -36,44 +36,39 @@ export type StoredEntry =
   | { readonly kind: 'operation'; readonly entry: OperationEntry }
   | { readonly kind: 'former-request'; readonly entry: FormerRequest }
 
-function encodeValue(value: object): Buffer {
-  return Buffer.from(JSON.stringify(value))
+/** An undefined entry deletes the row. */
+function rowOf(key: Buffer, entry: object | undefined): Row {
+  return { key, value: entry && Buffer.from(JSON.stringify(entry)) }
 }
 
 export function clusterRow(cluster: ClusterEntry): Row {
-  return { key: Buffer.of(CLUSTER), value: encodeValue(cluster) }
+  return rowOf(Buffer.of(CLUSTER), cluster)
 }
 
 export function brokerRow(broker: Member): Row {
-  return { key: Buffer.of(BROKER, broker.id >> 8, broker.id & 0xff), value: encodeValue(broker) }
+  return rowOf(Buffer.of(BROKER, broker.id >> 8, broker.id & 0xff), broker)
 }
 
-/** In this function and the next two, an undefined entry deletes the row. */
 export function topicRow(name: string, entry: TopicEntry | undefined): Row {
   const key = Buffer.concat([Buffer.of(TOPIC), Buffer.from(name)])
-  return { key, value: entry === undefined ? undefined : encodeValue(entry) }
+  return rowOf(key, entry)
 }
 
 export function operationRow(id: string, entry: OperationEntry | undefined): Row {
   const key = Buffer.alloc(5, OPERATION)
   key.writeUInt32BE(operationNumber(id), 1)
-  return { key, value: entry === undefined ? undefined : encodeValue(entry) }
+  return rowOf(key, entry)
 }
 
 export function formerRequestRow(number: number, entry: FormerRequest | undefined): Row {
   const key = Buffer.alloc(7, FORMER_REQUEST)
   key.writeUIntBE(number, 1, 6)
-  return { key, value: entry === undefined ? undefined : encodeValue(entry) }
+  return rowOf(key, entry)
 }
 
 /** All rows as of now, in key order. Entries are immutable, so topics, the bulk of them, can be encoded later. */
-export function checkpointRows({
-  cluster,
-  members,
-  topics,
-  operations,
-  formerRequests,
-}: Tables): Iterable<Row> {
+export function checkpointRows(tables: Tables): Iterable<Row> {
+  const { cluster, members, topics, operations, formerRequests } = tables
   if (cluster.clusterId === '') return []
   const first = [clusterRow(cluster), ...members.all().map(brokerRow)]
   const entries = Array.from(topics.all(), ({ name }) => topics.get(name)!)

@@ -3,7 +3,7 @@ import type { PartitionPlacement } from '../../types/topic.ts'
 import type { MemberTable } from './member-table.ts'
 import { inProgress, leavingProblem, noBroker, targetProblem } from './operation-checks.ts'
 import type { CommandOf, OperationSpec } from './commands.ts'
-import { operationId, OPERATIONS_RUNNING_MAX } from './operation-table.ts'
+import { OPERATIONS_RUNNING_MAX } from './operation-table.ts'
 import { OUTDATED, refused, withoutEvents, type MetadataApplied, type MetadataEvent } from './outcomes.ts'
 import {
   beginChange,
@@ -12,8 +12,8 @@ import {
   sameBrokers,
   switchOver,
 } from '../placement/placement-change.ts'
-import { recoverUnsafely } from './recovery-commands.ts'
 import {
+  recoverUnsafely,
   countReplaced,
   endReplacement,
   isWanted,
@@ -35,8 +35,7 @@ export const OPERATION_HANDLERS = {
   cancelOperation: cancel,
   endOperation: end,
   activateBroker: activate,
-  recoverUnsafely: (command: CommandOf<'recoverUnsafely'>, tables: Tables) =>
-    recoverUnsafely(command, tables, () => beginRecovery(command, tables)),
+  recoverUnsafely,
 }
 
 function start(command: CommandOf<'startOperation'>, tables: Tables): MetadataApplied {
@@ -49,8 +48,7 @@ function start(command: CommandOf<'startOperation'>, tables: Tables): MetadataAp
   }
   const { wish } = command
   if (wish.kind === 'move-replicas') return startMove(command, wish, tables)
-  if (wish.kind === 'replace-store')
-    return startReplacement({ ...command, wish }, tables, (steps) => begin(command, wish, steps, tables))
+  if (wish.kind === 'replace-store') return startReplacement(command, wish, tables)
   return startOnBroker(command, wish, tables)
 }
 
@@ -68,7 +66,7 @@ function startMove(
   const problem = targetProblem(wish.target, topic, tables.members)
   if (problem !== undefined) return refused(problem)
   const subject = { ...wish, topicId: topic.id, group: placement.group }
-  const operation = begin(command, subject, MOVE_STEPS, tables)
+  const operation = tables.beginOperation(command, subject, MOVE_STEPS)
   const events = [replace(beginChange(placement, operation.id, wish.target), tables)]
   if (!sameBrokers(placement.replicas, wish.target))
     return { outcome: { kind: 'operation', operation }, events }
@@ -96,39 +94,10 @@ function startOnBroker(
     operations.end(other.id, { state: 'cancelled', atMs: command.startedAtMs, problem: reason })
   }
   const ownSteps = wish.kind === 'remove-broker' ? 1 : 0
-  const operation = begin(command, wish, topics.load(broker).replicaCount + ownSteps, tables)
+  const operation = tables.beginOperation(command, wish, topics.load(broker).replicaCount + ownSteps)
   if (wish.kind === 'repair-broker') return withoutEvents({ kind: 'operation', operation })
   const drained = members.become(broker, 'draining')
-  return {
-    outcome: { kind: 'operation', operation },
-    events: [{ kind: 'broker-changed', broker: drained }],
-  }
-}
-
-function begin(
-  { requestId, startedAtMs }: Pick<CommandOf<'startOperation'>, 'requestId' | 'startedAtMs'>,
-  subject: OperationSubject,
-  stepsTotal: number,
-  tables: Tables,
-): Operation {
-  const operation: Operation = {
-    id: operationId(tables.allocate('nextOperation')),
-    subject,
-    state: 'running',
-    stepsDone: 0,
-    stepsTotal,
-    startedAtMs,
-    endedAtMs: undefined,
-    problem: undefined,
-  }
-  tables.operations.start({ operation, startedBy: requestId })
-  return operation
-}
-
-function beginRecovery(command: CommandOf<'recoverUnsafely'>, tables: Tables): Operation {
-  const { requestId, atMs, broker, store, groupCount } = command
-  const subject = { kind: 'unsafe-recover', broker, store } as const
-  return begin({ requestId, startedAtMs: atMs }, subject, groupCount, tables)
+  return { outcome: { kind: 'operation', operation }, events: [{ kind: 'broker-changed', broker: drained }] }
 }
 
 function change(command: CommandOf<'changeReplicas'>, tables: Tables): MetadataApplied {

@@ -1,22 +1,26 @@
 import type { Replica } from '../../types/ids.ts'
 import { invariant } from '../../types/invariant.ts'
-import type { Operation } from '../../types/operation.ts'
 import type { Member, PartitionPlacement } from '../../types/topic.ts'
 import { inProgress, noBroker } from './operation-checks.ts'
-import type { CommandOf, OperationSpec } from './commands.ts'
+import type { CommandOf } from './commands.ts'
 import type { MemberTable } from './member-table.ts'
-import { OUTDATED, refused, withoutEvents, type MetadataApplied } from './outcomes.ts'
-import { isOnOtherStore, isReplacement, onOtherStores, type ReplaceOperation } from './store-replacement.ts'
+import { OUTDATED, refused, withoutEvents, type MetadataApplied, type MetadataEvent } from './outcomes.ts'
+import {
+  isOnOtherStore,
+  isReplacement,
+  onOtherStores,
+  type Replacement,
+  type ReplaceOperation,
+} from './store-replacement.ts'
 import type { Tables } from './tables.ts'
 
-/** Starts the replacement of a broker's registered store. `begin` creates the operation. */
+/** Starts the replacement of a broker's registered store. */
 export function startReplacement(
-  {
-    wish,
-  }: CommandOf<'startOperation'> & { readonly wish: Extract<OperationSpec, { kind: 'replace-store' }> },
-  { topics, members, operations }: Tables,
-  begin: (stepsTotal: number) => Operation,
+  command: CommandOf<'startOperation'>,
+  wish: Replacement,
+  tables: Tables,
 ): MetadataApplied {
+  const { topics, members, operations } = tables
   const member = members.present(wish.broker)
   if (member === undefined) return refused(noBroker(wish.broker))
   if (member.pendingStore !== wish.store) return OUTDATED
@@ -24,7 +28,8 @@ export function startReplacement(
   if (other !== undefined) return refused(inProgress(`Broker ${wish.broker}`, other.id))
   const partitionCount = [...onOtherStores(topics.all(), member, wish.store)].length
   // The metadata group is one more step.
-  return withoutEvents({ kind: 'operation', operation: begin(partitionCount + 1) })
+  const operation = tables.beginOperation(command, wish, partitionCount + 1)
+  return withoutEvents({ kind: 'operation', operation })
 }
 
 /** Pairs each voter with its store. Older commands have no stores. */
@@ -85,4 +90,40 @@ export function endReplacement(
   const member: Member = { ...known, store }
   members.put(member)
   return { outcome, events: [{ kind: 'broker-changed', broker: member }] }
+}
+
+/**
+ * Records that an operator made one broker the only voter of its partitions (docs/protocol.md#unsafe-recovery). The
+ * groups themselves were already changed offline.
+ */
+export function recoverUnsafely(command: CommandOf<'recoverUnsafely'>, tables: Tables): MetadataApplied {
+  const { topics, operations } = tables
+  const { broker, store, atMs, requestId, groupCount } = command
+  const subject = { kind: 'unsafe-recover', broker, store } as const
+  const operation =
+    operations.startedBy(requestId) ??
+    tables.beginOperation({ requestId, startedAtMs: atMs }, subject, groupCount)
+  if (operation.state !== 'running') return OUTDATED
+  const events: MetadataEvent[] = []
+  for (const { group, configuration } of command.groups) {
+    const placement = topics.partition(group)?.placement
+    if (placement === undefined || placement.configuration >= configuration) continue
+    const { change } = placement
+    const moving = change === undefined ? undefined : operations.get(change.operation)
+    if (moving?.subject.kind === 'move-replicas' && moving.state === 'running')
+      operations.end(moving.id, { state: 'failed', atMs, problem: `Broker ${broker} goes on alone.` })
+    const alone = {
+      ...placement,
+      replicas: [broker],
+      configuration,
+      voters: [{ broker, store }],
+      learners: [],
+      change: undefined,
+    }
+    events.push({ kind: 'placement-changed', topic: topics.replace(alone), placement: alone })
+  }
+  operations.progress(operation.id, operation.stepsDone + command.groups.length)
+  if (!command.isLast) return { outcome: { kind: 'carried-out' }, events }
+  const ended = operations.end(operation.id, { state: 'done', atMs, problem: command.note })
+  return { outcome: { kind: 'operation', operation: ended }, events }
 }

@@ -1,6 +1,7 @@
 import type { BrokerId } from '../../types/ids.ts'
+import type { Operation, OperationSubject } from '../../types/operation.ts'
 import { MemberTable } from './member-table.ts'
-import { OperationTable } from './operation-table.ts'
+import { operationId, OperationTable } from './operation-table.ts'
 import { FormerRequests } from './request-history.ts'
 import { TopicTable } from './topic-table.ts'
 
@@ -36,5 +37,24 @@ export class Tables {
     const first = this.cluster[counter]
     if (count > 0) this.cluster = { ...this.cluster, [counter]: first + count }
     return first
+  }
+
+  beginOperation(
+    { requestId, startedAtMs }: { readonly requestId: string; readonly startedAtMs: number },
+    subject: OperationSubject,
+    stepsTotal: number,
+  ): Operation {
+    const operation: Operation = {
+      id: operationId(this.allocate('nextOperation')),
+      subject,
+      state: 'running',
+      stepsDone: 0,
+      stepsTotal,
+      startedAtMs,
+      endedAtMs: undefined,
+      problem: undefined,
+    }
+    this.operations.start({ operation, startedBy: requestId })
+    return operation
   }
 }

@@ -49,10 +49,11 @@ export class LeaderBalancer {
 
   /** Returns the number of requested transfers. */
   async #round(): Promise<number> {
-    const { isController, brokers, shares, nowMs, say } = this.#options
+    const { isController, brokers, shares, ask, nowMs, say } = this.#options
     if (!isController()) return 0
     const reports = new Map<BrokerId, LeadershipReport>()
-    await Promise.all(brokers().map((broker) => this.#ask(broker, reports)))
+    // A broker that does not respond is left out of this round.
+    await Promise.allSettled(brokers().map(async (broker) => reports.set(broker, await ask(broker))))
     if (this.#ticker.isStopped || !isController()) return 0
     for (const broker of this.#backoff.update(reports, nowMs()))
       say({ broker }, 'Pausing leader transfers to a broker, because most recent ones failed.')
@@ -62,15 +63,6 @@ export class LeaderBalancer {
     const ordered = moves.map(async (move) => ({ ...move, isAccepted: await this.#move(move) }))
     this.#backoff.ordered(await Promise.all(ordered), nowMs())
     return moves.length
-  }
-
-  /** A broker that does not respond is left out of this round. */
-  async #ask(broker: BrokerId, into: Map<BrokerId, LeadershipReport>): Promise<void> {
-    try {
-      into.set(broker, await this.#options.ask(broker))
-    } catch {
-      return
-    }
   }
 
   /** Whether the leader accepted the request. The next round shows whether the transfer succeeded. */

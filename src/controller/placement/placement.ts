@@ -20,16 +20,11 @@ export interface PlacementRequest {
   readonly seed: number
 }
 
-class Candidate {
+interface Candidate {
   readonly id: BrokerId
   replicaCount: number
   /** A random tie-breaker, drawn again for each partition. */
-  draw = 0
-
-  constructor(broker: BrokerLoad) {
-    this.id = broker.id
-    this.replicaCount = broker.replicaCount
-  }
+  draw: number
 }
 
 class Domain {
@@ -79,7 +74,7 @@ function domainsOf(brokers: readonly BrokerLoad[]): Domain[] {
   for (const broker of [...brokers].sort((a, b) => a.id - b.id)) {
     const domain = domains.get(broker.failureDomain) ?? new Domain()
     domains.set(broker.failureDomain, domain)
-    domain.candidates.push(new Candidate(broker))
+    domain.candidates.push({ id: broker.id, replicaCount: broker.replicaCount, draw: 0 })
     domain.replicaCount += broker.replicaCount
   }
   return [...domains.values()]
