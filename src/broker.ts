@@ -10,7 +10,7 @@ import { buildTransport, foundingCalls } from './broker/network.ts'
 import { connectionsWithin, openFilesMax } from './broker/open-files.ts'
 import { findWorkingCluster } from './broker/recovery/working-cluster.ts'
 import type { BrokerConfig } from './config.ts'
-import { createGateway, type Gateway } from './gateway/gateway.ts'
+import { Gateway } from './gateway/gateway.ts'
 import { DEFAULT_GATEWAY_OPTIONS } from './gateway/options.ts'
 import { createLogger, type Logger } from './observability/logger.ts'
 import { createMetrics, type Metrics } from './observability/metrics.ts'
@@ -193,7 +193,7 @@ class Broker implements RunningBroker {
 
   #buildGateway(): Gateway {
     const { autoCreateTopics, allowedOrigins, anyOriginTopics, produceTimeoutMs, memory } = this.#config
-    return createGateway(this.#composition.ports, {
+    return new Gateway(this.#composition.ports, {
       autoCreateTopics,
       allowedOrigins,
       anyOriginTopics,

@@ -98,13 +98,13 @@ export class ControlPlane {
       version: VERSION,
       levels: this.group.metadata.supportedLevels,
     }
-    await this.services.directory.register(info, isUnheard)
+    await this.services.calls.register(info, isUnheard)
   }
 
   /** Asks the controller to replace this broker's registered store with the current one. Errors: as `register`. */
   async replaceStore(): Promise<void> {
     const { broker, store } = this.#options.engine.self
-    await this.services.directory.replaceStore(broker, store)
+    await this.services.calls.change({ kind: 'replaceStore', broker, store })
   }
 
   stop(error: SynodError): void {

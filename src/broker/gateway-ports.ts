@@ -1,7 +1,7 @@
 import type { BrokerId } from '../types/ids.ts'
+import type { Health } from '../types/status.ts'
 import type { Topic } from '../types/topic.ts'
 import { SynodError } from '../errors.ts'
-import type { Health } from '../controller/cluster-status.ts'
 import type { PartitionState, Ports } from '../gateway/ports.ts'
 import type { GroupState } from '../partition/routing/inspect.ts'
 import type { Services } from './services.ts'

@@ -33,14 +33,15 @@ export function buildServices(engine: Engine, group: MetadataGroup, { disk, full
     wallMs: () => engine.time.nowMs(),
     random: () => engine.clock.random(),
   })
-  const calls = new ControllerCalls(group, controller, router)
+  const calls = new ControllerCalls(group, controller, router, engine.newId)
   const log = new PartitionLog(engine, fullDisk, config.produceTimeoutMs)
   const leaderships = new Leaderships(engine)
   return {
     log,
     clientLog: new OwnWritesLog(log),
-    directory: new TopicDirectory({ group, calls, drawRequestId: engine.newId }),
-    operations: new Operations({ ...health, group, calls, drawRequestId: engine.newId }),
+    calls,
+    directory: new TopicDirectory(group, calls),
+    operations: new Operations(group, calls, health),
     admin: new GroupAdmin(engine),
     inspector: new Inspector(engine),
     leaderships,

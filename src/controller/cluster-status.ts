@@ -1,39 +1,12 @@
 import type { Clock } from '../time/clock.ts'
 import type { BrokerId } from '../types/ids.ts'
-import type { BrokerInfo, Member } from '../types/topic.ts'
+import type { BrokerLag, BrokerStatus } from '../types/status.ts'
+import type { BrokerInfo } from '../types/topic.ts'
 import type { Heartbeats } from '../partition/hosting/heartbeats.ts'
 import type { Registry } from '../partition/hosting/registry.ts'
 import type { Router } from '../partition/routing/router.ts'
 import type { Leaderships } from './leaderships.ts'
 import type { MetadataGroup } from './metadata/metadata-group.ts'
-
-/** A member with its live state, as this broker sees it. */
-export interface BrokerStatus extends Member {
-  /** 'draining' means shutting down here. Only `membership` says whether its replicas move away. */
-  readonly state: 'alive' | 'draining' | 'dead' | 'fenced'
-  /** Why the broker is fenced. */
-  readonly reason: string | undefined
-  readonly leaderCount: number
-  readonly replicaCount: number
-  readonly diskFreeBytes: number | undefined
-  /** From its heartbeats; undefined for a dead broker. */
-  readonly disk: 'ok' | 'full' | 'stalled' | undefined
-  /** The lag of its slowest replica among the partitions that this broker leads; undefined if there is none. */
-  readonly lag: BrokerLag | undefined
-}
-
-export interface BrokerLag {
-  readonly slots: number
-  readonly ms: number
-}
-
-export interface Health {
-  readonly live: boolean
-  readonly ready: boolean
-  readonly started: boolean
-  readonly clockWarning?: string | undefined
-  readonly reason: string | undefined
-}
 
 /** The cached result of a scan of all partitions. */
 interface Scan {

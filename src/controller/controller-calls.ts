@@ -2,6 +2,7 @@ import { json, type Call, type CallEffect } from '../partition/routing/call.ts'
 import { CONTROLLER_GROUP } from '../types/ids.ts'
 import { isLeaderless, SynodError } from '../errors.ts'
 import type { Router } from '../partition/routing/router.ts'
+import type { BrokerInfo } from '../types/topic.ts'
 import type { Controller } from './controller.ts'
 import type { MetadataGroup } from './metadata/metadata-group.ts'
 import type { ControllerAnswer, ControllerRequest } from './requests.ts'
@@ -12,6 +13,8 @@ const LEARN_TIMEOUT_MS = 3_000
 
 /** Sends requests to the controller, and serves them while this broker is the controller. */
 export class ControllerCalls {
+  /** Returns a unique id, by which the controller detects a retry. */
+  readonly newRequestId: () => string
   readonly #group: MetadataGroup
   readonly #request: Call<ControllerRequest, ControllerAnswer>
   readonly #introduction: Call<ControllerRequest, ControllerAnswer>
@@ -19,7 +22,8 @@ export class ControllerCalls {
   #asking: Promise<void> | undefined
   #askingNext: Promise<void> | undefined
 
-  constructor(group: MetadataGroup, controller: Controller, router: Router) {
+  constructor(group: MetadataGroup, controller: Controller, router: Router, newId: () => string) {
+    this.newRequestId = newId
     this.#group = group
     this.#router = router
     const shape = { request: json<ControllerRequest>(), reply: json<ControllerAnswer>(), effect: effectOf }
@@ -41,10 +45,28 @@ export class ControllerCalls {
   }
 
   /**
+   * Registers this broker's addresses. A broker that was removed while it was down receives no heartbeats and cannot
+   * find the controller, so it falls back to asking each voter. `isUnheard` goes straight to that fallback.
+   */
+  async register(broker: BrokerInfo, isUnheard = false): Promise<void> {
+    const request = { kind: 'registerBroker', broker } as const
+    const { replica, metadata } = this.#group
+    const isKnown = replica.paxos.isVoter || metadata.broker(broker.id) !== undefined
+    if (isKnown && !isUnheard)
+      try {
+        await this.change(request)
+        return
+      } catch (error) {
+        if (!(error instanceof SynodError) || error.code !== 'no-quorum') throw error
+      }
+    await this.#introduce(request)
+  }
+
+  /**
    * Like `change`, for a broker that the cluster does not know. Such a broker gets no heartbeats, so it tries every
    * voter that it knows, alive or not. The voter forwards the request, because the controller may be a newer broker.
    */
-  async introduce(request: ControllerRequest): Promise<ControllerAnswer> {
+  async #introduce(request: ControllerRequest): Promise<ControllerAnswer> {
     const { calls } = this.#router
     const context = { group: CONTROLLER_GROUP, timeoutMs: CONTROLLER_TIMEOUT_MS }
     let reason: unknown

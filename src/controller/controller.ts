@@ -1,7 +1,6 @@
 import { unsupportedLevel } from '../types/feature-level.ts'
 import type { BrokerId, TopicId } from '../types/ids.ts'
 import { TOPIC_NAME_HINT, type Topic } from '../types/topic.ts'
-import type { TopicConfig } from '../types/topic-settings.ts'
 import { DEFAULT_TOPIC_CONFIG } from '../types/topic-settings.ts'
 import { SynodError } from '../errors.ts'
 import { finishUpgrade } from './level-raiser.ts'
@@ -115,14 +114,18 @@ export class Controller {
 
   #createTopic(request: Extract<ControllerRequest, { kind: 'createTopic' }>): Command {
     const { group, wallMs } = this.#options
-    if (!isTopicName(request.name)) throw invalidName(request.name)
+    if (!isTopicName(request.name))
+      throw new SynodError('invalid-parameter', `'${request.name}' is not a topic name.`, {
+        hint: TOPIC_NAME_HINT,
+      })
     const existing = group.metadata.topic(request.name)
     // An existing topic keeps its placement. Only the requested values are compared.
     const partitions =
       existing?.partitions.map(({ replicas }) => replicas) ??
       this.#place(request.partitions ?? 1, request.replicationFactor)
     const config = mergeConfig(DEFAULT_TOPIC_CONFIG, request.config)
-    checkConfig(config, partitions[0]!.length)
+    const problem = configProblem(config, partitions[0]!.length)
+    if (problem !== undefined) throw configError(problem)
     return {
       kind: 'createTopic',
       name: request.name,
@@ -198,17 +201,6 @@ export class Controller {
 
 function isCount(value: number, max: number): boolean {
   return Number.isInteger(value) && value >= 1 && value <= max
-}
-
-function checkConfig(config: TopicConfig, replicationFactor: number): void {
-  const problem = configProblem(config, replicationFactor)
-  if (problem !== undefined) throw configError(problem)
-}
-
-function invalidName(name: string): SynodError {
-  return new SynodError('invalid-parameter', `'${name}' is not a topic name.`, {
-    hint: TOPIC_NAME_HINT,
-  })
 }
 
 function topicIdOf(outcome: MetadataOutcome): TopicId | undefined {

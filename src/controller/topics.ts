@@ -1,16 +1,10 @@
 import type { InternalTopic } from '../partition/hosting/group-kind.ts'
-import type { BrokerId, TopicId } from '../types/ids.ts'
-import { RESERVED_TOPIC_PREFIX, type BrokerInfo, type Topic } from '../types/topic.ts'
+import type { TopicId } from '../types/ids.ts'
+import { RESERVED_TOPIC_PREFIX, type Topic, type TopicQuery, type TopicSpec } from '../types/topic.ts'
 import type { TopicConfig } from '../types/topic-settings.ts'
 import { requireLevel, SynodError } from '../errors.ts'
 import type { ControllerCalls } from './controller-calls.ts'
 import type { MetadataGroup } from './metadata/metadata-group.ts'
-
-export interface TopicSpec {
-  readonly partitions: number | undefined
-  readonly replicationFactor: number | undefined
-  readonly config: Partial<TopicConfig>
-}
 
 /**
  * Reads topics from this broker's metadata and sends changes to the controller. A change resolves only after this
@@ -19,18 +13,11 @@ export interface TopicSpec {
 export class TopicDirectory {
   readonly #group: MetadataGroup
   readonly #calls: ControllerCalls
-  readonly #drawRequestId: () => string
   readonly #creating = new Map<string, Promise<{ readonly topic: Topic; readonly created: boolean }>>()
 
-  constructor(options: {
-    group: MetadataGroup
-    calls: ControllerCalls
-    /** Returns a unique id, by which the controller detects a retry. */
-    drawRequestId: () => string
-  }) {
-    this.#group = options.group
-    this.#calls = options.calls
-    this.#drawRequestId = options.drawRequestId
+  constructor(group: MetadataGroup, calls: ControllerCalls) {
+    this.#group = group
+    this.#calls = calls
   }
 
   /**
@@ -48,7 +35,7 @@ export class TopicDirectory {
     return this.#group.metadata.topic(name)
   }
 
-  list(query: { readonly prefix: string; readonly after: string; readonly limit: number }): readonly Topic[] {
+  list(query: TopicQuery): readonly Topic[] {
     return this.#group.metadata.listTopics(query)
   }
 
@@ -93,7 +80,7 @@ export class TopicDirectory {
     const { topicId } = await this.#calls.change({
       kind: 'alterTopic',
       name,
-      requestId: this.#drawRequestId(),
+      requestId: this.#calls.newRequestId(),
       config: change.config,
       partitions: change.partitions ?? null,
       ifRevision: ifRevision ?? null,
@@ -106,29 +93,6 @@ export class TopicDirectory {
     await this.#calls.change({ kind: 'deleteTopic', name, ifRevision: ifRevision ?? null })
   }
 
-  /**
-   * Registers this broker's addresses. A broker that was removed while it was down receives no heartbeats and cannot
-   * find the controller, so it falls back to asking each voter. `isUnheard` goes straight to that fallback.
-   */
-  async register(broker: BrokerInfo, isUnheard = false): Promise<void> {
-    const request = { kind: 'registerBroker', broker } as const
-    const { replica, metadata } = this.#group
-    const isKnown = replica.paxos.isVoter || metadata.broker(broker.id) !== undefined
-    if (isKnown && !isUnheard)
-      try {
-        await this.#calls.change(request)
-        return
-      } catch (error) {
-        if (!(error instanceof SynodError) || error.code !== 'no-quorum') throw error
-      }
-    await this.#calls.introduce(request)
-  }
-
-  /** Requests that this store take over the votes of the broker's registered store. */
-  async replaceStore(broker: BrokerId, store: string): Promise<void> {
-    await this.#calls.change({ kind: 'replaceStore', broker, store })
-  }
-
   async #create(
     name: string,
     spec: TopicSpec,
@@ -136,7 +100,7 @@ export class TopicDirectory {
     const { created, topicId } = await this.#calls.change({
       kind: 'createTopic',
       name,
-      requestId: this.#drawRequestId(),
+      requestId: this.#calls.newRequestId(),
       partitions: spec.partitions ?? null,
       replicationFactor: spec.replicationFactor ?? null,
       config: spec.config,
@@ -159,8 +123,6 @@ function rejectReserved(name: string): void {
   throw new SynodError(
     'invalid-parameter',
     `Topic names that begin with '${RESERVED_TOPIC_PREFIX}' are reserved.`,
-    {
-      hint: 'Choose another name.',
-    },
+    { hint: 'Choose another name.' },
   )
 }

@@ -172,9 +172,7 @@ function checkJsonType(request: IncomingMessage, route: Route, body: Buffer): vo
   throw new SynodError(
     'unsupported-media-type',
     `The content type '${type.slice(0, 100)}' is not supported.`,
-    {
-      hint: `Send JSON with Content-Type: ${documented}.`,
-    },
+    { hint: `Send JSON with Content-Type: ${documented}.` },
   )
 }
 

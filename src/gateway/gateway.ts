@@ -27,28 +27,12 @@ import { UpgradeHandler } from './ws/subscribe.ts'
 
 export type GatewaySettings = Partial<GatewayOptions> & Pick<GatewayOptions, 'version' | 'metrics' | 'log'>
 
-export interface Gateway {
-  /** Port 0 picks a free port. Rejects with socket errors such as EADDRINUSE. */
-  listen(address: { readonly host: string; readonly port: number }): Promise<{ readonly port: number }>
-  /** Stops accepting connections, waits up to `drainMs` for running requests, then closes all connections. */
-  close(options: { readonly drainMs: number }): Promise<void>
-  /** Open WebSocket subscriptions. */
-  readonly subscriberCount: number
-  /** Bytes of request bodies, ingest lines and session frames that are currently in memory. */
-  readonly inFlightBytes: number
-}
-
 /** How often idle connections are closed during shutdown. */
 const IDLE_CHECK_MS = 50
 /** The idle time after which TCP sends keep-alive probes. */
 const KEEP_ALIVE_PROBE_MS = 30_000
 /** The minimum interval between warnings about dropped connections. */
 const DROP_WARNING_MS = 60_000
-
-/** Creates the broker's public server for HTTP and WebSocket. */
-export function createGateway(ports: Ports, settings: GatewaySettings): Gateway {
-  return new HttpGateway(ports, { ...DEFAULT_GATEWAY_OPTIONS, ...settings })
-}
 
 /** Newer Node versions ask which upgrades to accept. Older ones need `withdrawUpgrade`. */
 interface UpgradeChoice {
@@ -59,7 +43,8 @@ function isWebSocketUpgrade(request: IncomingMessage): boolean {
   return request.headers.upgrade?.toLowerCase() === 'websocket'
 }
 
-class HttpGateway implements Gateway {
+/** The broker's public server for HTTP and WebSocket. */
+export class Gateway {
   readonly #options: GatewayOptions
   readonly #closing = new AbortController()
   readonly #budget: ByteBudget
@@ -73,7 +58,8 @@ class HttpGateway implements Gateway {
   readonly #sweep: NodeJS.Timeout
   #warnedAtMs = -Infinity
 
-  constructor(ports: Ports, options: GatewayOptions) {
+  constructor(ports: Ports, settings: GatewaySettings) {
+    const options = { ...DEFAULT_GATEWAY_OPTIONS, ...settings }
     this.#options = options
     // Every stream and long poll listens to this signal, so many listeners do not indicate a leak.
     setMaxListeners(0, this.#closing.signal)
@@ -89,28 +75,14 @@ class HttpGateway implements Gateway {
     this.#dispatcher = new Dispatcher(context, this.#bodies, origins)
     const newRequestId = (): string => this.#dispatcher.newRequestId()
     const broker = String(ports.cluster.broker)
-    this.#subscribe = new UpgradeHandler({
-      ports,
-      sessions: {
-        gateway: context,
-        produce: this.#dispatcher.produceParts,
-        budget: this.#budget,
-        unfinished: this.#unfinished,
-        frameBytesMax: options.sessionFrameBytesMax,
-      },
-      newRequestId,
-      origins,
-      subscribersMax: options.subscribersMax,
-      headers: { 'Synod-Broker': broker, 'Cache-Control': 'no-store' },
-      log: options.log,
-    })
-    const { headersTimeoutMs, lingerMs } = options
+    const produce = this.#dispatcher.produceParts
+    const sessions = { gateway: context, produce, budget: this.#budget, unfinished: this.#unfinished }
+    this.#subscribe = new UpgradeHandler({ sessions, origins, newRequestId })
     this.#server = this.#createServer({
       connections: this.#connections,
-      isReadingBody: (request) => this.#bodies.isReading(request),
+      bodies: this.#bodies,
       broker,
-      headersTimeoutMs,
-      lingerMs,
+      options,
       newRequestId,
     })
     this.#sweep = setInterval(() => {
@@ -120,10 +92,12 @@ class HttpGateway implements Gateway {
     this.#sweep.unref()
   }
 
+  /** Open WebSocket subscriptions. */
   get subscriberCount(): number {
     return this.#subscribe.count
   }
 
+  /** Bytes of request bodies, ingest lines and session frames that are currently in memory. */
   get inFlightBytes(): number {
     return this.#budget.takenBytes + this.#ingests.takenBytes + this.#unfinished.takenBytes
   }
@@ -190,6 +164,7 @@ class HttpGateway implements Gateway {
     })
   }
 
+  /** Port 0 picks a free port. Rejects with socket errors such as EADDRINUSE. */
   listen(address: { readonly host: string; readonly port: number }): Promise<{ readonly port: number }> {
     invariant(!this.#server.listening && !this.#closing.signal.aborted, 'A gateway listens once.')
     return new Promise((resolve, reject) => {
@@ -202,6 +177,7 @@ class HttpGateway implements Gateway {
     })
   }
 
+  /** Stops accepting connections, waits up to `drainMs` for running requests, then closes all connections. */
   async close({ drainMs }: { readonly drainMs: number }): Promise<void> {
     if (this.#closing.signal.aborted) return
     this.#closing.abort()

@@ -1,65 +1,5 @@
+import type { Logger } from '../observability/logger.ts'
 import { NO_STAGES, type Stages } from '../observability/stages.ts'
-
-/** The part of the broker's logger that the gateway uses. */
-export interface GatewayLog {
-  info(fields: Readonly<Record<string, unknown>>, message: string): void
-  warn(fields: Readonly<Record<string, unknown>>, message: string): void
-  error(fields: Readonly<Record<string, unknown>>, message: string): void
-}
-
-export interface GatewayOptions {
-  /** Producing to an unknown topic creates it with default settings. */
-  readonly autoCreateTopics: boolean
-  /** Allowed browser origins, as `https://host[:port]`. `loopback` allows all local origins. */
-  readonly allowedOrigins: readonly string[]
-  /** Topics that any web page may produce to and read, including pages opened from a file. */
-  readonly anyOriginTopics: readonly string[]
-  /** The log reports 'outcome-unknown' after this time. The gateway's own timeout is one second longer. */
-  readonly produceTimeoutMs: number
-  /** Key, value and headers of one record. A topic's own setting may be lower. */
-  readonly recordBytesMax: number
-  /** The body of one produce request. */
-  readonly requestBytesMax: number
-  /** The body of an admin request. */
-  readonly adminBytesMax: number
-  /** All request bodies in memory. Further requests get 'overloaded'. */
-  readonly inFlightBytesMax: number
-  /** All produce requests and frames that are waiting to be stored. Further ones get 'overloaded'. */
-  readonly storingBytesMax: number
-  /** Unacknowledged lines of one ingest. At the limit, the broker stops reading its body. */
-  readonly ingestWindowBytesMax: number
-  /** Lines of all ingests, including partial lines. At the limit, the broker stops reading from all of them. */
-  readonly ingestBytesMax: number
-  /** A chunked ingest that sends no record for this long gets the response headers early. */
-  readonly ingestSilenceMs: number
-  /** All pages and records that were read but not yet sent. Further reads get 'overloaded'. */
-  readonly responseBytesMax: number
-  readonly connectionsMax: number
-  readonly headersTimeoutMs: number
-  readonly bodyTimeoutMs: number
-  /** After this time, a body must arrive at `bodyBytesPerSecondMin` or faster. */
-  readonly bodyGraceMs: number
-  readonly bodyBytesPerSecondMin: number
-  /** How often the gateway checks for slow requests and stalled responses. */
-  readonly sweepMs: number
-  /** A connection is closed if its response makes no progress for this long. */
-  readonly responseStallMs: number
-  readonly keepAliveMs: number
-  /** Limits for discarding the body of a rejected request, which lets the client receive the response. */
-  readonly lingerMs: number
-  readonly lingerBytesMax: number
-  /** One client frame of a WebSocket session. Must be large enough for a full batch. */
-  readonly sessionFrameBytesMax: number
-  /** All partly received session frames, not counting the first 64 KiB of each. */
-  readonly sessionUnfinishedBytesMax: number
-  /** Open WebSocket subscriptions and sessions. */
-  readonly subscribersMax: number
-  readonly version: string
-  /** The text for `/metrics`. */
-  readonly metrics: () => Promise<string>
-  readonly stages: Pick<Stages, 'append' | 'fanOut'>
-  readonly log: GatewayLog
-}
 
 /**
  * A connection that accepts no bytes for this long is closed. Linux accepts more only when a third of the send buffer
@@ -69,32 +9,59 @@ export const STALL_MS_MAX = 120_000
 
 const MIB = 1024 * 1024
 
-export const DEFAULT_GATEWAY_OPTIONS: Omit<GatewayOptions, 'version' | 'metrics' | 'log'> = {
+export const DEFAULT_GATEWAY_OPTIONS = {
+  /** Producing to an unknown topic creates it with default settings. */
   autoCreateTopics: false,
-  allowedOrigins: [],
-  anyOriginTopics: [],
+  /** Allowed browser origins, as `https://host[:port]`. `loopback` allows all local origins. */
+  allowedOrigins: [] as readonly string[],
+  /** Topics that any web page may produce to and read, including pages opened from a file. */
+  anyOriginTopics: [] as readonly string[],
+  /** The log reports 'outcome-unknown' after this time. The gateway's own timeout is one second longer. */
   produceTimeoutMs: 5_000,
+  /** Key, value and headers of one record. A topic's own setting may be lower. */
   recordBytesMax: MIB,
+  /** The body of one produce request. */
   requestBytesMax: 4 * MIB,
+  /** The body of an admin request. */
   adminBytesMax: 64 * 1024,
+  /** All request bodies in memory. Further requests get 'overloaded'. */
   inFlightBytesMax: 64 * MIB,
+  /** All produce requests and frames that are waiting to be stored. Further ones get 'overloaded'. */
   storingBytesMax: 16 * MIB,
+  /** Unacknowledged lines of one ingest. At the limit, the broker stops reading its body. */
   ingestWindowBytesMax: MIB,
+  /** Lines of all ingests, including partial lines. At the limit, the broker stops reading from all of them. */
   ingestBytesMax: 64 * MIB,
+  /** A chunked ingest that sends no record for this long gets the response headers early. */
   ingestSilenceMs: 1_000,
+  /** All pages and records that were read but not yet sent. Further reads get 'overloaded'. */
   responseBytesMax: 64 * MIB,
   connectionsMax: 20_000,
   headersTimeoutMs: 5_000,
   bodyTimeoutMs: 30_000,
+  /** After this time, a body must arrive at `bodyBytesPerSecondMin` or faster. */
   bodyGraceMs: 5_000,
   bodyBytesPerSecondMin: 1_024,
+  /** How often the gateway checks for slow requests and stalled responses. */
   sweepMs: 1_000,
+  /** A connection is closed if its response makes no progress for this long. */
   responseStallMs: STALL_MS_MAX,
   keepAliveMs: 65_000,
+  /** Limits for discarding the body of a rejected request, which lets the client receive the response. */
   lingerMs: 2_000,
   lingerBytesMax: 16 * MIB,
+  /** One client frame of a WebSocket session. Must be large enough for a full batch. */
   sessionFrameBytesMax: 5 * MIB,
+  /** All partly received session frames, not counting the first 64 KiB of each. */
   sessionUnfinishedBytesMax: 64 * MIB,
+  /** Open WebSocket subscriptions and sessions, including handshakes. Further ones get 503. */
   subscribersMax: 20_000,
-  stages: NO_STAGES,
+  stages: NO_STAGES as Pick<Stages, 'append' | 'fanOut'>,
+}
+
+export interface GatewayOptions extends Readonly<typeof DEFAULT_GATEWAY_OPTIONS> {
+  readonly version: string
+  /** The text for `/metrics`. */
+  readonly metrics: () => Promise<string>
+  readonly log: Pick<Logger, 'info' | 'warn' | 'error'>
 }

@@ -1,6 +1,7 @@
 import type { BrokerId } from '../types/ids.ts'
 import type { Operation } from '../types/operation.ts'
-import type { Member, Topic } from '../types/topic.ts'
+import type { BrokerStatus, Health, PaxosState } from '../types/status.ts'
+import type { Topic, TopicQuery, TopicSpec } from '../types/topic.ts'
 import type { TopicConfig } from '../types/topic-settings.ts'
 import type { Log } from '../types/log.ts'
 
@@ -17,20 +18,13 @@ export interface Ports {
   readonly operations: OperationsPort
 }
 
-export interface TopicSpec {
-  readonly partitions: number | undefined
-  readonly replicationFactor: number | undefined
-  readonly config: Partial<TopicConfig>
-}
-
 export interface Topics {
   /**
    * Asks the controller if the name is unknown here, so that it finds a topic that was just created. With
    * `linearizable` it always asks, so that it also notices a deletion. Errors: 'no-leader', 'no-quorum'.
    */
   find(name: string, options?: { readonly linearizable: boolean }): Promise<Topic | undefined>
-  /** In name order, names above `after` only. */
-  list(query: { readonly prefix: string; readonly after: string; readonly limit: number }): readonly Topic[]
+  list(query: TopicQuery): readonly Topic[]
   /** An existing topic with a similar name. */
   suggest(name: string): string | undefined
   /** Errors: 'topic-config-differs' {differences}, 'not-enough-brokers', 'invalid-config'. */
@@ -70,60 +64,17 @@ export interface PartitionState {
   readonly sizeBytes: number | undefined
 }
 
-export interface PaxosState {
-  readonly answeredBy: BrokerId
-  readonly ballot: string
-  readonly leader: BrokerId | undefined
-  readonly role: 'leader' | 'candidate' | 'follower' | 'retired'
-  readonly promised: string
-  readonly accepted: string
-  readonly acceptedSlot: number
-  readonly chosen: number
-  readonly highWatermark: number
-  /** A leader lists all replicas, a follower only itself. */
-  readonly replicas: readonly ReplicaState[]
-}
-
-export interface ReplicaState {
-  readonly broker: BrokerId
-  readonly acceptedSlot: number
-  readonly lagMs: number
-  readonly lagSlots: number
-  readonly inSync: boolean
-  readonly state: 'leader' | 'synced' | 'preparing' | 'syncing' | 'learner' | 'unreachable'
-}
-
 export interface ClusterView {
   readonly broker: BrokerId
   readonly clusterId: string
   /** The controller, as far as this broker knows. */
   controller(): BrokerId | undefined
   featureLevel(): number | undefined
-  brokers(): readonly BrokerState[]
+  brokers(): readonly BrokerStatus[]
   /** Like `brokers`, but asks each broker for its exact `leaderCount`. */
-  describe(): Promise<readonly BrokerState[]>
+  describe(): Promise<readonly BrokerStatus[]>
   /** A broker is ready once it has recovered its store and registered with the controller. */
-  health(): {
-    readonly live: boolean
-    readonly ready: boolean
-    readonly started: boolean
-    readonly clockWarning?: string | undefined
-    readonly reason: string | undefined
-  }
-}
-
-export interface BrokerState extends Member {
-  readonly state: 'alive' | 'draining' | 'dead' | 'fenced'
-  /** Why it is fenced, in a sentence. */
-  readonly reason?: string | undefined
-  /** From `brokers()`, this counts only the leaders that this broker knows of. */
-  readonly leaderCount: number
-  readonly replicaCount: number
-  /** Known only for this broker. */
-  readonly diskFreeBytes: number | undefined
-  readonly disk?: 'ok' | 'full' | 'stalled' | undefined
-  /** The lag of that broker's slowest replica, among the partitions that this broker leads. */
-  readonly lag?: { readonly slots: number; readonly ms: number } | undefined
+  health(): Health
 }
 
 /**

@@ -1,4 +1,4 @@
-import type { BrokerId, Replica } from '../types/ids.ts'
+import type { Replica } from '../types/ids.ts'
 import type { Checksum } from './state.ts'
 
 /** Times in milliseconds of the host's monotonic clock. */
@@ -60,14 +60,4 @@ export interface PaxosOptions {
   readonly checksum: Checksum
   /** Must differ at each start, so that read ids are never reused. */
   readonly bootNumber: number
-}
-
-/** The progress of a voter or learner, for the API and metrics. A learner is in sync when it could become a voter. */
-export interface VoterProgress {
-  readonly broker: BrokerId
-  readonly acceptedSlot: number
-  readonly lagSlots: number
-  readonly lagMs: number
-  readonly inSync: boolean
-  readonly state: 'leader' | 'synced' | 'preparing' | 'syncing' | 'learner' | 'unreachable'
 }

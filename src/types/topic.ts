@@ -65,3 +65,17 @@ export interface BrokerInfo {
 export interface Member extends BrokerInfo {
   readonly membership: 'active' | 'draining' | 'removed'
 }
+
+/** A request to create a topic. Omitted values take their defaults. */
+export interface TopicSpec {
+  readonly partitions: number | undefined
+  readonly replicationFactor: number | undefined
+  readonly config: Partial<TopicConfig>
+}
+
+/** One page of the topics with this prefix, in name order, starting after the name `after`. */
+export interface TopicQuery {
+  readonly prefix: string
+  readonly after: string
+  readonly limit: number
+}

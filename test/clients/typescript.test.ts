@@ -15,7 +15,7 @@ import {
 } from '../../clients/typescript/src/client.ts'
 import { decodeFrame } from '../../clients/typescript/src/frames.ts'
 import { SynodError } from '../../src/errors.ts'
-import { createGateway, type Gateway } from '../../src/gateway/gateway.ts'
+import { Gateway } from '../../src/gateway/gateway.ts'
 import type { Topic } from '../../src/types/topic.ts'
 import { eventually } from '../support/eventually.ts'
 import { fakePorts, type FakePorts } from '../gateway/fakes.ts'
@@ -29,7 +29,7 @@ const log = { info: () => undefined, warn: () => undefined, error: () => undefin
 
 /** A gateway. Several can share one in-memory log, like the brokers of a cluster. */
 async function startBroker(t: TestContext, ports: FakePorts): Promise<Broker> {
-  const gateway = createGateway(ports, { version: '0', metrics: () => Promise.resolve(''), log })
+  const gateway = new Gateway(ports, { version: '0', metrics: () => Promise.resolve(''), log })
   const { port } = await gateway.listen({ host: '127.0.0.1', port: 0 })
   t.after(() => gateway.close({ drainMs: 0 }))
   return { gateway, url: `http://127.0.0.1:${port}` }

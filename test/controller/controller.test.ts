@@ -95,7 +95,7 @@ test('a broker cannot register with a different store', async (t) => {
   const cluster = await TestCluster.start(t, { size: 1 })
   const [{ membership: _, ...known }] = cluster.broker(1).control.group.metadata.brokers() as [Member]
   const stranger = { ...known, store: 'f'.repeat(32) }
-  const error = await cluster.refused(cluster.services(1).directory.register(stranger), 'internal')
+  const error = await cluster.refused(cluster.services(1).calls.register(stranger), 'internal')
   assert.match(error.hint ?? '', /old data folder/)
 })
 
@@ -103,7 +103,7 @@ test('a broker that moved is known at its new address', async (t) => {
   const cluster = await TestCluster.start(t)
   const [{ membership: _, ...known }] = cluster.broker(1).control.group.metadata.brokers() as [Member]
   const moved = { ...known, publicUrl: 'http://elsewhere' }
-  await cluster.finish(cluster.services(2).directory.register(moved))
+  await cluster.finish(cluster.services(2).calls.register(moved))
   for (const id of cluster.ids)
     await cluster.until(() =>
       assert.equal(cluster.services(id).status.brokers()[0]!.publicUrl, 'http://elsewhere'),

@@ -1,12 +1,10 @@
 import { SynodError } from '../../src/errors.ts'
-import type { PartitionState, PaxosState, Topics, TopicSpec } from '../../src/gateway/ports.ts'
-import { brokerId, groupId, topicId } from '../../src/types/ids.ts'
-import type { BrokerId } from '../../src/types/ids.ts'
-import { DEFAULT_TOPIC_CONFIG } from '../../src/types/topic-settings.ts'
-import type { Topic } from '../../src/types/topic.ts'
-import type { TopicConfig } from '../../src/types/topic-settings.ts'
-import { leaderOf } from './fake-log.ts'
-import type { FakeLog } from './fake-log.ts'
+import type { PartitionState, Topics } from '../../src/gateway/ports.ts'
+import { brokerId, groupId, topicId, type BrokerId } from '../../src/types/ids.ts'
+import type { PaxosState } from '../../src/types/status.ts'
+import { DEFAULT_TOPIC_CONFIG, type TopicConfig } from '../../src/types/topic-settings.ts'
+import type { Topic, TopicSpec } from '../../src/types/topic.ts'
+import { leaderOf, type FakeLog } from './fake-log.ts'
 
 export class FakeTopics implements Topics {
   readonly #topics = new Map<string, Topic>()

@@ -1,6 +1,6 @@
-import type { BrokerState, ClusterView, Ports } from '../../src/gateway/ports.ts'
-import { brokerId } from '../../src/types/ids.ts'
-import type { BrokerId } from '../../src/types/ids.ts'
+import type { ClusterView, Ports } from '../../src/gateway/ports.ts'
+import { brokerId, type BrokerId } from '../../src/types/ids.ts'
+import type { BrokerStatus } from '../../src/types/status.ts'
 import { FakeLog } from './fake-log.ts'
 import { FakeOperations } from './fake-operations.ts'
 import { FakeTopics } from './fake-topics.ts'
@@ -10,10 +10,10 @@ export class FakeCluster implements ClusterView {
   readonly clusterId = 'c0ffee'
   controllerId: BrokerId | undefined = brokerId(1)
   isReady = true
-  readonly #brokers: readonly BrokerState[]
+  readonly #brokers: readonly BrokerStatus[]
 
   constructor(count: number) {
-    this.#brokers = Array.from({ length: count }, (_, index): BrokerState => ({
+    this.#brokers = Array.from({ length: count }, (_, index): BrokerStatus => ({
       id: brokerId(index + 1),
       store: '0'.repeat(32),
       publicUrl: `http://127.0.0.1:${8080 + index}`,
@@ -37,11 +37,11 @@ export class FakeCluster implements ClusterView {
     return 2
   }
 
-  brokers(): readonly BrokerState[] {
+  brokers(): readonly BrokerStatus[] {
     return this.#brokers
   }
 
-  describe(): Promise<readonly BrokerState[]> {
+  describe(): Promise<readonly BrokerStatus[]> {
     return Promise.resolve(this.#brokers)
   }
 

@@ -1,8 +1,7 @@
 import assert from 'node:assert/strict'
-import type { TestContext } from 'node:test'
-import { test } from 'node:test'
+import { test, type TestContext } from 'node:test'
 
-import { createGateway } from '../../src/gateway/gateway.ts'
+import { Gateway } from '../../src/gateway/gateway.ts'
 import { eventually } from '../support/eventually.ts'
 import { fakePorts } from './fakes.ts'
 import { openGateway, rawConnection } from './support/open-gateway.ts'
@@ -325,7 +324,7 @@ test('closing aborts requests after the drain time', async (t) => {
 test('listen fails if the port is in use', async (t) => {
   const { port } = await openGateway(t)
   const log = { info: () => undefined, warn: () => undefined, error: () => undefined }
-  const second = createGateway(fakePorts(), { version: '0', metrics: () => Promise.resolve(''), log })
+  const second = new Gateway(fakePorts(), { version: '0', metrics: () => Promise.resolve(''), log })
   await assert.rejects(second.listen({ host: '127.0.0.1', port }), { code: 'EADDRINUSE' })
   await second.close({ drainMs: 0 })
 })

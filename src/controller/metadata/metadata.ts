@@ -2,7 +2,7 @@ import { SUPPORTED_LEVELS, unsupportedLevel, type LevelRange } from '../../types
 import { NO_SLOT, storeId, type BrokerId, type GroupId, type Slot, type StoreId } from '../../types/ids.ts'
 import { invariant } from '../../types/invariant.ts'
 import type { Operation } from '../../types/operation.ts'
-import type { Member, PartitionPlacement, Topic } from '../../types/topic.ts'
+import type { Member, PartitionPlacement, Topic, TopicQuery } from '../../types/topic.ts'
 import {
   ENTRY_KIND,
   type AppliedPoint,
@@ -76,10 +76,6 @@ export class Metadata implements StateMachine<MetadataApplied> {
     return this.#tables.topics.partitionCount
   }
 
-  get topicCount(): number {
-    return this.#tables.topics.topicCount
-  }
-
   topic(name: string): Topic | undefined {
     return this.#tables.topics.get(name)?.topic
   }
@@ -89,12 +85,7 @@ export class Metadata implements StateMachine<MetadataApplied> {
     return this.#tables.topics.all()
   }
 
-  /** One page in name order, starting after the name `after`. */
-  listTopics(query: {
-    readonly prefix: string
-    readonly after: string
-    readonly limit: number
-  }): readonly Topic[] {
+  listTopics(query: TopicQuery): readonly Topic[] {
     return this.#tables.topics.list(query)
   }
 

@@ -1,6 +1,11 @@
 import type { BrokerId, GroupId } from '../../types/ids.ts'
 import { invariant } from '../../types/invariant.ts'
-import { RESERVED_TOPIC_PREFIX, type PartitionPlacement, type Topic } from '../../types/topic.ts'
+import {
+  RESERVED_TOPIC_PREFIX,
+  type PartitionPlacement,
+  type Topic,
+  type TopicQuery,
+} from '../../types/topic.ts'
 import { suggestName } from '../../types/did-you-mean.ts'
 import { assignedBrokers } from '../placement/placement-change.ts'
 
@@ -35,10 +40,6 @@ export class TopicTable {
   readonly #loads = new Map<BrokerId, AssignedLoad>()
   readonly #changing = new Set<GroupId>()
   readonly #changed = new Set<string>()
-
-  get topicCount(): number {
-    return this.#entries.size
-  }
 
   get partitionCount(): number {
     return this.#partitions.size
@@ -112,9 +113,7 @@ export class TopicTable {
     return changed
   }
 
-  /** One page of the topics with this prefix, in name order, starting after the name `after`. */
-  list(query: { readonly prefix: string; readonly after: string; readonly limit: number }): readonly Topic[] {
-    const { prefix, after, limit } = query
+  list({ prefix, after, limit }: TopicQuery): readonly Topic[] {
     const found: Topic[] = []
     let index = this.#lowerBound(after < prefix ? prefix : after)
     if (this.#names[index] === after) index++

@@ -166,25 +166,18 @@ export class OperationReconciler {
       .flatMap(({ subject }) => (subject.kind === 'remove-broker' ? [subject.broker] : []))
     const gone = new Set([...leaving, ...metadata.removedBrokers().map(({ id }) => id)])
     // A founder that has not registered yet votes as well.
-    const members = new Set(
-      [...voters(), ...metadata.brokers().map(({ id }) => ({ broker: id }))].map((one) => one.broker),
-    )
+    const voterIds = voters().map(({ broker }) => broker)
+    const members = new Set([...voterIds, ...metadata.brokers().map(({ id }) => id)])
     const staying = [...members].filter((id) => !gone.has(id)).sort((a, b) => a - b)
     if (staying.length === 0) return
-    const next = controllerVoters({
-      voters: voters().map(({ broker }) => broker),
-      staying,
-      self,
-      isAlive,
-    })
+    const next = controllerVoters({ voters: voterIds, staying, self, isAlive })
     if (next === undefined) {
       const onPresentStores = this.#replacements.ownVoters()
       if (onPresentStores !== undefined) await orderOwn(onPresentStores)
       return
     }
-    const present = voters()
-    const kept = present.filter(({ broker }) => next.includes(broker))
-    const added = next.filter((broker) => present.every((voter) => voter.broker !== broker))
+    const kept = voters().filter(({ broker }) => next.includes(broker))
+    const added = next.filter((broker) => !voterIds.includes(broker))
     await orderOwn([...kept, ...this.#replicasOf(added)])
   }
 

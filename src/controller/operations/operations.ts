@@ -13,16 +13,12 @@ import type { ControllerRequest } from '../requests.ts'
 export class Operations {
   readonly #group: MetadataGroup
   readonly #calls: ControllerCalls
-  readonly #drawRequestId: () => string
   readonly #health: BrokerHealth
 
-  constructor(
-    options: { group: MetadataGroup; calls: ControllerCalls; drawRequestId: () => string } & BrokerHealth,
-  ) {
-    this.#group = options.group
-    this.#calls = options.calls
-    this.#drawRequestId = options.drawRequestId
-    this.#health = options
+  constructor(group: MetadataGroup, calls: ControllerCalls, health: BrokerHealth) {
+    this.#group = group
+    this.#calls = calls
+    this.#health = health
   }
 
   /** Newest first. */
@@ -42,13 +38,7 @@ export class Operations {
   }
 
   moveReplicas(topic: Topic, partition: number, target: readonly BrokerId[]): Promise<Operation> {
-    return this.#start({
-      kind: 'move-replicas',
-      topic: topic.name,
-      topicId: topic.id,
-      partition,
-      target,
-    })
+    return this.#start({ kind: 'move-replicas', topic: topic.name, topicId: topic.id, partition, target })
   }
 
   drain(broker: BrokerId): Promise<Operation> {
@@ -74,7 +64,7 @@ export class Operations {
   }
 
   #start(spec: OperationSpec): Promise<Operation> {
-    return this.#change({ kind: 'startOperation', requestId: this.#drawRequestId(), wish: spec })
+    return this.#change({ kind: 'startOperation', requestId: this.#calls.newRequestId(), wish: spec })
   }
 
   async #change(request: ControllerRequest): Promise<Operation> {

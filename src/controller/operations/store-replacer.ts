@@ -1,12 +1,7 @@
 import { storeId, type Replica as ReplicaId } from '../../types/ids.ts'
 import { PartitionPoller, type ReconcilerHost } from './reconciler-host.ts'
 import { isCaughtUp, votersOnRecord } from './operation-steps.ts'
-import {
-  isReplacement,
-  onOtherStores,
-  presentStore,
-  type ReplaceOperation,
-} from '../metadata/store-replacement.ts'
+import { isReplacement, onOtherStores, type ReplaceOperation } from '../metadata/store-replacement.ts'
 
 /**
  * Moves the votes of a lost store to the broker's new store, group by group (docs/protocol.md#lost-writes). The new
@@ -61,11 +56,10 @@ export class StoreReplacer {
   ownVoters(): readonly ReplicaId[] | undefined {
     const { metadata, voters } = this.#host
     const present = voters()
-    const next = present.map((voter) => {
-      const member = metadata.broker(voter.broker)
-      const store = member === undefined ? voter.store : storeId(presentStore(member))
-      return { broker: voter.broker, store }
-    })
+    const next = present.map(({ broker, store }) => ({
+      broker,
+      store: metadata.presentStore(broker) ?? store,
+    }))
     return next.every(({ store }, place) => store === present[place]?.store) ? undefined : next
   }
 }

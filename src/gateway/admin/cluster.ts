@@ -1,9 +1,9 @@
 import { SynodError } from '../../errors.ts'
+import type { Health } from '../../types/status.ts'
 import { brokerListSchema, brokerSchema, clusterSchema, healthSchema } from '../api/cluster-schemas.ts'
 import type { Endpoint, Route } from '../api/endpoint.ts'
 import { brokerParams } from '../api/parameters.ts'
 import { jsonResponse, problems, textResponse } from '../api/responses.ts'
-import type { ClusterView } from '../ports.ts'
 import { honoEndpoint } from './hono-endpoint.ts'
 import { brokerJson } from './to-json.ts'
 
@@ -128,7 +128,7 @@ export const CLUSTER_ENDPOINTS: readonly Endpoint[] = [
 
 interface Probe extends Pick<Route, 'path' | 'operationId' | 'summary' | 'description'> {
   check(
-    health: ReturnType<ClusterView['health']>,
+    health: Health,
     isClosing: boolean,
   ): { isOk: boolean; reason: string | undefined; clockWarning?: string | undefined }
 }

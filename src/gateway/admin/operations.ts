@@ -29,6 +29,16 @@ const started = {
     Location: z.string().openapi({ description: 'The URL of the operation.', example: '/v1/operations/op7' }),
   }),
 }
+const leavingResponses = {
+  202: started,
+  ...problems(
+    'not-found',
+    'reassignment-in-progress',
+    'would-lose-quorum',
+    'not-enough-brokers',
+    ...UNREACHABLE,
+  ),
+}
 const operationParams = z.object({
   operation: z
     .string()
@@ -58,9 +68,7 @@ export const OPERATION_ENDPOINTS: readonly Endpoint[] = [
         ...problems(
           ...PARTITION_MISSING,
           ...INVALID_BODY,
-
           'reassignment-in-progress',
-
           'invalid-config',
           'not-enough-brokers',
           ...UNREACHABLE,
@@ -95,16 +103,7 @@ export const OPERATION_ENDPOINTS: readonly Endpoint[] = [
             .describe('Confirms that the broker is permanently lost.'),
         }),
       },
-      responses: {
-        202: started,
-        ...problems(
-          'not-found',
-          'reassignment-in-progress',
-          'would-lose-quorum',
-          'not-enough-brokers',
-          ...UNREACHABLE,
-        ),
-      },
+      responses: leavingResponses,
     },
     handle: async (c) => {
       const broker = namedBroker(c.req.valid('param').broker)
@@ -124,16 +123,7 @@ export const OPERATION_ENDPOINTS: readonly Endpoint[] = [
         'The broker remains a member but receives no new replicas. You can then shut it down permanently or ' +
         'return it to service. The request is rejected if the other brokers cannot take its replicas.',
       request: { params: brokerParams },
-      responses: {
-        202: started,
-        ...problems(
-          'not-found',
-          'reassignment-in-progress',
-          'would-lose-quorum',
-          'not-enough-brokers',
-          ...UNREACHABLE,
-        ),
-      },
+      responses: leavingResponses,
     },
     handle: async (c) => {
       const broker = namedBroker(c.req.valid('param').broker)

@@ -126,9 +126,7 @@ export const PARTITION_ENDPOINTS: readonly Endpoint[] = [
         ...problems(
           ...PARTITION_MISSING,
           ...INVALID_BODY,
-
           'not-a-replica',
-
           'not-enough-in-sync',
           'overloaded',
           ...UNREACHABLE,
@@ -162,9 +160,7 @@ export const PARTITION_ENDPOINTS: readonly Endpoint[] = [
         ...problems(
           ...PARTITION_MISSING,
           ...INVALID_BODY,
-
           'offset-out-of-range',
-
           'not-enough-in-sync',
           'overloaded',
           'draining',

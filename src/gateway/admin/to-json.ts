@@ -1,11 +1,12 @@
 import type { z } from '@hono/zod-openapi'
 
 import type { Operation } from '../../types/operation.ts'
+import type { BrokerStatus, PaxosState } from '../../types/status.ts'
 import type { TopicConfig } from '../../types/topic-settings.ts'
 import type { Topic } from '../../types/topic.ts'
 import type { brokerSchema, operationSchema, paxosSchema } from '../api/cluster-schemas.ts'
 import type { partitionSchema, topicChangeSchema, topicSchema, topicSummarySchema } from '../api/schemas.ts'
-import type { BrokerState, PartitionState, PaxosState } from '../ports.ts'
+import type { PartitionState } from '../ports.ts'
 
 /** Converts to the API's JSON. Broker ids are strings, and `JSON.stringify` omits undefined fields. */
 
@@ -69,7 +70,7 @@ export function paxosJson(topic: Topic, partition: number, state: PaxosState): z
   }
 }
 
-export function brokerJson(broker: BrokerState): z.infer<typeof brokerSchema> {
+export function brokerJson(broker: BrokerStatus): z.infer<typeof brokerSchema> {
   return {
     id: String(broker.id),
     url: broker.publicUrl,

@@ -83,7 +83,6 @@ export const TOPIC_ENDPOINTS: readonly Endpoint[] = [
         201: jsonResponse('Created.', topicSchema, etagHeaders),
         ...problems(
           ...INVALID_BODY,
-
           'topic-config-differs',
           'upgrade-unfinished',
           'invalid-config',
@@ -114,9 +113,7 @@ export const TOPIC_ENDPOINTS: readonly Endpoint[] = [
         'and its settings come from this broker’s metadata, unless `linearizable` is set.',
       request: {
         params: topicParams,
-        query: z.object({
-          linearizable,
-        }),
+        query: z.object({ linearizable }),
       },
       responses: {
         200: jsonResponse('The topic.', topicSchema, etagHeaders),
@@ -152,7 +149,6 @@ export const TOPIC_ENDPOINTS: readonly Endpoint[] = [
         ...problems(
           ...TOPIC_MISSING,
           ...INVALID_BODY,
-
           'etag-mismatch',
           'upgrade-unfinished',
           'invalid-config',
@@ -163,11 +159,8 @@ export const TOPIC_ENDPOINTS: readonly Endpoint[] = [
     },
     handle: async (c) => {
       const { partitions, config } = c.req.valid('json')
-      const { name, ifRevision } = await findToChange(
-        c.env,
-        c.req.header('if-match'),
-        c.req.valid('param').topic,
-      )
+      const { topic: name } = c.req.valid('param')
+      const ifRevision = await requiredRevision(c.env, name, c.req.header('if-match'))
       const change = { partitions, config: configChange(config) }
       const topic = await c.env.ports.topics.alter(name, change, ifRevision)
       c.header('ETag', etagOf(topic))
@@ -189,11 +182,8 @@ export const TOPIC_ENDPOINTS: readonly Endpoint[] = [
       },
     },
     handle: async (c) => {
-      const { name, ifRevision } = await findToChange(
-        c.env,
-        c.req.header('if-match'),
-        c.req.valid('param').topic,
-      )
+      const { topic: name } = c.req.valid('param')
+      const ifRevision = await requiredRevision(c.env, name, c.req.header('if-match'))
       await c.env.ports.topics.delete(name, ifRevision)
       return c.body(null, 204)
     },
@@ -204,17 +194,13 @@ async function describe({ ports }: RequestContext, topic: Topic) {
   return topicJson(topic, await ports.topics.describe(topic))
 }
 
-/** Finds the topic, and the revision that If-Match requires. Errors: 'topic-not-found', 'etag-mismatch'. */
-async function findToChange(
-  context: RequestContext,
-  header: string | undefined,
-  name: string,
-): Promise<{ name: string; ifRevision?: number }> {
+/** The revision that If-Match requires, if any. Errors: 'topic-not-found', 'etag-mismatch'. */
+async function requiredRevision(context: RequestContext, name: string, header?: string) {
   const ifMatch = header?.trim() ?? '*'
   const topic = await findTopic(context, name, { linearizable: ifMatch !== '*' })
-  if (ifMatch === '*') return { name }
+  if (ifMatch === '*') return undefined
   const [, id, revision] = /^"(.+)-(\d{1,16})"$/.exec(ifMatch) ?? []
-  if (id === topic.id) return { name, ifRevision: Number(revision) }
+  if (id === topic.id) return Number(revision)
   throw new SynodError('etag-mismatch', `If-Match ${ifMatch.slice(0, 80)} is not an ETag of this topic.`)
 }
 

@@ -26,9 +26,7 @@ export function freshnessOf(request: IncomingMessage, query: Query): FreshnessOf
       throw new SynodError(
         'invalid-parameter',
         `Read-After contains the invalid position '${position.slice(0, 80)}'.`,
-        {
-          hint: 'List partition@offset from your receipts, for example 0@17,1@3.',
-        },
+        { hint: 'List partition@offset from your receipts, for example 0@17,1@3.' },
       )
     after.set(partition, Math.max(offset, after.get(partition) ?? 0))
   }

@@ -2,9 +2,9 @@ import { SynodError } from '../../errors.ts'
 import { invariant } from '../../types/invariant.ts'
 import type { Freshness, Log, StartPosition } from '../ports.ts'
 import type { Topic } from '../../types/topic.ts'
-import type { StartPlan } from './start-position.ts'
 import type { Timers } from '../../time/clock.ts'
 import { retryFor } from './retry.ts'
+import type { ReadTarget } from './target.ts'
 
 /** As long as a write waits for a leader. After that, the client gets an error and can try another broker. */
 const RETRY_FOR_MS = 1_500
@@ -18,8 +18,7 @@ const CONCURRENT_LOOKUPS_MAX = 32
  */
 export async function resolvePlan(
   log: Log,
-  topic: Topic,
-  plan: StartPlan,
+  { topic, plan }: Pick<ReadTarget, 'topic' | 'plan'>,
   timers: Timers,
   freshnessOf: (partition: number) => Freshness | undefined = () => undefined,
 ): Promise<ReadonlyMap<number, number>> {
@@ -28,12 +27,8 @@ export async function resolvePlan(
   const worker = async (): Promise<void> => {
     for (let next = waiting.shift(); next !== undefined; next = waiting.shift()) {
       const [partition, position] = next
-      starts.set(
-        partition,
-        await retryFor(RETRY_FOR_MS, timers, () =>
-          startOf(log, topic, [partition, position], freshnessOf(partition)),
-        ),
-      )
+      const attempt = () => startOf(log, topic, [partition, position], freshnessOf(partition))
+      starts.set(partition, await retryFor(RETRY_FOR_MS, timers, attempt))
     }
   }
   await Promise.all(Array.from({ length: Math.min(CONCURRENT_LOOKUPS_MAX, waiting.length) }, worker))
@@ -64,8 +59,7 @@ async function startOf(
 /** Like `resolvePlan` for the offsets of a cursor, but skips trimmed records and counts them. */
 export async function resolveCursor(
   log: Log,
-  topic: Topic,
-  plan: StartPlan,
+  { topic, plan }: Pick<ReadTarget, 'topic' | 'plan'>,
   timers: Timers,
   freshnessOf?: (partition: number) => Freshness | undefined,
 ): Promise<{ readonly starts: ReadonlyMap<number, number>; readonly lostCount: number }> {
@@ -73,15 +67,15 @@ export async function resolveCursor(
   let lostCount = 0
   // Usually nothing is trimmed, so try all partitions together first.
   try {
-    return { starts: await resolvePlan(log, topic, plan, timers, freshnessOf), lostCount }
+    return { starts: await resolvePlan(log, { topic, plan }, timers, freshnessOf), lostCount }
   } catch (error) {
     if (trimmedTo(error) === undefined) throw error
   }
   for (const [partition, position] of plan) {
     invariant(position.kind === 'offset', 'A cursor holds offsets.')
     try {
-      const found = await resolvePlan(log, topic, new Map([[partition, position]]), timers, freshnessOf)
-      starts.set(partition, found.get(partition) ?? position.offset)
+      await resolvePlan(log, { topic, plan: new Map([[partition, position]]) }, timers, freshnessOf)
+      starts.set(partition, position.offset)
     } catch (error) {
       const logStart = trimmedTo(error)
       if (logStart === undefined || logStart <= position.offset) throw error

@@ -85,9 +85,7 @@ function cursorPositions(text: string, { topic, partitions }: FromContext): Star
     throw new SynodError(
       'topic-deleted',
       `The cursor does not belong to the current topic '${topic.name}'.`,
-      {
-        hint: 'Its topic was deleted, or has another name. Read this one with from=earliest.',
-      },
+      { hint: 'Its topic was deleted, or has another name. Read this one with from=earliest.' },
     )
   return new Map(
     partitions.map((partition) => {

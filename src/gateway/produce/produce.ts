@@ -12,8 +12,8 @@ import {
   producedHeaders,
   receiptJson,
   parseAppendOptions,
+  type ProduceInput,
 } from '../records/append.ts'
-import type { ProduceInput } from '../records/append.ts'
 import type { RequestContext } from '../server/context.ts'
 import { draftFromRequest } from '../records/record-draft.ts'
 

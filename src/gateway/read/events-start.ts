@@ -41,17 +41,11 @@ export async function findEventsStart(parts: StartParts, request: TargetRequest)
   const { ports, timers, freshnessOf } = parts
   if (request.from?.startsWith(CURSOR_PREFIX) !== true) {
     const target = await findTarget(ports.topics, request)
-    return { target, starts: await resolvePlan(ports.log, target.topic, target.plan, timers, freshnessOf) }
+    return { target, starts: await resolvePlan(ports.log, target, timers, freshnessOf) }
   }
   try {
     const target = await findTarget(ports.topics, request)
-    const { starts, lostCount: lost } = await resolveCursor(
-      ports.log,
-      target.topic,
-      target.plan,
-      timers,
-      freshnessOf,
-    )
+    const { starts, lostCount: lost } = await resolveCursor(ports.log, target, timers, freshnessOf)
     if (lost === 0) return { target, starts }
     const detail = `${lost === 1 ? '1 record was' : `${lost} records were`} trimmed before this stream could read them.`
     return { target, starts, reset: { reason: 'offset-trimmed', lost, detail } }

@@ -6,10 +6,10 @@ import type { StoredRecord } from '../../types/record.ts'
 import type { Topic } from '../../types/topic.ts'
 import { encodeCursor } from '../follow/cursor.ts'
 import { READER_SCHEDULER } from '../follow/fair-scheduler.ts'
-import { freshnessOf, type FreshnessOf } from '../follow/read-level.ts'
+import { freshnessOf } from '../follow/read-level.ts'
 import { CURSOR_PREFIX, parseFrom } from '../follow/start-position.ts'
-import { findTarget, type ReadTarget } from '../follow/target.ts'
-import type { Freshness, ReadResult } from '../ports.ts'
+import { findTarget } from '../follow/target.ts'
+import type { ReadResult, StartPosition } from '../ports.ts'
 import { recordJson } from '../records/record-json.ts'
 import { bytesOf, reserveUntilSent, takeBytes } from '../server/byte-budget.ts'
 import { cacheHeaders, isNotModified, type ImmutableRange } from '../server/caching.ts'
@@ -38,9 +38,17 @@ export async function readPage(
   if (redirected(response, context, { query, topic: target.topic, partitions: target.plan.keys() })) return
   const { topic } = target
   const wanted = freshnessOf(request, query)
-  const [partition, fromOffset] = await startOf(context, target, wanted)
+  const [first, ...more] = target.plan
+  invariant(first !== undefined && more.length === 0, 'A partition page must read exactly one partition.')
+  const [partition, start] = first
   const freshness = wanted(partition)
-  const untilOffset = await endOf(context, target, { until: query.get('until'), freshness })
+  const offsetOf = async (position: StartPosition) =>
+    position.kind === 'offset'
+      ? position.offset
+      : context.ports.log.resolve(topic, partition, position, freshness)
+  const fromOffset = await offsetOf(start)
+  const end = endOf(query, topic, partition)
+  const untilOffset = end === undefined ? Infinity : await offsetOf(end)
   const longestWaitMs = fromOffset < untilOffset ? waitMs : 0
   const signal = longestWaitMs === 0 ? undefined : disconnectSignal(response, context.closing)
   const read = (longestMs: number) =>
@@ -60,8 +68,9 @@ export async function readPage(
       throw error
     })
     if (response.destroyed) return
-    const range = { fromOffset, untilOffset, isFixed: isFixed(target, query) }
-    const namesTopicId = ['from', 'until'].some((end) => query.get(end)?.startsWith(CURSOR_PREFIX))
+    // If both ends are offsets, the URL always means the same range.
+    const range = { fromOffset, untilOffset, isFixed: start.kind === 'offset' && end?.kind === 'offset' }
+    const namesTopicId = ['from', 'until'].some((name) => query.get(name)?.startsWith(CURSOR_PREFIX))
     const caching = { clusterId: context.ports.cluster.clusterId, namesTopicId }
     const page = await encode(context, result, () =>
       pageOf(topic, partition, { range, result, bounds, caching }),
@@ -92,42 +101,13 @@ export async function encode<Encoded>(
   }
 }
 
-/** Resolves `from`. Errors: those of the log. */
-async function startOf(
-  { ports }: RequestContext,
-  { topic, plan }: ReadTarget,
-  freshnessOf: FreshnessOf,
-): Promise<[partition: number, fromOffset: number]> {
-  const [start, ...more] = plan
-  invariant(start !== undefined && more.length === 0, 'A partition page must read exactly one partition.')
-  const [partition, position] = start
-  const isOffset = position.kind === 'offset'
-  if (isOffset) return [partition, position.offset]
-  return [partition, await ports.log.resolve(topic, partition, position, freshnessOf(partition))]
-}
-
-/** Resolves `until`, or returns infinity without it. Errors: 'invalid-offset', those of the log. */
-async function endOf(
-  { ports }: RequestContext,
-  { topic, plan }: ReadTarget,
-  { until, freshness }: { readonly until: string | undefined; readonly freshness: Freshness | undefined },
-): Promise<number> {
-  if (until === undefined) return Number.POSITIVE_INFINITY
-  const partitions = [...plan.keys()]
-  const [end] = parseFrom(until, { topic, partitions, fallback: 'latest' })
-  invariant(end !== undefined, 'A partition page must read exactly one partition.')
-  const [partition, position] = end
-  return position.kind === 'offset'
-    ? position.offset
-    : ports.log.resolve(topic, partition, position, freshness)
-}
-
-/** Whether both ends are offsets, so that the URL always means the same range. */
-function isFixed({ topic, plan }: ReadTarget, query: Query): boolean {
+/** Parses `until`. Errors: 'invalid-offset'. */
+function endOf(query: Query, topic: Topic, partition: number): StartPosition | undefined {
   const until = query.get('until')
-  if (until === undefined) return false
-  const ends = parseFrom(until, { topic, partitions: [...plan.keys()], fallback: 'latest' })
-  return [...plan.values(), ...ends.values()].every(({ kind }) => kind === 'offset')
+  if (until === undefined) return undefined
+  const end = parseFrom(until, { topic, partitions: [partition], fallback: 'latest' }).get(partition)
+  invariant(end !== undefined, 'A plan covers the requested partition.')
+  return end
 }
 
 interface PageSource {

@@ -75,7 +75,7 @@ async function startOffsets(
   freshness: FreshnessOf,
 ): Promise<ReadonlyMap<number, number>> {
   const open = new Map([...plan].filter(([, { kind }]) => kind !== 'offset'))
-  const found = await resolvePlan(ports.log, topic, open, SYSTEM_CLOCK, freshness)
+  const found = await resolvePlan(ports.log, { topic, plan: open }, SYSTEM_CLOCK, freshness)
   return new Map(
     [...plan].map(([partition, position]) => [
       partition,

@@ -1,12 +1,11 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 
-import { SYSTEM_CLOCK, type Timers } from '../../time/clock.ts'
+import { SYSTEM_CLOCK } from '../../time/clock.ts'
 import { ndjsonFrom } from '../follow/encoded-batch.ts'
 import { TopicFollower, type Chunk } from '../follow/follow.ts'
-import { freshnessOf, type FreshnessOf } from '../follow/read-level.ts'
+import { freshnessOf } from '../follow/read-level.ts'
 import { resolvePlan } from '../follow/resolve-plan.ts'
 import { findTarget, type ReadTarget } from '../follow/target.ts'
-import type { Log } from '../ports.ts'
 import { draining } from '../problem.ts'
 import type { RequestContext } from '../server/context.ts'
 import { disconnectSignal } from '../server/http-connection.ts'
@@ -37,8 +36,8 @@ export async function handleStream(
   })
   if (redirected(response, context, { query, topic: target.topic, partitions: target.plan.keys() })) return
   const wanted = freshnessOf(request, query)
-  const ends = follows ? undefined : await endsOf(log, target, timers, wanted)
-  const starts = await resolvePlan(log, target.topic, target.plan, timers, wanted)
+  const ends = follows ? undefined : await resolvePlan(log, atLatest(target), timers, wanted)
+  const starts = await resolvePlan(log, target, timers, wanted)
   if (context.closing.aborted) throw draining()
   const follower = new TopicFollower(log, target.topic, starts, {
     ends,
@@ -65,20 +64,10 @@ export async function handleStream(
   else abortWithProblem(response, problem, context.options)
 }
 
-/** The current high watermarks of the requested partitions. */
-function endsOf(
-  log: Log,
-  { topic, plan }: ReadTarget,
-  timers: Timers,
-  wanted: FreshnessOf,
-): Promise<ReadonlyMap<number, number>> {
-  return resolvePlan(
-    log,
-    topic,
-    new Map([...plan.keys()].map((partition) => [partition, { kind: 'latest' }])),
-    timers,
-    wanted,
-  )
+/** The same partitions, positioned at their high watermarks. */
+function atLatest(target: ReadTarget): ReadTarget {
+  const partitions = [...target.plan.keys()]
+  return { ...target, plan: new Map(partitions.map((partition) => [partition, { kind: 'latest' }])) }
 }
 
 function* lines(topicName: string, { partition, batches, fromOffset }: Chunk): Generator<Buffer> {

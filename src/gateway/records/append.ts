@@ -1,5 +1,4 @@
-import type { IncomingMessage } from 'node:http'
-import type { OutgoingHttpHeaders } from 'node:http'
+import type { IncomingMessage, OutgoingHttpHeaders } from 'node:http'
 
 import { createHash } from 'node:crypto'
 import { SynodError } from '../../errors.ts'
@@ -72,9 +71,7 @@ export function choosePartition(
     throw new SynodError(
       'invalid-parameter',
       'Expected-Offset applies to one partition, but the request names none.',
-      {
-        hint: 'Name the partition, or give the record a key.',
-      },
+      { hint: 'Name the partition, or give the record a key.' },
     )
   return fallback()
 }

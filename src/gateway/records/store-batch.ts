@@ -2,8 +2,7 @@ import { SynodError } from '../../errors.ts'
 import type { RecordDraft } from '../../types/record.ts'
 import type { Topic } from '../../types/topic.ts'
 import type { AppendReceipt } from '../ports.ts'
-import { severity, toProblem } from '../problem.ts'
-import type { Problem } from '../problem.ts'
+import { severity, toProblem, type Problem } from '../problem.ts'
 import {
   append,
   checkRecord,
@@ -88,9 +87,7 @@ function partsOf(
     throw new SynodError(
       'invalid-parameter',
       `${onePartitionOnly} applies to one partition, but the records go to ${parts.size}.`,
-      {
-        hint: 'Send one request per partition, and set `partition` in each record.',
-      },
+      { hint: 'Send one request per partition, and set `partition` in each record.' },
     )
   return [...parts.values()]
 }

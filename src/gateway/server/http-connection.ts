@@ -4,8 +4,10 @@ import type { Duplex } from 'node:stream'
 
 import { SynodError } from '../../errors.ts'
 import { PauseDetector } from '../../time/pause-detector.ts'
+import type { GatewayOptions } from '../options.ts'
 import { problemHeaders, toProblem } from '../problem.ts'
 import { DrainMonitor, SWEEP_GAP_MS_MAX } from './drain-monitor.ts'
+import type { BodyReader } from './request.ts'
 
 /** The maximum number of pipelined requests per connection. Legitimate clients stay far below it. */
 export const PENDING_RESPONSES_MAX = 1_000
@@ -140,11 +142,10 @@ function connectionError(error: ConnectionError, headersTimeoutMs: number): Syno
 
 export interface ConnectionErrorParts {
   readonly connections: ConnectionTracker
-  /** The body is still being buffered, so the request has had no effect. */
-  isReadingBody(request: IncomingMessage): boolean
+  /** A request whose body is still being buffered has had no effect. */
+  readonly bodies: BodyReader
   readonly broker: string
-  readonly headersTimeoutMs: number
-  readonly lingerMs: number
+  readonly options: GatewayOptions
   readonly newRequestId: () => string
 }
 
@@ -180,26 +181,37 @@ function reject(error: ConnectionError, socket: Duplex, parts: ConnectionErrorPa
   const [begun, ...more] = parts.connections.pendingOn(socket)
   // The problem would claim that a running request had no effect, or would corrupt a response that has started.
   const isRunning =
-    begun !== undefined && (more.length > 0 || begun.headersSent || !parts.isReadingBody(begun.req))
+    begun !== undefined && (more.length > 0 || begun.headersSent || !parts.bodies.isReading(begun.req))
   if (!socket.writable || error.code === 'ECONNRESET' || isRunning) {
     socket.destroy()
     return
   }
-  const problem = toProblem(connectionError(error, parts.headersTimeoutMs), parts.newRequestId(), '/')
-  const body = JSON.stringify(problem)
+  const { headersTimeoutMs, lingerMs } = parts.options
+  const problem = toProblem(connectionError(error, headersTimeoutMs), parts.newRequestId(), '/')
   const headers = {
     ...problemHeaders(problem),
     'Request-Id': problem.requestId,
     'Synod-Broker': parts.broker,
+  }
+  endWithResponse(socket, { status: problem.status, headers, body: JSON.stringify(problem) }, lingerMs)
+}
+
+/** Responds on a socket that has no ServerResponse. The client has `lingerMs` to read before the socket is destroyed. */
+export function endWithResponse(
+  socket: Duplex,
+  { status, headers, body }: { status: number; headers: Record<string, string>; body: string },
+  lingerMs: number,
+): void {
+  if (!socket.writable) return void socket.destroy()
+  const all = {
+    ...headers,
     'X-Content-Type-Options': 'nosniff',
     'Content-Length': Buffer.byteLength(body),
     Connection: 'close',
   }
-  const lines = Object.entries(headers).map(([name, value]) => `${name}: ${value}\r\n`)
-  socket.end(
-    `HTTP/1.1 ${problem.status} ${STATUS_CODES[problem.status] ?? 'Error'}\r\n${lines.join('')}\r\n${body}`,
-  )
-  const timer = setTimeout(() => socket.destroy(), parts.lingerMs)
+  const lines = Object.entries(all).map(([name, value]) => `${name}: ${value}\r\n`)
+  socket.end(`HTTP/1.1 ${status} ${STATUS_CODES[status] ?? 'Error'}\r\n${lines.join('')}\r\n${body}`)
+  const timer = setTimeout(() => socket.destroy(), lingerMs)
   socket.once('close', () => clearTimeout(timer))
 }
 

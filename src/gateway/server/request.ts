@@ -2,6 +2,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http'
 
 import { SynodError } from '../../errors.ts'
 import { unknownNameHint } from '../../types/did-you-mean.ts'
+import type { GatewayOptions } from '../options.ts'
 import type { ByteBudget } from './byte-budget.ts'
 
 export type Query = ReadonlyMap<string, string>
@@ -112,11 +113,7 @@ export interface Body {
   release(): void
 }
 
-export interface BodyLimits {
-  readonly bodyTimeoutMs: number
-  readonly bodyGraceMs: number
-  readonly bodyBytesPerSecondMin: number
-}
+type BodyLimits = Pick<GatewayOptions, 'bodyTimeoutMs' | 'bodyGraceMs' | 'bodyBytesPerSecondMin'>
 
 export interface BodyBounds {
   readonly bytesMax: number

@@ -2,6 +2,7 @@ import type { IncomingMessage, OutgoingHttpHeaders, ServerResponse } from 'node:
 
 import { escapeLineSeparators, jsonLine } from '../../types/json-line.ts'
 import type { Topic } from '../../types/topic.ts'
+import type { GatewayOptions } from '../options.ts'
 import type { Ports } from '../ports.ts'
 import { problemHeaders, type Problem } from '../problem.ts'
 import type { RequestContext } from './context.ts'
@@ -14,9 +15,7 @@ export interface FullResponse {
 }
 
 /** The headers of every response, besides CORS. A handler that allows caching replaces Cache-Control. */
-function commonHeaders({ requestId, ports }: Pick<RequestContext, 'requestId' | 'ports'>): {
-  readonly [name: string]: string
-} {
+function commonHeaders({ requestId, ports }: RequestContext): Record<string, string> {
   return {
     'Request-Id': requestId,
     'Synod-Broker': String(ports.cluster.broker),
@@ -25,10 +24,7 @@ function commonHeaders({ requestId, ports }: Pick<RequestContext, 'requestId' | 
   }
 }
 
-export function setCommonHeaders(
-  response: ServerResponse,
-  context: Pick<RequestContext, 'requestId' | 'ports'>,
-): void {
+export function setCommonHeaders(response: ServerResponse, context: RequestContext): void {
   for (const [name, value] of Object.entries(commonHeaders(context))) response.setHeader(name, value)
 }
 
@@ -64,11 +60,6 @@ export function sendJson(
   sendResponse(response, { status, headers: { ...headers, 'Content-Type': 'application/json' }, body })
 }
 
-export interface LingerLimits {
-  readonly lingerMs: number
-  readonly lingerBytesMax: number
-}
-
 /**
  * Sends a problem. If the request body is still arriving, it is discarded before the connection closes: closing with
  * unread bytes resets the connection, and the client would lose the response. After a 503 the connection stays open if
@@ -78,7 +69,7 @@ export function sendProblem(
   request: IncomingMessage,
   response: ServerResponse,
   problem: Problem,
-  limits: LingerLimits,
+  limits: GatewayOptions,
 ): void {
   if (response.headersSent || response.destroyed) return
   const body = escapeLineSeparators(JSON.stringify(problem))
@@ -98,13 +89,13 @@ export function sendProblem(
 function staysOpen(
   { headers }: IncomingMessage,
   { status }: Problem,
-  { lingerBytesMax }: LingerLimits,
+  { lingerBytesMax }: GatewayOptions,
 ): boolean {
   return status === 503 && Number(headers['content-length']) <= lingerBytesMax && headers.expect === undefined
 }
 
 /** Ends the response after discarding the request body. Closes the connection if the body exceeds the limits. */
-function endAfterBody(request: IncomingMessage, response: ServerResponse, limits: LingerLimits): void {
+function endAfterBody(request: IncomingMessage, response: ServerResponse, limits: GatewayOptions): void {
   discardBody(request, limits, () => {
     response.end()
     if (!request.complete) request.socket.destroySoon()
@@ -112,7 +103,7 @@ function endAfterBody(request: IncomingMessage, response: ServerResponse, limits
 }
 
 /** Reads and drops the rest of a request's body, then calls `done`; earlier if a limit is reached. */
-function discardBody(request: IncomingMessage, limits: LingerLimits, done: () => void): void {
+function discardBody(request: IncomingMessage, limits: GatewayOptions, done: () => void): void {
   if (request.readableEnded) return done()
   let bytesLeft = limits.lingerBytesMax
   const finish = (): void => {
@@ -140,7 +131,7 @@ export function streamHeaders(type: 'application/x-ndjson' | 'text/event-stream'
  * Fails an NDJSON response after status 200 was sent: writes the line `{"problem":…}`, then closes the connection
  * without the final chunk. Even clients that do not parse the lines notice the failure.
  */
-export function abortWithProblem(response: ServerResponse, problem: Problem, limits: LingerLimits): void {
+export function abortWithProblem(response: ServerResponse, problem: Problem, limits: GatewayOptions): void {
   if (response.destroyed) return
   const { socket } = response.req
   // HTTP/1.0 has no last chunk to leave out. Only a reset differs from a complete response there.

@@ -1,5 +1,4 @@
-import { isLeaderless } from '../../errors.ts'
-import { SynodError } from '../../errors.ts'
+import { isLeaderless, SynodError } from '../../errors.ts'
 import { PROBLEMS } from '../problem.ts'
 
 /** After 4100-4199 a client should reconnect with backoff. After 4500-4599 it should not. See `CLOSE_REASONS`. */

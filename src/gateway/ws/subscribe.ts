@@ -6,13 +6,12 @@ import { SynodError } from '../../errors.ts'
 import { Ticker } from '../../time/ticker.ts'
 import { invariant } from '../../types/invariant.ts'
 import type { OriginGuard } from '../server/cors.ts'
+import { endWithResponse } from '../server/http-connection.ts'
 import { parseQuery } from '../server/request.ts'
 import { TEXT_CODEC } from './session/session-json.ts'
-import type { GatewayLog } from '../options.ts'
-import type { Ports } from '../ports.ts'
 import { draining, toProblem, type Problem } from '../problem.ts'
 import { SYSTEM_CLOCK, type Timers } from '../../time/clock.ts'
-import { checkHandshake, redirectHandshake, rejectHandshake } from './handshake.ts'
+import { checkHandshake, rejection } from './handshake.ts'
 import { CLOSE_CODE } from './close-code.ts'
 import { WebSocketConnection } from './connection.ts'
 import type { SessionParts } from './session/session-produces.ts'
@@ -30,15 +29,9 @@ const GOAWAY_MS = 1_000
 const CLOSE_MS_MAX = 2_000
 
 export interface SubscribeDependencies {
-  readonly ports: Pick<Ports, 'log' | 'topics' | 'cluster'>
   readonly sessions: SessionParts
   readonly origins: OriginGuard
-  /** Concurrent subscribers, including handshakes. Further ones get 503. */
-  readonly subscribersMax: number
   readonly newRequestId: () => string
-  /** Added to every handshake response, for example Synod-Broker. */
-  readonly headers: Readonly<Record<string, string>>
-  readonly log: GatewayLog
   readonly timers?: Timers
 }
 
@@ -73,7 +66,8 @@ export class UpgradeHandler {
   #whenEmpty: (() => void) | undefined
 
   constructor(dependencies: SubscribeDependencies) {
-    invariant(dependencies.subscribersMax >= 1, 'The subscriber limit is positive.')
+    const { options } = dependencies.sessions.gateway
+    invariant(options.subscribersMax >= 1, 'The subscriber limit is positive.')
     this.#dependencies = dependencies
     this.#timers = dependencies.timers ?? SYSTEM_CLOCK
     this.#simple = createWebSocketServer({
@@ -82,7 +76,7 @@ export class UpgradeHandler {
       chooseProtocol: () => false,
     })
     this.#multiplex = createWebSocketServer({
-      messageBytesMax: dependencies.sessions.frameBytesMax,
+      messageBytesMax: options.sessionFrameBytesMax,
       chooseProtocol: (offered) => SUBPROTOCOLS.find((name) => offered.has(name)) ?? false,
     })
   }
@@ -96,20 +90,25 @@ export class UpgradeHandler {
   async upgrade(request: IncomingMessage, socket: Duplex, head: Buffer): Promise<void> {
     socket.on('error', destroySocket)
     const requestId = this.#dependencies.newRequestId()
+    const { ports, options } = this.#dependencies.sessions.gateway
+    const broker = String(ports.cluster.broker)
     const handshake: Handshake = {
       request,
       socket,
       head,
       requestId,
-      headers: { ...this.#dependencies.headers, 'Request-Id': requestId },
+      headers: { 'Synod-Broker': broker, 'Cache-Control': 'no-store', 'Request-Id': requestId },
       describe: this.#describer(requestId, (request.url ?? '/').split('?', 1)[0] ?? '/'),
     }
     try {
       const prepared = await this.#withTimeout(() => this.#prepare(request))
       this.#accept(handshake, prepared)
     } catch (error) {
-      if (error instanceof LeaderRedirect) redirectHandshake(socket, error.location, handshake.headers)
-      else rejectHandshake(socket, handshake.describe(error), handshake.headers)
+      const response =
+        error instanceof LeaderRedirect
+          ? { status: 307, headers: { ...handshake.headers, Location: error.location }, body: '' }
+          : rejection(handshake.describe(error), handshake.headers)
+      endWithResponse(socket, response, options.lingerMs)
     }
     this.#settle()
   }
@@ -145,23 +144,20 @@ export class UpgradeHandler {
     if (isSession) parseQuery((request.url ?? '').slice(SESSION_PATH.length + 1), [])
     const address = isSession ? undefined : readAddress(request)
     if (this.#isClosing) throw draining()
-    if (this.count > this.#dependencies.subscribersMax) {
+    const { ports, options } = this.#dependencies.sessions.gateway
+    if (this.count > options.subscribersMax) {
       throw new SynodError(
         'overloaded',
-        `This broker has reached its limit of ${this.#dependencies.subscribersMax} subscribers.`,
-        {
-          hint: 'Subscribe on another broker: GET /v1/brokers lists them.',
-        },
+        `This broker has reached its limit of ${options.subscribersMax} subscribers.`,
+        { hint: 'Subscribe on another broker: GET /v1/brokers lists them.' },
       )
     }
     if (address === undefined) return this.#sessionOf(request)
-    const { ports, sessions } = this.#dependencies
-    const { gateway } = sessions
     const subscription = await prepareSubscription(ports, address, this.#timers)
     return {
       webSockets: this.#simple,
       open: (connection, { describe }) =>
-        new SimpleSession(connection, { ...subscription, describe, fanOut: gateway.options.stages.fanOut }),
+        new SimpleSession(connection, { ...subscription, describe, fanOut: options.stages.fanOut }),
       abandon: () => subscription.follower.stop(),
     }
   }
@@ -263,7 +259,7 @@ export class UpgradeHandler {
   #describer(requestId: string, instance: string): (error: unknown) => Problem {
     return (error) => {
       if (!(error instanceof SynodError))
-        this.#dependencies.log.error({ error, requestId }, 'A subscription failed')
+        this.#dependencies.sessions.gateway.options.log.error({ error, requestId }, 'A subscription failed')
       return toProblem(error, requestId, instance)
     }
   }

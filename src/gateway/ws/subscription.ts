@@ -61,7 +61,7 @@ export function readAddress(request: IncomingMessage): SubscriptionAddress {
 
 /** Thrown to redirect a handshake to the leader, if the client asked for redirects. */
 export class LeaderRedirect extends Error {
-  override readonly name = 'SeeLeader'
+  override readonly name = 'LeaderRedirect'
   readonly location: string
 
   constructor(location: string) {
@@ -70,7 +70,7 @@ export class LeaderRedirect extends Error {
   }
 }
 
-/** Finds the topic and where to start. Errors: those of `findTarget` and `resolvePlan`; SeeLeader. */
+/** Finds the topic and where to start. Errors: those of `findTarget` and `resolvePlan`; LeaderRedirect. */
 export async function prepareSubscription(
   ports: Pick<Ports, 'log' | 'topics' | 'cluster'>,
   address: SubscriptionAddress,
@@ -82,7 +82,7 @@ export async function prepareSubscription(
   const location = leaderAddress(ports, asked, address)
   // WebSocket clients expect a ws: or wss: location.
   if (location !== undefined) throw new LeaderRedirect(location.replace(/^http/, 'ws'))
-  const starts = await resolvePlan(log, target.topic, target.plan, timers, address.freshnessOf)
+  const starts = await resolvePlan(log, target, timers, address.freshnessOf)
   const follower = new TopicFollower(log, target.topic, starts, {
     ends: undefined,
     bytesMax: CHUNK_BYTES_MAX,

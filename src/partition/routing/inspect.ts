@@ -1,36 +1,24 @@
 import { z } from 'zod'
 import type { Clock } from '../../time/clock.ts'
 import { groupId, type BrokerId, type GroupId, type Replica } from '../../types/ids.ts'
+import type { PaxosState } from '../../types/status.ts'
 import type { PartitionPlacement, Topic } from '../../types/topic.ts'
 import { SynodError } from '../../errors.ts'
 import { formatBallot } from '../../paxos/ballot.ts'
-import type { VoterProgress } from '../../paxos/options.ts'
-import type { Role } from '../../paxos/state.ts'
 import type { LogStore } from '../../storage/log-store.ts'
 import type { Registry } from '../hosting/registry.ts'
 import { json, type Call } from './call.ts'
 import type { RoutedGroup, Router } from './router.ts'
 
 /** The live state of a group at one replica. */
-export interface GroupState {
-  readonly answeredBy: BrokerId
-  readonly ballot: string
+export interface GroupState extends PaxosState {
   /** The number of the configuration that is in force at this replica. */
   readonly configuration: number
   readonly voters: readonly Replica[]
   /** This replica was elected leader in that configuration, so the former voters are no longer needed. */
   readonly isElected: boolean
-  /** Undefined if the leader is suspected. Without a majority, a replica keeps following a dead leader. */
-  readonly leader: BrokerId | undefined
-  readonly role: Role
-  readonly promised: string
-  readonly accepted: string
-  readonly acceptedSlot: number
-  readonly chosen: number
   readonly logStart: number
-  readonly highWatermark: number
   readonly sizeBytes: number
-  readonly replicas: readonly VoterProgress[]
 }
 
 const STATE_TIMEOUT_MS = 1_000

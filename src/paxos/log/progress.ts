@@ -1,6 +1,6 @@
 import { sameReplica, type BrokerId, type Replica, type Slot } from '../../types/ids.ts'
+import type { VoterProgress } from '../../types/status.ts'
 import type { Core } from '../core.ts'
-import type { VoterProgress } from '../options.ts'
 import type { Leadership, Learner, Peer } from '../volatile.ts'
 
 /** The resolution of commit times, in marks per maxLagMs. */

@@ -221,7 +221,7 @@ test('replicas are registered brokers, different ones, as many for each partitio
   assert.equal(create([[1, 1, 2]]), 'not-enough-brokers')
   assert.equal(create([ids(1, 2, 3), ids(1, 2)]), 'invalid-config')
   assert.equal(kindOf(run(createTopic({ name: 'a', config: { minInSync: 1 } }))), 'invalid-config')
-  assert.equal(metadata.topicCount, 0)
+  assert.equal([...metadata.topics()].length, 0)
   assert.deepEqual(metadata.takeRows(), [])
 })
 
@@ -254,7 +254,7 @@ test('names of Object.prototype members are ordinary topic names', () => {
     assert.equal(metadata.topic(name), undefined)
     assert.equal(kindOf(run(createTopic({ name }))), 'created')
   }
-  assert.equal(metadata.topicCount, 3)
+  assert.equal([...metadata.topics()].length, 3)
 })
 
 test('an entry without a readable command changes nothing', () => {

@@ -1,14 +1,11 @@
 import assert from 'node:assert/strict'
-import { connect } from 'node:net'
-import type { Socket } from 'node:net'
+import { connect, type Socket } from 'node:net'
 import type { TestContext } from 'node:test'
 import supertest from 'supertest'
 
-import { createGateway } from '../../../src/gateway/gateway.ts'
-import type { Gateway } from '../../../src/gateway/gateway.ts'
+import { Gateway } from '../../../src/gateway/gateway.ts'
 import type { GatewayOptions } from '../../../src/gateway/options.ts'
-import { fakePorts } from '../fakes.ts'
-import type { FakePorts } from '../fakes.ts'
+import { fakePorts, type FakePorts } from '../fakes.ts'
 import { checkAgainstDocument } from './document-check.ts'
 import type { ErrorCode } from '../../../src/errors.ts'
 import { PROBLEMS } from '../../../src/gateway/problem.ts'
@@ -66,7 +63,7 @@ export async function openGateway(
   ports: FakePorts = fakePorts(),
 ): Promise<OpenGateway> {
   const logged: Readonly<Record<string, unknown>>[] = []
-  const gateway = createGateway(ports, {
+  const gateway = new Gateway(ports, {
     version: '0.0.0-test',
     metrics: () => Promise.resolve('synod_up 1\n'),
     log: { info: () => undefined, warn: () => undefined, error: (fields) => void logged.push(fields) },

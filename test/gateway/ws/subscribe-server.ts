@@ -40,7 +40,7 @@ export interface Received {
 /** A bare server on a free port that only takes subscriptions. Closed after the test. */
 export async function startSubscribeServer(
   t: TestContext,
-  more: Partial<SubscribeDependencies> = {},
+  { subscribersMax = 1_000, ...more }: Partial<SubscribeDependencies & { subscribersMax: number }> = {},
 ): Promise<SubscribeServer> {
   const ports = fakePorts()
   const errors: unknown[] = []
@@ -52,7 +52,14 @@ export async function startSubscribeServer(
   }
   const gateway: GatewayContext = {
     ports,
-    options: { ...DEFAULT_GATEWAY_OPTIONS, version: '0.0.0', metrics: () => Promise.resolve(''), log },
+    options: {
+      ...DEFAULT_GATEWAY_OPTIONS,
+      version: '0.0.0',
+      metrics: () => Promise.resolve(''),
+      log,
+      subscribersMax,
+      sessionFrameBytesMax: SESSION_FRAME_BYTES,
+    },
     closing: new AbortController().signal,
     responses: new ByteBudget(1024 * 1024),
     ingests: new ByteBudget(1024 * 1024),
@@ -60,7 +67,6 @@ export async function startSubscribeServer(
   const budget = new ByteBudget(SESSION_BUDGET_BYTES)
   const unfinished = new ByteBudget(UNFINISHED_BYTES)
   const upgrade = new UpgradeHandler({
-    ports,
     sessions: {
       gateway,
       produce: {
@@ -70,13 +76,9 @@ export async function startSubscribeServer(
       },
       budget,
       unfinished,
-      frameBytesMax: SESSION_FRAME_BYTES,
     },
     origins: new OriginGuard(gateway),
-    subscribersMax: 1_000,
     newRequestId: () => `request-${++requestCount}`,
-    headers: { 'Synod-Broker': '1' },
-    log,
     ...more,
   })
   const server = createServer()

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { Effect } from '../../../src/paxos/effects.ts'
-import type { VoterProgress } from '../../../src/paxos/options.ts'
+import type { VoterProgress } from '../../../src/types/status.ts'
 import { electedCluster } from '../fixtures.ts'
 import { VirtualCluster } from '../virtual-cluster.ts'
 

@@ -121,6 +121,4 @@ export interface SessionParts {
   readonly budget: ByteBudget
   /** For partially received messages. */
   readonly unfinished: ByteBudget
-  /** The largest frame that a client may send. */
-  readonly frameBytesMax: number
 }

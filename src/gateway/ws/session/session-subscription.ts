@@ -240,10 +240,10 @@ export async function findStart({ ports, timers }: StartPorts, request: StartReq
     fallback: 'latest',
     host: request.host,
   })
-  const { topic, plan, isWholeTopic } = target
+  const { topic, isWholeTopic } = target
   const canLose = cursor !== undefined || from?.startsWith(CURSOR_PREFIX) === true
   const found = canLose
-    ? await resolveCursor(ports.log, topic, plan, timers)
-    : { starts: await resolvePlan(ports.log, topic, plan, timers), lostCount: 0 }
+    ? await resolveCursor(ports.log, target, timers)
+    : { starts: await resolvePlan(ports.log, target, timers), lostCount: 0 }
   return { topic, isWholeTopic, ...found }
 }

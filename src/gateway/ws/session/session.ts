@@ -80,7 +80,7 @@ export class Session implements ServedSocket {
       heartbeatMs: HEARTBEAT_MS,
       limits: {
         subscriptions: SUBSCRIPTIONS_MAX,
-        frameBytes: parts.frameBytesMax,
+        frameBytes: options.sessionFrameBytesMax,
         serverFrameBytes: SERVER_FRAME_BYTES_MAX,
         recordBytes: options.recordBytesMax,
       },

@@ -1,0 +1,56 @@
+import type { BrokerId } from './ids.ts'
+import type { Member } from './topic.ts'
+
+/** A member with its live state, as this broker sees it. */
+export interface BrokerStatus extends Member {
+  /** 'draining' means shutting down here. Only `membership` says whether its replicas move away. */
+  readonly state: 'alive' | 'draining' | 'dead' | 'fenced'
+  /** Why the broker is fenced. */
+  readonly reason?: string | undefined
+  readonly leaderCount: number
+  readonly replicaCount: number
+  /** Known only for this broker. */
+  readonly diskFreeBytes: number | undefined
+  /** From its heartbeats; undefined for a dead broker. */
+  readonly disk?: 'ok' | 'full' | 'stalled' | undefined
+  /** The lag of its slowest replica among the partitions that this broker leads; undefined if there is none. */
+  readonly lag?: BrokerLag | undefined
+}
+
+export interface BrokerLag {
+  readonly slots: number
+  readonly ms: number
+}
+
+export interface Health {
+  readonly live: boolean
+  readonly ready: boolean
+  readonly started: boolean
+  readonly clockWarning?: string | undefined
+  readonly reason: string | undefined
+}
+
+export interface PaxosState {
+  readonly answeredBy: BrokerId
+  readonly ballot: string
+  /** Undefined if the leader is suspected. Without a majority, a replica keeps following a dead leader. */
+  readonly leader: BrokerId | undefined
+  readonly role: 'leader' | 'candidate' | 'follower' | 'retired'
+  readonly promised: string
+  readonly accepted: string
+  readonly acceptedSlot: number
+  readonly chosen: number
+  readonly highWatermark: number
+  /** A leader lists all replicas, a follower only itself. */
+  readonly replicas: readonly VoterProgress[]
+}
+
+/** The progress of a voter or learner, for the API and metrics. A learner is in sync when it could become a voter. */
+export interface VoterProgress {
+  readonly broker: BrokerId
+  readonly acceptedSlot: number
+  readonly lagSlots: number
+  readonly lagMs: number
+  readonly inSync: boolean
+  readonly state: 'leader' | 'synced' | 'preparing' | 'syncing' | 'learner' | 'unreachable'
+}
