@@ -42,7 +42,7 @@ export class Dispatcher {
     this.#bodies = bodies
     const admission = new Admission(gateway.options.storingBytesMax)
     this.produceParts = {
-      creator: new TopicCreator(gateway),
+      creator: new TopicCreator(),
       sticky: new StickyPartitioner(() => admission.isIdle),
       admission,
     }

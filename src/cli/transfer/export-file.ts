@@ -66,20 +66,14 @@ export class ExportFile {
       await writeProgress(path, progress)
       return new ExportFile(path, progress, await open(path, 'wx'))
     } catch (error) {
-      throw new CommandError(EXIT.dataFolder, `${path} cannot be written: ${String(error)}.`, {
-        cause: error,
-      })
+      throw unwritable(path, error)
     }
   }
 
   static async resume(path: string, progress: ExportProgress): Promise<ExportFile> {
     // The export may have been interrupted before it created the file.
     const handle = await open(path, progress.bytes === 0 ? 'w' : 'r+').catch((error: unknown) => {
-      const hint = `Remove ${progressFile(path)} to export it again.`
-      throw new CommandError(EXIT.dataFolder, `${path} cannot be written: ${String(error)}.`, {
-        hint,
-        cause: error,
-      })
+      throw unwritable(path, error, `Remove ${progressFile(path)} to export it again.`)
     })
     const { size } = await handle.stat()
     if (size < progress.bytes) {
@@ -131,4 +125,8 @@ async function writeProgress(path: string, progress: ExportProgress): Promise<vo
   const draft = `${progressFile(path)}.new`
   await writeFile(draft, JSON.stringify(progress), { flush: true })
   await rename(draft, progressFile(path))
+}
+
+function unwritable(path: string, cause: unknown, hint?: string): CommandError {
+  return new CommandError(EXIT.dataFolder, `${path} cannot be written: ${String(cause)}.`, { hint, cause })
 }

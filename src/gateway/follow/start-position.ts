@@ -113,14 +113,7 @@ function parseTime(word: string): number {
 }
 
 function fromParts(match: RegExpExecArray): number {
-  const [year, month, day, hour, minute, second] = match.slice(1, 7).map(Number) as [
-    number,
-    number,
-    number,
-    number,
-    number,
-    number,
-  ]
+  const [year = 0, month = 0, day = 0, hour = 0, minute = 0, second = 0] = match.slice(1, 7).map(Number)
   if (hour > 23 || minute > 59 || second > 59) return Number.NaN
   const date = new Date(0)
   date.setUTCFullYear(year, month - 1, day)

@@ -31,14 +31,8 @@ export async function produceRecord(
   const topic = await parts.creator.findOrCreate(context, context.params[0] ?? '')
   checkRecord(context, topic, draft)
   const placed = { draft, partition: named }
-  if (
-    redirected(response, context, {
-      query,
-      topic,
-      partitions: possiblePartitions([placed], topic, appendOptions),
-    })
-  )
-    return
+  const partitions = possiblePartitions([placed], topic, appendOptions)
+  if (redirected(response, context, { query, topic, partitions })) return
   const partition = choosePartition(placed, topic, appendOptions, () => parts.sticky.next(topic))
   const receipt = await append(context, topic, appendOptions, { partition, drafts: [draft] })
   sendProduced(response, context, {

@@ -118,12 +118,8 @@ export function append(
     const records = draftsAtLevel(context.ports.cluster.featureLevel() ?? 1, part.drafts)
     const timeoutMs = context.options.produceTimeoutMs + DEADLINE_GRACE_MS
     const timer = setTimeout(() => {
-      reject(
-        new SynodError(
-          'outcome-unknown',
-          `Partition ${part.partition} did not respond within ${timeoutMs} ms.`,
-        ),
-      )
+      const detail = `Partition ${part.partition} did not respond within ${timeoutMs} ms.`
+      reject(new SynodError('outcome-unknown', detail))
     }, timeoutMs)
     // The timer must not keep a stopped broker's process alive.
     timer.unref()

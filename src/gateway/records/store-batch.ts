@@ -79,11 +79,9 @@ function partsOf(
     part.positions.push(position)
     parts.set(partition, part)
   }
-  const onePartitionOnly = appendOptions.idempotency?.kind === 'producer' ? 'Producer-Seq' : 'Expected-Offset'
-  if (
-    parts.size > 1 &&
-    (appendOptions.idempotency?.kind === 'producer' || appendOptions.expectedOffset !== undefined)
-  )
+  const isNumbered = appendOptions.idempotency?.kind === 'producer'
+  const onePartitionOnly = isNumbered ? 'Producer-Seq' : 'Expected-Offset'
+  if (parts.size > 1 && (isNumbered || appendOptions.expectedOffset !== undefined))
     throw new SynodError(
       'invalid-parameter',
       `${onePartitionOnly} applies to one partition, but the records go to ${parts.size}.`,
@@ -134,10 +132,7 @@ function failureOf(
   return new SynodError(
     'partial-append',
     `${failures.length} of ${outcomes.length} partitions did not store their part.`,
-    {
-      facts: { results },
-      retryAfterMs: known?.retryAfterMs,
-    },
+    { facts: { results }, retryAfterMs: known?.retryAfterMs },
   )
 }
 

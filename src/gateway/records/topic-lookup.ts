@@ -4,7 +4,7 @@ import { invariant } from '../../types/invariant.ts'
 import type { TextOrBytes } from '../../types/record.ts'
 import { TOPIC_NAME, TOPIC_NAME_HINT, type Topic } from '../../types/topic.ts'
 import type { Topics } from '../ports.ts'
-import type { GatewayContext, RequestContext } from '../server/context.ts'
+import type { RequestContext } from '../server/context.ts'
 
 /** Errors: 'invalid-parameter'. */
 export function checkTopicName(name: string): void {
@@ -51,28 +51,23 @@ const CREATING_MAX = 1_000
 
 /** Creates topics on first use if `autoCreateTopics` is on. Concurrent requests share one creation. */
 export class TopicCreator {
-  readonly #gateway: GatewayContext
   readonly #creating = new Map<string, Promise<Topic>>()
-
-  constructor(gateway: GatewayContext) {
-    this.#gateway = gateway
-  }
 
   /** Errors: 'overloaded', and those of `findTopic` and `Topics.create`. */
   async findOrCreate(context: RequestContext, name: string): Promise<Topic> {
-    const { ports, options } = this.#gateway
+    const { ports, options } = context
     if (!options.autoCreateTopics) return findTopic(context, name)
     checkTopicName(name)
-    return (await ports.topics.find(name)) ?? (await this.#create(name))
+    return (await ports.topics.find(name)) ?? (await this.#create(ports.topics, name))
   }
 
-  #create(name: string): Promise<Topic> {
+  #create(topics: Topics, name: string): Promise<Topic> {
     const pending = this.#creating.get(name)
     if (pending !== undefined) return pending
     if (this.#creating.size >= CREATING_MAX)
       return Promise.reject(new SynodError('overloaded', `${CREATING_MAX} topics are already being created.`))
     const spec = { partitions: undefined, replicationFactor: undefined, config: {} }
-    const created = this.#gateway.ports.topics
+    const created = topics
       .create(name, spec)
       .then(({ topic }) => topic)
       .finally(() => {

@@ -34,7 +34,7 @@ function contextOf(ports = fakePorts()): RequestContext {
 test('pending creations are bounded, and a failed one is not cached', async () => {
   const ports = fakePorts()
   const context = contextOf(ports)
-  const creator = new TopicCreator(context)
+  const creator = new TopicCreator()
   const failing: ((error: Error) => void)[] = []
   ports.topics.create = () =>
     new Promise<{ topic: Topic; created: boolean }>((_resolve, reject) => failing.push(reject))

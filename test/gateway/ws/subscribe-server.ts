@@ -70,7 +70,7 @@ export async function startSubscribeServer(
     sessions: {
       gateway,
       produce: {
-        creator: new TopicCreator(gateway),
+        creator: new TopicCreator(),
         sticky: new StickyPartitioner(() => true),
         admission: new Admission(1_000_000),
       },

@@ -4,11 +4,6 @@ import { SynodError } from '../../../errors.ts'
 import type { Timers } from '../../../time/clock.ts'
 import type { RequestContext } from '../../server/context.ts'
 
-interface InflowParts {
-  readonly context: RequestContext
-  readonly timers: Timers
-}
-
 /**
  * Reads the body of an ingest with backpressure. Reading pauses while the shared ingest budget is exhausted or the
  * client does not read its receipts.
@@ -16,7 +11,8 @@ interface InflowParts {
 export class Inflow {
   readonly #request: IncomingMessage
   readonly #response: ServerResponse
-  readonly #parts: InflowParts
+  readonly #context: RequestContext
+  readonly #timers: Timers
   /** Read from the socket, and waiting for room in the budget. */
   #chunk: Buffer | undefined
   #takenBytes = 0
@@ -26,13 +22,14 @@ export class Inflow {
   #resolve: (() => void) | undefined
   readonly #wake = (): void => this.wake()
 
-  constructor(request: IncomingMessage, response: ServerResponse, parts: InflowParts) {
+  constructor(request: IncomingMessage, response: ServerResponse, context: RequestContext, timers: Timers) {
     this.#request = request
     this.#response = response
-    this.#parts = parts
+    this.#context = context
+    this.#timers = timers
     request.on('readable', this.#wake).on('end', this.#wake).on('close', this.#wake).on('error', this.#wake)
     response.on('drain', this.#wake).on('close', this.#wake).on('error', this.#wake)
-    parts.context.closing.addEventListener('abort', this.#wake)
+    context.closing.addEventListener('abort', this.#wake)
   }
 
   get isClientGone(): boolean {
@@ -57,13 +54,13 @@ export class Inflow {
       else this.#checkTime('request-timeout', 'A line did not end in time.')
       return 'none'
     }
-    if (!this.#parts.context.ingests.take(chunk.byteLength)) {
+    if (!this.#context.ingests.take(chunk.byteLength)) {
       this.#chunk = chunk
       this.#checkTime(
         'overloaded',
-        `All ${this.#parts.context.ingests.bytesMax} bytes of the ingest buffer are in use.`,
+        `All ${this.#context.ingests.bytesMax} bytes of the ingest buffer are in use.`,
       )
-      this.#parts.context.ingests.onRoom(this.#wake)
+      this.#context.ingests.onRoom(this.#wake)
       return 'none'
     }
     this.#chunk = undefined
@@ -75,13 +72,13 @@ export class Inflow {
   /** Releases the budget of lines that were acknowledged or blank. */
   give(byteCount: number): void {
     this.#takenBytes -= byteCount
-    this.#parts.context.ingests.give(byteCount)
+    this.#context.ingests.give(byteCount)
   }
 
   /** Resolves after any event that may let the ingest continue. */
   async change(): Promise<void> {
-    const { timers, context } = this.#parts
-    const leftMs = context.options.bodyTimeoutMs - (timers.nowMs() - (this.#stuckSinceMs ?? 0))
+    const timers = this.#timers
+    const leftMs = this.#context.options.bodyTimeoutMs - (timers.nowMs() - (this.#stuckSinceMs ?? 0))
     const timer = this.#stuckSinceMs === undefined ? undefined : timers.later(this.#wake, Math.max(0, leftMs))
     await new Promise<void>((resolve) => (this.#resolve = resolve))
     timer?.cancel()
@@ -97,16 +94,16 @@ export class Inflow {
     if (this.#isOver) return
     this.#isOver = true
     this.give(this.#takenBytes)
-    this.#parts.context.ingests.offRoom(this.#wake)
+    this.#context.ingests.offRoom(this.#wake)
     for (const name of ['readable', 'end', 'close', 'error']) this.#request.off(name, this.#wake)
     for (const name of ['drain', 'close']) this.#response.off(name, this.#wake)
-    this.#parts.context.closing.removeEventListener('abort', this.#wake)
+    this.#context.closing.removeEventListener('abort', this.#wake)
   }
 
   #checkTime(code: 'request-timeout' | 'overloaded', detail: string): void {
-    const nowMs = this.#parts.timers.nowMs()
+    const nowMs = this.#timers.nowMs()
     this.#stuckSinceMs ??= nowMs
-    const timeoutMs = this.#parts.context.options.bodyTimeoutMs
+    const timeoutMs = this.#context.options.bodyTimeoutMs
     if (nowMs - this.#stuckSinceMs < timeoutMs) return
     throw new SynodError(code, detail, {
       hint:

@@ -53,7 +53,7 @@ export async function handleIngest(
   if (redirectedUnread(request, response, context, { query, topic, partitions })) return
   if (context.closing.aborted) throw draining()
   const timers = input.timers ?? SYSTEM_CLOCK
-  const inflow = new Inflow(request, response, { context, timers })
+  const inflow = new Inflow(request, response, context, timers)
   const answer = new IngestResponse(response, { ...context, timers, wantsReceipts })
   answer.requestBody(input.awaitsContinue)
   await new Ingest(answer, { context, timers, appendOptions, topic, inflow, parts: input.parts }).run()
@@ -178,13 +178,7 @@ class Ingest {
     if (isBlank(line.source)) return this.#parts.inflow.give(line.byteCount)
     this.#response.holdHead()
     const { draft, partition } = this.#placed(line)
-    const entry = {
-      line: line.number,
-      byteCount: line.byteCount,
-      draft,
-      receipt: undefined,
-      error: undefined,
-    }
+    const entry = { line: line.number, byteCount: line.byteCount, draft }
     this.#receipts.add(entry)
     this.#laneOf(partition).add(entry)
   }
@@ -197,12 +191,8 @@ class Ingest {
       const fallback = (): number => (this.#fallback ??= parts.sticky.next(this.#topic))
       // Lines without a key or partition stay in one partition, even if the topic grows meanwhile.
       const isFree = placed.partition === undefined && placed.draft.key === undefined
-      const partition = choosePartition(
-        placed,
-        isFree ? this.#parts.topic : this.#topic,
-        appendOptions,
-        fallback,
-      )
+      const topic = isFree ? this.#parts.topic : this.#topic
+      const partition = choosePartition(placed, topic, appendOptions, fallback)
       this.#checkLane(partition)
       return { draft: placed.draft, partition }
     } catch (error) {

@@ -11,9 +11,9 @@ export interface Entry {
   readonly byteCount: number
   readonly draft: RecordDraft
   /** The receipt, once it is stored. */
-  receipt: string | undefined
+  receipt?: string | undefined
   /** Set if the append failed or its outcome is unknown. */
-  error: unknown
+  error?: unknown
 }
 
 /** Releases receipts in line order, although partitions complete in any order. */
