@@ -99,7 +99,7 @@ test('a record has all that a record of a batch has: key, headers, time, form, t
     ['json', 'bytes', 'tombstone', 'text'],
   )
   assert.equal(Buffer.from(drafts[0]!.value).toString(), value)
-  assert.deepEqual(drafts[0]!.headers, [['trace', 'abc']])
+  assert.deepEqual(drafts[0]!.headers, [['Trace', 'abc']])
   assert.equal(drafts[0]!.timestampMs, Date.parse('2026-01-31T12:00:00Z'))
 })
 
