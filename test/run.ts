@@ -4,8 +4,7 @@ import { readdirSync } from 'node:fs'
 import { resolve } from 'node:path'
 import { pipeline } from 'node:stream/promises'
 import { run } from 'node:test'
-import { spec } from 'node:test/reporters'
-import type { TestEvent } from 'node:test/reporters'
+import { spec, type TestEvent } from 'node:test/reporters'
 import { parseArgs } from 'node:util'
 
 /** Fault injection, fuzzing and scenarios with real brokers are long, except for the smoke tests. Slowest first. */

@@ -7,8 +7,7 @@ import type {
   ReadResult,
   StartPosition,
 } from '../../src/gateway/ports.ts'
-import { brokerId } from '../../src/types/ids.ts'
-import type { BrokerId } from '../../src/types/ids.ts'
+import { brokerId, type BrokerId } from '../../src/types/ids.ts'
 import type { CommittedBatch, Idempotency, RecordDraft, StoredRecord } from '../../src/types/record.ts'
 import type { Topic } from '../../src/types/topic.ts'
 

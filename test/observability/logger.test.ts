@@ -2,8 +2,7 @@ import assert from 'node:assert/strict'
 import { spawn, spawnSync } from 'node:child_process'
 import { closeSync, existsSync, openSync } from 'node:fs'
 import { describe, test } from 'node:test'
-import { createLogger } from '../../src/observability/logger.ts'
-import type { LogLevel, Logger } from '../../src/observability/logger.ts'
+import { createLogger, type LogLevel, type Logger } from '../../src/observability/logger.ts'
 import { eventually } from '../support/eventually.ts'
 
 function collect(level: LogLevel): { log: Logger; lines: () => Record<string, unknown>[] } {

@@ -1,6 +1,5 @@
 import { crc32 } from 'node:zlib'
-import type { PaxosTuning } from '../../src/paxos/options.ts'
-import { DEFAULT_TUNING } from '../../src/paxos/options.ts'
+import { DEFAULT_TUNING, type PaxosTuning } from '../../src/paxos/options.ts'
 import type { Message } from '../../src/paxos/messages.ts'
 import { ENTRY_KIND, initialState, type Entry } from '../../src/paxos/state.ts'
 import { NO_STAGES } from '../../src/observability/stages.ts'

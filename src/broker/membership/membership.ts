@@ -1,4 +1,11 @@
-import { CONTROLLER_GROUP, NO_SLOT, storeId, type BrokerId, type Replica } from '../../types/ids.ts'
+import {
+  CONTROLLER_GROUP,
+  NO_SLOT,
+  storeId,
+  type BrokerId,
+  type Replica,
+  type Replica as ReplicaId,
+} from '../../types/ids.ts'
 import type { BrokerConfig } from '../../config.ts'
 import {
   ClusterBootstrap,
@@ -8,7 +15,6 @@ import {
 import type { StoredGroup } from '../../partition/hosting/group-kind.ts'
 import { emptyGroup, loadGroup } from '../../partition/hosting/stored-group.ts'
 import { initialState, type StateRecord } from '../../paxos/state.ts'
-import type { Replica as ReplicaId } from '../../types/ids.ts'
 import type { LogStore, RecoveredGroup } from '../../storage/log-store.ts'
 import type { ClusterBootstrap as BootstrapRequest, Hello, PeerAddress } from '../../transport/transport.ts'
 import { PeerAddresses } from './peer-addresses.ts'

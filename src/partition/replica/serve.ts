@@ -1,6 +1,5 @@
 import { crc32 } from 'node:zlib'
-import type { BrokerId, GroupId } from '../../types/ids.ts'
-import { slot } from '../../types/ids.ts'
+import { slot, type BrokerId, type GroupId } from '../../types/ids.ts'
 import { sameBallot } from '../../paxos/ballot.ts'
 import type { Effect } from '../../paxos/effects.ts'
 import type { Message } from '../../paxos/messages.ts'

@@ -1,5 +1,4 @@
-import type { GroupLog } from '../index/group-log.ts'
-import { newestCheckpoint } from '../index/group-log.ts'
+import { newestCheckpoint, type GroupLog } from '../index/group-log.ts'
 import { scanPages, type KeyValue, type Operation } from '../key-value.ts'
 import { groupNumberOf, groupRange, INDEX_TAG, markKey, runKey } from '../keys.ts'
 import type { LogIndex } from '../index/log-index.ts'

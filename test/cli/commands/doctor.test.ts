@@ -8,8 +8,7 @@ import type { Finding } from '../../../src/cli/doctor/finding.ts'
 import { EXIT } from '../../../src/cli/exit-codes.ts'
 import { startDev } from '../../support/dev-cluster.ts'
 import { tempDir } from '../../support/temp-dir.ts'
-import { runSynod } from '../run-synod.ts'
-import type { Run } from '../run-synod.ts'
+import { runSynod, type Run } from '../run-synod.ts'
 
 function findingsOf({ out }: Run): readonly Finding[] {
   return JSON.parse(out) as readonly Finding[]

@@ -6,8 +6,7 @@ import * as command from '../../../src/cli/commands/produce.ts'
 import type { ProduceOptions } from '../../../src/cli/commands/produce.ts'
 import { CommandError, EXIT } from '../../../src/cli/exit-codes.ts'
 import { JSON_DEPTH_MAX } from '../../../src/gateway/records/json-slices.ts'
-import { sendJson, startFakeCluster } from '../fake-cluster.ts'
-import type { SeenRequest } from '../fake-cluster.ts'
+import { sendJson, startFakeCluster, type SeenRequest } from '../fake-cluster.ts'
 import { collectOutput, runCommand } from '../run-command.ts'
 
 const DEFAULTS = { batch: 1_000, retrySeconds: 30 }

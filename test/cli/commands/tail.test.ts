@@ -1,15 +1,11 @@
 import assert from 'node:assert/strict'
 import type { ServerResponse } from 'node:http'
-import { describe, test } from 'node:test'
-import type { TestContext } from 'node:test'
-import { tail } from '../../../src/cli/commands/tail.ts'
-import type { TailOptions } from '../../../src/cli/commands/tail.ts'
+import { describe, test, type TestContext } from 'node:test'
+import { tail, type TailOptions } from '../../../src/cli/commands/tail.ts'
 import { CommandError, EXIT } from '../../../src/cli/exit-codes.ts'
 import { eventually } from '../../support/eventually.ts'
-import { sendJson, startFakeCluster } from '../fake-cluster.ts'
-import type { Answer, FakeCluster } from '../fake-cluster.ts'
-import { collectOutput } from '../run-command.ts'
-import type { Collected } from '../run-command.ts'
+import { sendJson, startFakeCluster, type Answer, type FakeCluster } from '../fake-cluster.ts'
+import { collectOutput, type Collected } from '../run-command.ts'
 
 function line(partition: number, offset: number, text: string): string {
   return `${JSON.stringify({ topic: 'orders', partition, offset, text })}\n`

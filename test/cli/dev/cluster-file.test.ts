@@ -7,8 +7,8 @@ import {
   newClusterSecret,
   readClusterFile,
   writeClusterFile,
+  type DevClusterFile,
 } from '../../../src/cli/dev/cluster-file.ts'
-import type { DevClusterFile } from '../../../src/cli/dev/cluster-file.ts'
 import { CommandError, EXIT } from '../../../src/cli/exit-codes.ts'
 import { tempDir } from '../../support/temp-dir.ts'
 

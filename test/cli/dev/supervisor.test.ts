@@ -4,10 +4,13 @@ import { once } from 'node:events'
 import { existsSync, readFileSync, statSync, truncateSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
-import { describe, test } from 'node:test'
-import type { TestContext } from 'node:test'
-import { Supervisor } from '../../../src/cli/dev/supervisor.ts'
-import type { BrokerEvent, BrokerSpec, SupervisorOptions } from '../../../src/cli/dev/supervisor.ts'
+import { describe, test, type TestContext } from 'node:test'
+import {
+  Supervisor,
+  type BrokerEvent,
+  type BrokerSpec,
+  type SupervisorOptions,
+} from '../../../src/cli/dev/supervisor.ts'
 import { CommandError } from '../../../src/cli/exit-codes.ts'
 import { eventually } from '../../support/eventually.ts'
 import { tempDir } from '../../support/temp-dir.ts'

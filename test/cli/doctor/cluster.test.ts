@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { checkCluster } from '../../../src/cli/doctor/cluster.ts'
-import type { BrokerView, Readiness } from '../../../src/cli/doctor/cluster.ts'
+import { checkCluster, type BrokerView, type Readiness } from '../../../src/cli/doctor/cluster.ts'
 import type { Finding } from '../../../src/cli/doctor/finding.ts'
 import { checkPartitions, type PartitionView } from '../../../src/cli/doctor/partitions.ts'
 

@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { Chunks } from '../../../src/cli/transfer/chunks.ts'
-import type { Chunk } from '../../../src/cli/transfer/chunks.ts'
+import { Chunks, type Chunk } from '../../../src/cli/transfer/chunks.ts'
 import type { ImportedRecord } from '../../../src/cli/transfer/record-line.ts'
 
 const BOUNDS = { recordsMax: 3, bytesMax: 100, waitingBytesMax: 250 }

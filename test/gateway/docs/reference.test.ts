@@ -3,8 +3,7 @@ import { describe, test } from 'node:test'
 
 import { openapiDocument } from '../../../src/gateway/docs/document.ts'
 import { isErrorCode } from '../../../src/gateway/docs/problem-pages.ts'
-import { referencePage } from '../../../src/gateway/docs/reference.ts'
-import type { ApiDocument } from '../../../src/gateway/docs/reference.ts'
+import { referencePage, type ApiDocument } from '../../../src/gateway/docs/reference.ts'
 import { ENDPOINTS } from '../../../src/gateway/docs/endpoints.ts'
 
 const document = openapiDocument(ENDPOINTS) as ApiDocument

@@ -4,8 +4,7 @@ import { crc32 } from 'node:zlib'
 
 import { SynodError } from '../../../src/errors.ts'
 import { brokerId } from '../../../src/types/ids.ts'
-import { openGateway } from '../support/open-gateway.ts'
-import type { ProblemBody } from '../support/open-gateway.ts'
+import { openGateway, type ProblemBody } from '../support/open-gateway.ts'
 
 const FORM_TYPE = { 'Content-Type': 'application/x-www-form-urlencoded' }
 

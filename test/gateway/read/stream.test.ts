@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict'
-import { setMaxListeners } from 'node:events'
-import { once } from 'node:events'
+import { setMaxListeners, once } from 'node:events'
 import { createServer } from 'node:http'
 import { connect, type AddressInfo, type Socket } from 'node:net'
 import { test, type TestContext } from 'node:test'

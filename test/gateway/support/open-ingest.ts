@@ -1,5 +1,4 @@
-import { request } from 'node:http'
-import type { ClientRequest, IncomingMessage } from 'node:http'
+import { request, type ClientRequest, type IncomingMessage } from 'node:http'
 import type { TestContext } from 'node:test'
 import type { Readable } from 'node:stream'
 

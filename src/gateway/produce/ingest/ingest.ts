@@ -3,8 +3,15 @@ import type { IncomingMessage, ServerResponse } from 'node:http'
 import { SynodError } from '../../../errors.ts'
 import type { Topic } from '../../../types/topic.ts'
 import { SYSTEM_CLOCK, type Timers } from '../../../time/clock.ts'
-import { checkRecord, choosePartition, ingestProducer, parseAppendOptions } from '../../records/append.ts'
-import type { PlacedDraft, ProduceParts, AppendOptions } from '../../records/append.ts'
+import {
+  checkRecord,
+  choosePartition,
+  ingestProducer,
+  parseAppendOptions,
+  type PlacedDraft,
+  type ProduceParts,
+  type AppendOptions,
+} from '../../records/append.ts'
 import { parseRecord } from '../../records/batch-body.ts'
 import { partitionOfKey } from '../../records/topic-lookup.ts'
 import type { RequestContext } from '../../server/context.ts'
