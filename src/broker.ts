@@ -6,7 +6,7 @@ import { httpUrl } from './types/http-url.ts'
 import type { BrokerId } from './types/ids.ts'
 import { Composition } from './broker/composition.ts'
 import { describeMetrics } from './broker/metrics.ts'
-import { buildTransport, foundingCalls } from './broker/network.ts'
+import { buildTransport, bootstrapCalls } from './broker/network.ts'
 import { connectionsWithin, openFilesMax } from './broker/open-files.ts'
 import { findWorkingCluster } from './broker/recovery/working-cluster.ts'
 import type { BrokerConfig } from './config.ts'
@@ -87,7 +87,7 @@ class Broker implements RunningBroker {
     const warn = (sentence: string) => logger.warn({}, sentence)
     const store = await openBrokerStore(config.dataFolder, {
       hasPeers: seeds.length > 0,
-      canBeRebuilt: (clusterId) => findWorkingCluster({ ...foundingCalls(config), seeds, clusterId, warn }),
+      canBeRebuilt: (clusterId) => findWorkingCluster({ ...bootstrapCalls(config), seeds, clusterId, warn }),
       warn,
       brokerId: config.brokerId,
       onFailure: (error) => storeEvents.emit('failure', error),
@@ -116,7 +116,7 @@ class Broker implements RunningBroker {
       config,
       store,
       transport,
-      founding: foundingCalls(config),
+      bootstrapCalls: bootstrapCalls(config),
       clock: SYSTEM_CLOCK,
       wallMs: () => Date.now(),
       uptimeMs: () => uptime() * 1_000,

@@ -16,7 +16,6 @@ import { buildEngine, type Engine, type Environment } from './engine.ts'
 import { handOverAll } from './membership/hand-over.ts'
 import { heldMetadata } from './recovery/held-metadata.ts'
 import { Membership, type MembershipOptions } from './membership/membership.ts'
-import { ownAddress } from './membership/peer-addresses.ts'
 import { gatewayPorts, startupPhase } from './gateway-ports.ts'
 import { Registration } from './membership/registration.ts'
 import { DuplicateIdDetector } from './monitors/duplicate-id-detector.ts'
@@ -24,7 +23,7 @@ import { buildMonitors, type Monitors } from './monitors/monitors.ts'
 
 export interface CompositionOptions extends Environment {
   /** The requests with which seeds bootstrap a cluster. */
-  readonly founding: Pick<MembershipOptions, 'askHello' | 'tellFormation'>
+  readonly bootstrapCalls: Pick<MembershipOptions, 'askHello' | 'sendBootstrap'>
   /** Where clients reach this broker. It is known only once the gateway listens. */
   readonly publicUrl: () => string
   /** The cluster removed this broker. Its process must stop and not restart. */
@@ -68,7 +67,7 @@ export class Composition {
     this.membership = new Membership({
       config,
       store,
-      ...options.founding,
+      ...options.bootstrapCalls,
       drawClusterId: options.newId,
       controllers: () => this.#control?.group.replica.paxos.configuration.voters,
       warn,
@@ -77,7 +76,7 @@ export class Composition {
     })
     this.#monitors = buildMonitors(this.engine, {
       seeds: this.membership.seedAddresses,
-      askHello: options.founding.askHello,
+      askHello: options.bootstrapCalls.askHello,
       warn,
     })
     this.disk = this.#monitors.disk
@@ -124,7 +123,7 @@ export class Composition {
 
   async #join(): Promise<void> {
     const { heartbeats, voteEligibility, consistencyChecks, time } = this.engine
-    const { store, onRemoved } = this.#options
+    const { store, publicUrl, onRemoved } = this.#options
     const { engine, hosting } = this
     await this.disk.start()
     const recovered = await store.recover()
@@ -157,26 +156,19 @@ export class Composition {
     consistencyChecks.start()
     seeds.start()
     this.membership.spread()
-    await this.#registrationOf(control).register()
+    this.#registration = new Registration({
+      ...engine,
+      control,
+      publicUrl,
+      onRemoved: () => this.#removedBefore(),
+      isStopped: () => this.#isStopped,
+    })
+    await this.#registration.register()
     if (this.#isStopped || this.#isRemoved) return
     this.#isReady = true
     this.damage.start()
     this.#monitors.clock.start()
     hosting.reconcileOrphans()
-  }
-
-  #registrationOf(control: ControlPlane): Registration {
-    const { publicUrl, config, transport } = this.#options
-    const internal = ownAddress(config, transport.port)
-    this.#registration = new Registration({
-      ...this.engine,
-      control,
-      addresses: () => ({ publicUrl: publicUrl(), internal }),
-      onRemoved: () => this.#removedBefore(),
-      isStopped: () => this.#isStopped,
-      fail: (error) => this.fail(error),
-    })
-    return this.#registration
   }
 
   /** The disk's writer has finished a batch. */
@@ -285,7 +277,7 @@ export class Composition {
         ...this.membership.hello(),
         hasController: this.ports.cluster.controller() !== undefined,
       }),
-      onForm: (_from, formation) => this.membership.accept(formation),
+      onBootstrap: (_from, bootstrap) => this.membership.accept(bootstrap),
     }
   }
 

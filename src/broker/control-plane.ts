@@ -1,14 +1,12 @@
 import type { StoredGroup } from '../partition/hosting/group-kind.ts'
 import type { Hosting } from '../partition/hosting/hosting.ts'
 import { sameReplica, storeId, type BrokerId } from '../types/ids.ts'
-import type { BrokerInfo, Member } from '../types/topic.ts'
+import type { Member } from '../types/topic.ts'
 import type { SynodError } from '../errors.ts'
 import { MetadataGroup } from '../controller/metadata/metadata-group.ts'
 import type { MetadataEvent } from '../controller/metadata/outcomes.ts'
 import { presentStore } from '../controller/metadata/store-replacement.ts'
-import type { LinkView } from '../paxos/link-view.ts'
 import type { PeerAddress } from '../transport/transport.ts'
-import { VERSION } from '../version.ts'
 import { controllerDuties } from './controller-duties.ts'
 import type { Engine } from './engine.ts'
 import type { PeerAddresses } from './membership/peer-addresses.ts'
@@ -50,20 +48,11 @@ export class ControlPlane {
     this.group = new MetadataGroup(
       start,
       metadata,
-      (event) => this.#carryOut(event),
+      (event) => this.#onEvent(event),
       config.overrides?.checkpointEntries,
     )
     this.services = buildServices(engine, this.group, monitors)
     this.#duties = controllerDuties(engine, this.group, this.services)
-  }
-
-  get self(): BrokerId {
-    return this.#options.engine.self.broker
-  }
-
-  /** The failure detector's view. Undefined until it has one. */
-  get links(): LinkView | undefined {
-    return this.#options.engine.heartbeats.view
   }
 
   /** Starts this broker's replicas and the controller's background work. */
@@ -79,41 +68,13 @@ export class ControlPlane {
     for (const duty of this.#duties) duty.start()
   }
 
-  /**
-   * Records this broker's addresses in the metadata. Errors: 'no-leader' or 'no-quorum' until there is a controller.
-   */
-  async register(
-    addresses: { readonly publicUrl: string; readonly internal: PeerAddress },
-    { isUnheard = false } = {},
-  ): Promise<void> {
-    const { config, self } = this.#options.engine
-    const { broker, store } = self
-    const info: BrokerInfo = {
-      id: broker,
-      store,
-      publicUrl: addresses.publicUrl,
-      internalHost: addresses.internal.host,
-      internalPort: addresses.internal.port,
-      failureDomain: config.failureDomain === '' ? `broker-${broker}` : config.failureDomain,
-      version: VERSION,
-      levels: this.group.metadata.supportedLevels,
-    }
-    await this.services.calls.register(info, isUnheard)
-  }
-
-  /** Asks the controller to replace this broker's registered store with the current one. Errors: as `register`. */
-  async replaceStore(): Promise<void> {
-    const { broker, store } = this.#options.engine.self
-    await this.services.calls.change({ kind: 'replaceStore', broker, store })
-  }
-
   stop(error: SynodError): void {
     for (const duty of this.#duties) duty.stop()
     for (const partition of this.#options.engine.registry.partitions()) partition.stop(error)
     this.group.stop(error)
   }
 
-  #carryOut(event: MetadataEvent): void {
+  #onEvent(event: MetadataEvent): void {
     const { hosting } = this.#options
     switch (event.kind) {
       case 'partitions-created':

@@ -1,6 +1,6 @@
 import type { BrokerConfig } from '../config.ts'
 import type { Logger } from '../observability/logger.ts'
-import { askHello, tellFormation } from '../transport/bootstrap-endpoints.ts'
+import { askHello, sendBootstrap } from '../transport/bootstrap-endpoints.ts'
 import { HttpTransport } from '../transport/http-transport.ts'
 import type { MembershipOptions } from './membership/membership.ts'
 import { brokerConnectionsWithin, openFilesMax } from './open-files.ts'
@@ -30,10 +30,10 @@ export function buildTransport(
 }
 
 /** The requests with which seeds bootstrap a cluster. */
-export function foundingCalls(config: BrokerConfig): Pick<MembershipOptions, 'askHello' | 'tellFormation'> {
+export function bootstrapCalls(config: BrokerConfig): Pick<MembershipOptions, 'askHello' | 'sendBootstrap'> {
   const options = { self: config.brokerId, secret: config.clusterSecret, timeoutMs: HELLO_TIMEOUT_MS }
   return {
     askHello: (address) => askHello(address, options),
-    tellFormation: (address, formation) => tellFormation(address, formation, options),
+    sendBootstrap: (address, bootstrap) => sendBootstrap(address, bootstrap, options),
   }
 }

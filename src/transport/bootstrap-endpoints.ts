@@ -69,7 +69,7 @@ export async function askHello(address: PeerAddress, options: ClusterBootstrapOp
  * Rejects with `PeerUnreachable` if the configuration was not sent, `PeerLost` if it may have been accepted, or the
  * broker's `SynodError`.
  */
-export async function tellFormation(
+export async function sendBootstrap(
   address: PeerAddress,
   bootstrap: ClusterBootstrap,
   options: ClusterBootstrapOptions,
@@ -101,10 +101,10 @@ export async function tellFormation(
 /** The server side of the hello and bootstrap requests. */
 export class BootstrapEndpoints {
   readonly #key: Buffer
-  readonly #handlers: Pick<TransportHandlers, 'onHello' | 'onForm'>
+  readonly #handlers: Pick<TransportHandlers, 'onHello' | 'onBootstrap'>
   readonly #challenges = new Challenges()
 
-  constructor(secret: Buffer | undefined, handlers: Pick<TransportHandlers, 'onHello' | 'onForm'>) {
+  constructor(secret: Buffer | undefined, handlers: Pick<TransportHandlers, 'onHello' | 'onBootstrap'>) {
     this.#key = clusterKey(secret)
     this.#handlers = handlers
   }
@@ -153,7 +153,7 @@ export class BootstrapEndpoints {
     bootstrap: ClusterBootstrap,
   ): Promise<{ readonly status: number; readonly text: string }> {
     try {
-      await this.#handlers.onForm(from, bootstrap)
+      await this.#handlers.onBootstrap(from, bootstrap)
       return { status: 200, text: '{}' }
     } catch (error) {
       if (error instanceof InvariantError) throw error

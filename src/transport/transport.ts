@@ -73,9 +73,9 @@ export interface TransportHandlers {
   ): Promise<Uint8Array>
   /** Feeds an operator's JSON message (`POST /internal/v1/paxos/...`) to the core and returns the core's replies. */
   onTypedMessage(from: BrokerId, group: GroupId, message: Message): Promise<readonly Message[]>
-  /** Bootstrap: `onHello` describes this broker, and `onForm` accepts the initial configuration. */
+  /** Bootstrap: `onHello` describes this broker, and `onBootstrap` accepts the initial configuration. */
   onHello(from: BrokerId): Hello
-  onForm(from: BrokerId, formation: ClusterBootstrap): Promise<void>
+  onBootstrap(from: BrokerId, bootstrap: ClusterBootstrap): Promise<void>
 }
 
 /** A seed's description of itself. `empty` means that it has no cluster id and can take part in a bootstrap. */

@@ -26,12 +26,12 @@ export class RecordingHandlers implements TransportHandlers {
   readonly digests: { readonly from: BrokerId; readonly digest: Digest }[] = []
   readonly refused: { readonly peer: BrokerId; readonly atMs: number }[] = []
   readonly heard: BrokerId[] = []
-  readonly formations: ClusterBootstrap[] = []
+  readonly bootstraps: ClusterBootstrap[] = []
   readonly typed: Received[] = []
   readonly twins: string[] = []
   hello: Hello | undefined
   onRequestDo: TransportHandlers['onRequest'] = () => Promise.reject(new Error('No request was expected.'))
-  onFormDo: TransportHandlers['onForm'] = () => Promise.resolve()
+  onBootstrapDo: TransportHandlers['onBootstrap'] = () => Promise.resolve()
   typedReplies: readonly Message[] = []
 
   onMessage(from: BrokerId, group: GroupId, message: Message): void {
@@ -76,9 +76,9 @@ export class RecordingHandlers implements TransportHandlers {
     return this.hello
   }
 
-  onForm(from: BrokerId, formation: ClusterBootstrap): Promise<void> {
-    this.formations.push(formation)
-    return this.onFormDo(from, formation)
+  onBootstrap(from: BrokerId, bootstrap: ClusterBootstrap): Promise<void> {
+    this.bootstraps.push(bootstrap)
+    return this.onBootstrapDo(from, bootstrap)
   }
 }
 

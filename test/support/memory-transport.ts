@@ -96,9 +96,9 @@ export class MemoryNetwork {
     return this.#reachable(from, to).handlers.onHello(from)
   }
 
-  async tellFormation(from: BrokerId, to: BrokerId, formation: ClusterBootstrap): Promise<void> {
+  async sendBootstrap(from: BrokerId, to: BrokerId, bootstrap: ClusterBootstrap): Promise<void> {
     await nextTurn()
-    await this.#reachable(from, to).handlers.onForm(from, structuredClone(formation))
+    await this.#reachable(from, to).handlers.onBootstrap(from, structuredClone(bootstrap))
   }
 
   #reachable(from: BrokerId, to: BrokerId): MemoryTransport {

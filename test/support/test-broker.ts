@@ -104,10 +104,10 @@ export class TestBroker {
       config,
       store,
       transport: this.transport,
-      founding: {
+      bootstrapCalls: {
         askHello: ({ port }) => network.askHello(this.id, brokerId(port - BASE_PORT)),
-        tellFormation: ({ port }, formation) =>
-          network.tellFormation(this.id, brokerId(port - BASE_PORT), formation),
+        sendBootstrap: ({ port }, bootstrap) =>
+          network.sendBootstrap(this.id, brokerId(port - BASE_PORT), bootstrap),
       },
       clock,
       wallMs,

@@ -5,7 +5,7 @@ import { createServer, request as httpRequest } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { test } from 'node:test'
 import { SynodError } from '../../src/errors.ts'
-import { askHello, FORM_PATH, HELLO_PATH, tellFormation } from '../../src/transport/bootstrap-endpoints.ts'
+import { askHello, FORM_PATH, HELLO_PATH, sendBootstrap } from '../../src/transport/bootstrap-endpoints.ts'
 import {
   freshNonce,
   HEADER,
@@ -19,7 +19,7 @@ import { startBroker, TEST_SECRET } from '../support/http-cluster.ts'
 
 const STORE = 'ab'.repeat(16)
 const HELLO: Hello = { brokerId: brokerId(1), storeId: STORE, clusterId: '', empty: true }
-const FORMATION: ClusterBootstrap = { clusterId: 'c1', voters: [{ broker: brokerId(1), store: STORE }] }
+const BOOTSTRAP: ClusterBootstrap = { clusterId: 'c1', voters: [{ broker: brokerId(1), store: STORE }] }
 const ASKER = { self: brokerId(2), secret: TEST_SECRET, timeoutMs: 2_000 }
 
 interface Answer {
@@ -50,20 +50,20 @@ test('a seed identifies itself and accepts a bootstrap request', async (t) => {
   one.handlers.hello = HELLO
   const address = { host: '127.0.0.1', port: one.transport.port }
   assert.deepEqual(await askHello(address, ASKER), HELLO)
-  const member = { ...HELLO, clusterId: 'cluster', empty: false, controllers: FORMATION.voters }
+  const member = { ...HELLO, clusterId: 'cluster', empty: false, controllers: BOOTSTRAP.voters }
   one.handlers.hello = member
   assert.deepEqual(await askHello(address, ASKER), member)
-  await tellFormation(address, FORMATION, ASKER)
-  assert.deepEqual(one.handlers.formations, [FORMATION])
+  await sendBootstrap(address, BOOTSTRAP, ASKER)
+  assert.deepEqual(one.handlers.bootstraps, [BOOTSTRAP])
 })
 
 test('a rejected bootstrap request returns the original error', async (t) => {
   const one = await startBroker(t, 1)
   one.handlers.hello = { ...HELLO, clusterId: 'c0', empty: false }
-  one.handlers.onFormDo = () =>
+  one.handlers.onBootstrapDo = () =>
     Promise.reject(new SynodError('invalid-config', 'This store is in cluster c0.'))
   const address = { host: '127.0.0.1', port: one.transport.port }
-  await assert.rejects(tellFormation(address, FORMATION, ASKER), (error) => {
+  await assert.rejects(sendBootstrap(address, BOOTSTRAP, ASKER), (error) => {
     return error instanceof SynodError && error.code === 'invalid-config' && /c0/.test(error.message)
   })
 })
@@ -74,10 +74,10 @@ test('a wrong secret is rejected with a clear message', async (t) => {
   const address = { host: '127.0.0.1', port: one.transport.port }
   await assert.rejects(askHello(address, { ...ASKER, secret: randomBytes(32) }), /different cluster secret/)
   await assert.rejects(
-    tellFormation(address, FORMATION, { ...ASKER, secret: undefined }),
+    sendBootstrap(address, BOOTSTRAP, { ...ASKER, secret: undefined }),
     /different cluster secret/,
   )
-  assert.deepEqual(one.handlers.formations, [])
+  assert.deepEqual(one.handlers.bootstraps, [])
   assert.equal(one.transport.counters().authenticationFailures, 2)
 })
 
@@ -99,7 +99,7 @@ test('a bootstrap request cannot be replayed or sent without a challenge', async
     [HEADER.NONCE]: nonce,
     [HEADER.PROOF]: prove(TEST_SECRET, 'hello', [2, nonce]),
   })
-  const tell = (challenge: string, body = JSON.stringify(FORMATION)): Promise<Answer> =>
+  const tell = (challenge: string, body = JSON.stringify(BOOTSTRAP)): Promise<Answer> =>
     post(
       port,
       FORM_PATH,
@@ -116,16 +116,16 @@ test('a bootstrap request cannot be replayed or sent without a challenge', async
   assert.equal((await tell(challenge)).status, 200)
   assert.equal((await tell(challenge)).status, 401)
   assert.equal((await tell(freshNonce())).status, 401)
-  assert.equal(one.handlers.formations.length, 1)
+  assert.equal(one.handlers.bootstraps.length, 1)
 })
 
 test('a malformed bootstrap request is rejected with an explanation', async (t) => {
   const one = await startBroker(t, 1)
   one.handlers.hello = HELLO
   const address = { host: '127.0.0.1', port: one.transport.port }
-  const wrong = { ...FORMATION, voters: [] }
-  await assert.rejects(tellFormation(address, wrong, ASKER), /list of 1 to 7 replicas/)
-  assert.deepEqual(one.handlers.formations, [])
+  const wrong = { ...BOOTSTRAP, voters: [] }
+  await assert.rejects(sendBootstrap(address, wrong, ASKER), /list of 1 to 7 replicas/)
+  assert.deepEqual(one.handlers.bootstraps, [])
 })
 
 test('a request from an older broker is rejected for its version, not for its secret', async (t) => {

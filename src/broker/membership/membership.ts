@@ -25,9 +25,9 @@ export interface MembershipOptions {
   /** Requests the identity of the broker at an address. Rejects if there is no response. */
   askHello(address: PeerAddress): Promise<Hello>
   /** Sends the cluster's first configuration to a seed. */
-  tellFormation(address: PeerAddress, formation: BootstrapRequest): Promise<void>
+  sendBootstrap(address: PeerAddress, bootstrap: BootstrapRequest): Promise<void>
   /** The voters of the metadata group, once they are known. */
-  controllers(): readonly ReplicaId[] | undefined
+  controllers(): readonly Replica[] | undefined
   drawClusterId(): string
   warn(sentence: string): void
   isStopped(): boolean
@@ -115,21 +115,21 @@ export class Membership {
    * bootstrapped the cluster may lose its disk before it reaches them all.
    */
   spread(): void {
-    const { store } = this.#options
+    const { clusterId } = this.#options.store.identity
     const { configuration } = this.#firstState()
     // This broker joined later, or the voters have changed since.
     if (configuration.number !== FIRST_NUMBER) return
-    const voters = configuration.voters.map(voterOf)
-    void spreadConfiguration({ clusterId: store.identity.clusterId, voters }, this.#calls())
+    const voters = configuration.voters.map(({ broker, store }) => ({ broker, store }))
+    void spreadConfiguration({ clusterId, voters }, this.#calls())
   }
 
   #calls() {
-    const { askHello, tellFormation, pause, isStopped } = this.#options
+    const { askHello, sendBootstrap, pause, isStopped } = this.#options
     return {
       self: this.#status(),
       ask: (seed: BrokerId) => askHello(this.#addressOf(seed)),
       tell: (seed: BrokerId, configuration: FirstConfiguration) =>
-        tellFormation(this.#addressOf(seed), configuration),
+        sendBootstrap(this.#addressOf(seed), configuration),
       pause,
       isStopped,
     }
@@ -159,8 +159,4 @@ export class Membership {
       throw new Error('The store names a cluster but has no controller group: it is incomplete.')
     return this.#first
   }
-}
-
-function voterOf({ broker, store }: Replica): FirstConfiguration['voters'][number] {
-  return { broker, store }
 }

@@ -1,25 +1,22 @@
 import { SynodError } from '../../errors.ts'
-import type { Logger } from '../../observability/logger.ts'
-import { sleep, type Clock } from '../../time/clock.ts'
+import { sleep } from '../../time/clock.ts'
 import { Ticker } from '../../time/ticker.ts'
 import type { PeerAddress } from '../../transport/transport.ts'
 import { IncompatibleVersionError } from '../../types/feature-level.ts'
+import type { BrokerInfo } from '../../types/topic.ts'
+import { VERSION } from '../../version.ts'
 import type { ControlPlane } from '../control-plane.ts'
+import type { Engine } from '../engine.ts'
 import { missingQuorumReason } from './missing-quorum.ts'
-import type { VoteEligibility } from './vote-eligibility.ts'
+import { ownAddress } from './peer-addresses.ts'
 
-export interface RegistrationOptions {
+interface RegistrationOptions extends Engine {
   readonly control: ControlPlane
-  readonly voteEligibility: VoteEligibility
-  readonly clock: Clock
-  readonly logger: Logger
-  /** Where clients and other brokers reach this one. */
-  readonly addresses: () => { readonly publicUrl: string; readonly internal: PeerAddress }
+  /** Where clients reach this broker. */
+  readonly publicUrl: () => string
   /** The cluster removed this broker while it was down. */
   readonly onRemoved: () => void
   readonly isStopped: () => boolean
-  /** Stops the broker after an unexpected error. */
-  readonly fail: (error: unknown) => void
 }
 
 const RETRY_MS = 200
@@ -33,27 +30,29 @@ const WARN_AFTER_MS = 5_000
 /** Registers this broker's addresses and store with the controller. The broker is not ready before that. */
 export class Registration {
   readonly #options: RegistrationOptions
+  readonly #address: PeerAddress
   #loggedReason = ''
 
   constructor(options: RegistrationOptions) {
     this.#options = options
+    this.#address = ownAddress(options.config, options.transport.port)
   }
 
   /** Why no controller has responded yet, for the readiness check. */
   get whyWaiting(): string {
-    const { group, links, self } = this.#options.control
-    const { configuration, leader, isVoter } = group.replica.paxos
-    return missingQuorumReason({ self, configuration, leader, isVoter, view: links })
+    const { control, heartbeats, self } = this.#options
+    const { configuration, leader, isVoter } = control.group.replica.paxos
+    return missingQuorumReason({ self: self.broker, configuration, leader, isVoter, view: heartbeats.view })
   }
 
   /** Retries until a controller responds. A rejection is fatal. */
   async register(): Promise<void> {
-    const { control, voteEligibility, logger, clock, addresses } = this.#options
+    const { voteEligibility, logger, clock } = this.#options
     const startMs = clock.nowMs()
     // A fenced broker receives no metadata, so it would never see its own registration.
     while (!this.#options.isStopped() && !voteEligibility.hasLostWrites) {
       try {
-        await control.register(addresses())
+        await this.#send()
         if (voteEligibility.reason !== undefined)
           logger.info({}, 'The store of this broker has been replaced: it votes again in all its groups.')
         voteEligibility.registeredWith(undefined)
@@ -73,12 +72,28 @@ export class Registration {
     }
   }
 
+  /** Records this broker in the metadata. Errors: 'no-leader' or 'no-quorum' until there is a controller. */
+  async #send({ isUnheard = false } = {}): Promise<void> {
+    const { config, self, metadata, control, publicUrl } = this.#options
+    const info: BrokerInfo = {
+      id: self.broker,
+      store: self.store,
+      publicUrl: publicUrl(),
+      internalHost: this.#address.host,
+      internalPort: this.#address.port,
+      failureDomain: config.failureDomain === '' ? `broker-${self.broker}` : config.failureDomain,
+      version: VERSION,
+      levels: metadata.supportedLevels,
+    }
+    await control.services.calls.register(info, isUnheard)
+  }
+
   /** This broker is registered with another store. It remains a learner until the controller replaces that store. */
   async #requestReplacement(registered: string): Promise<boolean> {
-    const { control, voteEligibility, logger } = this.#options
+    const { control, voteEligibility, logger, self } = this.#options
     voteEligibility.registeredWith(registered)
     try {
-      await control.replaceStore()
+      await control.services.calls.change({ kind: 'replaceStore', ...self })
       return true
     } catch (error) {
       if (!(error instanceof SynodError)) throw error
@@ -89,9 +104,9 @@ export class Registration {
 
   /** Retries in the background, so that the broker can serve reads meanwhile. */
   #awaitReplacement(): void {
-    const { clock, isStopped, fail } = this.#options
+    const { clock, isStopped, host } = this.#options
     clock.later(() => {
-      if (!isStopped()) this.register().catch(fail)
+      if (!isStopped()) this.register().catch(host.fatal)
     }, REPLACEMENT_POLL_MS)
   }
 
@@ -100,29 +115,28 @@ export class Registration {
    * broker without live peers asks the controller.
    */
   #watchForRemoval(): void {
-    const { clock, isStopped, fail } = this.#options
+    const { clock, isStopped, host } = this.#options
     const check = async () => {
       if (isStopped()) ticker.stop()
       else if (this.#isIsolated) await this.#askWhetherRemoved()
     }
-    const ticker: Ticker = new Ticker(clock, REMOVAL_POLL_MS, check, fail)
+    const ticker: Ticker = new Ticker(clock, REMOVAL_POLL_MS, check, host.fatal)
     ticker.start()
   }
 
   get #isIsolated(): boolean {
-    const { group, links } = this.#options.control
-    if (group.metadata.brokers().length <= 1) return false
-    for (const { alive } of links?.peers.values() ?? []) if (alive) return false
+    const { metadata, heartbeats } = this.#options
+    if (metadata.brokers().length <= 1) return false
+    for (const { alive } of heartbeats.view?.peers.values() ?? []) if (alive) return false
     return true
   }
 
   async #askWhetherRemoved(): Promise<void> {
-    const { control, addresses, onRemoved } = this.#options
     try {
-      await control.register(addresses(), { isUnheard: true })
+      await this.#send({ isUnheard: true })
     } catch (error) {
       if (!(error instanceof SynodError)) throw error
-      if (error.facts.removed === true) onRemoved()
+      if (error.facts.removed === true) this.#options.onRemoved()
     }
   }
 

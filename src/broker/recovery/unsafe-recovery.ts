@@ -14,7 +14,7 @@ import type { LogStore, RecoveredGroup } from '../../storage/log-store.ts'
 import type { Hello, PeerAddress } from '../../transport/transport.ts'
 import { heldMetadata } from './held-metadata.ts'
 import { reachableVoters } from '../membership/reachable-voters.ts'
-import { foundingCalls } from '../network.ts'
+import { bootstrapCalls } from '../network.ts'
 import { lastHeld, writeRecovery, type RecoveryNote } from './write-recovery.ts'
 
 /** The local state of a group that has lost its majority. */
@@ -94,7 +94,7 @@ async function recover(
     throw refusal('The disk has lost writes that it had confirmed: this folder cannot be trusted.')
   // All stored entries count as chosen from now on.
   const metadata = heldMetadata(await loadGroup(store, own))
-  const { askHello = foundingCalls(config).askHello } = options
+  const { askHello = bootstrapCalls(config).askHello } = options
   const reachable = await reachableVoters(addressesOf(metadata, config), clusterId, askHello)
   const lost = found.filter((each) => isVoter(each, self) && !hasMajority(each, [self, ...reachable]))
   if (!lost.includes(own)) {

@@ -5,7 +5,7 @@ import type { CommittedBatch } from '../../types/record.ts'
 import type { TopicConfig } from '../../types/topic-settings.ts'
 import { SynodError } from '../../errors.ts'
 import { DEFAULT_TUNING, type PaxosTuning } from '../../paxos/options.ts'
-import { ENTRY_KIND, type Entry, type EntryKind } from '../../paxos/state.ts'
+import { ENTRY_KIND, type Entry } from '../../paxos/state.ts'
 import type { OffsetMark } from '../../storage/log-store.ts'
 import { TrimmedSlotError } from '../../storage/storage-errors.ts'
 import type { GroupKind, GroupStart, HostedGroup } from '../hosting/group-kind.ts'
@@ -42,7 +42,7 @@ export function recordsKind(resources: RecordResources): GroupKind<Partition> {
 /** The limit of offset marks that one cache miss reads from the index. */
 const MARKS_COUNT_MAX = 512
 /** The limit of readers that wait for new records of one partition. */
-const READERS_MAX = 100_000
+export const READERS_MAX = 100_000
 
 /** This broker's replica of one partition: appends records and reads committed batches. */
 export class Partition implements HostedGroup {
@@ -56,7 +56,7 @@ export class Partition implements HostedGroup {
   readonly #trimming: Trimming
   readonly #ownLag: OwnLag
   #stampedMs: number
-  #toldHighWatermark: number
+  #notifiedHighWatermark: number
   #stopError: SynodError | undefined
 
   constructor(options: PartitionOptions) {
@@ -67,17 +67,14 @@ export class Partition implements HostedGroup {
     const { applied } = options
     this.#machine.restore(options.rows, applied)
     this.#stampedMs = applied.lastAppendedAtMs
-    this.#toldHighWatermark = applied.nextOffset
+    this.#notifiedHighWatermark = applied.nextOffset
     const { clock } = options.host.loop
     this.#allInSyncAcks = new AllInSyncAcks(clock)
     this.replica = new Replica<AppliedBatch>({
-      group: options.group,
-      self: options.self,
-      recovered: options.recovered,
+      ...options,
       logBytes: applied.logBytes,
       machine: this.#machine,
       tuning: tuningOf(options.config),
-      host: options.host,
       listener: {
         join: coalesceBatches,
         stamp: (body) => this.#stamp(body),
@@ -126,14 +123,14 @@ export class Partition implements HostedGroup {
     options: { readonly acks: 'majority' | 'all'; readonly timeoutMs: number },
   ): Promise<AppendOutcome> {
     this.#trimming.checkRoom()
-    const header = peekBatch(body)
-    const value = { kind: ENTRY_KIND.DATA, recordCount: header.recordCount, body }
-    if (options.acks === 'majority') return outcomeOf((await this.#propose(value, options.timeoutMs)).result)
+    const { acks, timeoutMs } = options
+    const proposal = { kind: ENTRY_KIND.DATA, recordCount: peekBatch(body).recordCount, body, timeoutMs }
+    if (acks === 'majority') return outcomeOf((await this.replica.propose(proposal)).result)
     const { clock } = this.#options.host.loop
-    const deadlineMs = clock.nowMs() + options.timeoutMs
+    const deadlineMs = clock.nowMs() + timeoutMs
     this.#allInSyncAcks.reserve()
     try {
-      const { result, slot: at } = await this.#propose(value, options.timeoutMs)
+      const { result, slot: at } = await this.replica.propose(proposal)
       const outcome = outcomeOf(result)
       const isOnAll = this.#allInSyncAcks.wait(at, deadlineMs - clock.nowMs())
       this.#checkAllAcks()
@@ -201,11 +198,6 @@ export class Partition implements HostedGroup {
     setAppendedAt(body, this.#stampedMs)
   }
 
-  #propose(value: { kind: EntryKind; recordCount: number; body: Uint8Array }, timeoutMs: number) {
-    const { kind, recordCount, body } = value
-    return this.replica.propose({ kind, recordCount, body, timeoutMs })
-  }
-
   /** If the partition stopped during the read, reports that instead of the missing data. */
   async #unlessStopped<T>(read: () => Promise<T>): Promise<T> {
     try {
@@ -247,8 +239,8 @@ export class Partition implements HostedGroup {
     this.#ownLag.observe()
     this.#trimming.turnEnded()
     const highWatermark = this.highWatermark
-    if (highWatermark === this.#toldHighWatermark) return
-    this.#toldHighWatermark = highWatermark
+    if (highWatermark === this.#notifiedHighWatermark) return
+    this.#notifiedHighWatermark = highWatermark
     this.#waiters.wakeThrough(highWatermark - 1)
   }
 

@@ -25,26 +25,22 @@ const STATE_TIMEOUT_MS = 1_000
 /** The maximum number of groups in one request. */
 const GROUPS_MAX = 1_000
 
+interface InspectorOptions {
+  readonly registry: Registry
+  readonly router: Router
+  readonly store: Pick<LogStore, 'groupBytes'>
+  readonly clock: Clock
+}
+
 /** Reports the leader of a group and the progress of its replicas. */
 export class Inspector {
   readonly #self: BrokerId
-  readonly #registry: Registry
-  readonly #router: Router
-  readonly #store: Pick<LogStore, 'groupBytes'>
-  readonly #clock: Clock
+  readonly #options: InspectorOptions
   readonly #states: Call<GroupId[], readonly (GroupState | null)[]>
 
-  constructor(options: {
-    registry: Registry
-    router: Router
-    store: Pick<LogStore, 'groupBytes'>
-    clock: Clock
-  }) {
+  constructor(options: InspectorOptions) {
+    this.#options = options
     this.#self = options.router.calls.self
-    this.#registry = options.registry
-    this.#router = options.router
-    this.#store = options.store
-    this.#clock = options.clock
     this.#states = options.router.calls.define({
       name: 'state',
       request: json(z.array(z.number().transform(groupId)).max(GROUPS_MAX)),
@@ -56,17 +52,18 @@ export class Inspector {
 
   /** The state of the local replica, if there is one. */
   here(group: GroupId): GroupState | undefined {
-    const replica = this.#registry.replica(group)
+    const { registry, router, store, clock } = this.#options
+    const replica = registry.replica(group)
     if (replica === undefined) return undefined
     const { paxos } = replica
-    const partition = this.#registry.partition(group)
+    const partition = registry.partition(group)
     return {
       answeredBy: this.#self,
       ballot: formatBallot(paxos.ballot),
       configuration: paxos.configuration.number,
       voters: paxos.configuration.voters,
       isElected: paxos.role === 'leader' && paxos.ballot.config === paxos.configuration.number,
-      leader: this.#router.reachesLeader(group) ? paxos.leader : undefined,
+      leader: router.reachesLeader(group) ? paxos.leader : undefined,
       role: paxos.role,
       promised: formatBallot(paxos.promised),
       accepted: formatBallot(paxos.acceptedBallot),
@@ -74,15 +71,15 @@ export class Inspector {
       chosen: paxos.commit,
       logStart: partition?.logStart ?? 0,
       highWatermark: partition?.highWatermark ?? 0,
-      sizeBytes: this.#store.groupBytes(group),
-      replicas: paxos.progress(this.#clock.moment()),
+      sizeBytes: store.groupBytes(group),
+      replicas: paxos.progress(clock.moment()),
     }
   }
 
   /** One state per group, null where the broker has no replica. Empty if the broker does not respond. */
   at(broker: BrokerId, groups: GroupId[]): Promise<readonly (GroupState | null)[]> {
     const context = { group: groups[0]!, timeoutMs: STATE_TIMEOUT_MS }
-    return this.#router.calls.at(broker, this.#states, groups, context).catch(() => [])
+    return this.#options.router.calls.at(broker, this.#states, groups, context).catch(() => [])
   }
 
   /**
@@ -91,10 +88,10 @@ export class Inspector {
    */
   async topic(topic: Topic): Promise<readonly (GroupState | undefined)[]> {
     const states: (GroupState | undefined)[] = topic.partitions.map((placement) => this.here(placement.group))
-    await this.#askEach(topic, states, (placement) => this.#router.firstToAsk(placement))
+    await this.#askEach(topic, states, (placement) => this.#options.router.firstToAsk(placement))
     // The broker that was asked may no longer hold a replica.
     await this.#askEach(topic, states, (placement) =>
-      states[placement.partition] === undefined ? this.#router.firstToAsk(placement) : undefined,
+      states[placement.partition] === undefined ? this.#options.router.firstToAsk(placement) : undefined,
     )
     await this.#askEach(topic, states, ({ partition }) => {
       const state = states[partition]
@@ -146,7 +143,7 @@ export class Inspector {
       if (states.length === 0) return
       states.forEach((state, index) => {
         const { group, partition } = asked[index]!
-        if (state === null) this.#router.forgetLeader(group)
+        if (state === null) this.#options.router.forgetLeader(group)
         else into[partition] = state
       })
     }

@@ -27,7 +27,7 @@ test('a broker rejects a bootstrap request before its store is recovered, and ac
     config: config as BrokerConfig,
     store,
     askHello: () => Promise.reject(new Error('Connection refused.')),
-    tellFormation: () => Promise.reject(new Error('Connection refused.')),
+    sendBootstrap: () => Promise.reject(new Error('Connection refused.')),
     controllers: () => undefined,
     drawClusterId: randomUUID,
     warn: () => {},
@@ -38,13 +38,13 @@ test('a broker rejects a bootstrap request before its store is recovered, and ac
     { broker: brokerId(1), store: storeId('1'.repeat(32)) },
     { broker: brokerId(2), store: store.identity.storeId },
   ]
-  const formation = { clusterId: 'cluster', voters }
-  await assert.rejects(membership.accept(formation), (error: unknown) => {
+  const bootstrap = { clusterId: 'cluster', voters }
+  await assert.rejects(membership.accept(bootstrap), (error: unknown) => {
     assert.ok(!(error instanceof InvariantError), 'It would end the process.')
     return true
   })
   const joining = membership.join(await store.recover())
-  await membership.accept(formation)
+  await membership.accept(bootstrap)
   const start = await joining
   assert.deepEqual(start?.recovered.state.configuration.voters, voters)
   assert.equal(store.identity.clusterId, 'cluster')

@@ -190,9 +190,9 @@ export class SimulatedBroker {
       config: brokerConfig(this.#context, this.id, this.#seeds()),
       store,
       transport,
-      founding: {
+      bootstrapCalls: {
         askHello: (address) => transport.askHello(address),
-        tellFormation: (address, formation) => transport.tellFormation(address, formation),
+        sendBootstrap: (address, bootstrap) => transport.sendBootstrap(address, bootstrap),
       },
       clock,
       wallMs: () => this.#trueMs + this.#wallErrorMs,

@@ -119,9 +119,9 @@ export class SimulatedTransport implements Transport {
     return this.#found(brokerId(port - BASE_PORT), (end) => Promise.resolve(end.handlers.onHello(this.#id)))
   }
 
-  tellFormation({ port }: PeerAddress, formation: ClusterBootstrap): Promise<void> {
+  sendBootstrap({ port }: PeerAddress, bootstrap: ClusterBootstrap): Promise<void> {
     return this.#found(brokerId(port - BASE_PORT), (end) =>
-      end.handlers.onForm(this.#id, structuredClone(formation)),
+      end.handlers.onBootstrap(this.#id, structuredClone(bootstrap)),
     )
   }
 
