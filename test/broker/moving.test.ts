@@ -3,6 +3,7 @@ import { test } from 'node:test'
 import { brokerId, type BrokerId } from '../../src/types/ids.ts'
 import type { Operation } from '../../src/types/operation.ts'
 import type { Topic } from '../../src/types/topic.ts'
+import { withTopic } from '../partition/with-topic.ts'
 import { TestCluster } from '../support/cluster.ts'
 
 const ids = (...numbers: number[]) => numbers.map(brokerId)
@@ -160,8 +161,7 @@ test('an operation ends although its controller dies in the middle', async (t) =
 })
 
 test('a drain whose only target is gone says what it waits for, and goes on when that is back', async (t) => {
-  const cluster = await TestCluster.start(t)
-  const topic = await cluster.topic()
+  const { cluster, topic } = await withTopic(t)
   await cluster.open(4)
   await cluster.allReady()
   const [leaving = 0] = cluster.others(cluster.leaderOf(topic), 4)
@@ -250,8 +250,7 @@ test('a broker that is alive needs no force, and one that others could not repla
 })
 
 test('a broker is not removed if only a dead broker could take its replicas', async (t) => {
-  const cluster = await TestCluster.start(t, { size: 4 })
-  const topic = await cluster.topic()
+  const { cluster, topic } = await withTopic(t, { size: 4 })
   const { replicas } = topic.partitions[0]!
   const [asked] = replicas as [BrokerId]
   const spare = cluster.ids.find((id) => !replicas.includes(brokerId(id)))!

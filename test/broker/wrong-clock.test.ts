@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { Topic } from '../../src/types/topic.ts'
+import { withTopic } from '../partition/with-topic.ts'
 import { readAll, TestCluster } from '../support/cluster.ts'
 
 const MINUTE_MS = 60_000
 const HOUR_MS = 60 * MINUTE_MS
 
 test('a leader whose clock is hours ahead deletes nothing that is new', async (t) => {
-  const cluster = await TestCluster.start(t)
-  const topic = await cluster.topic('orders', { retentionMs: HOUR_MS })
+  const { cluster, topic } = await withTopic(t, {}, { retentionMs: HOUR_MS })
   for (const value of ['a', 'b', 'c']) await cluster.finish(cluster.append(1, topic, value))
   const leader = cluster.leaderOf(topic)
   const { group } = topic.partitions[0]!
@@ -23,8 +23,7 @@ test('a leader whose clock is hours ahead deletes nothing that is new', async (t
 })
 
 test('a leader whose clock is ahead still deduplicates retries', async (t) => {
-  const cluster = await TestCluster.start(t)
-  const topic = await cluster.topic('orders', { dedupWindowMs: 10 * MINUTE_MS })
+  const { cluster, topic } = await withTopic(t, {}, { dedupWindowMs: 10 * MINUTE_MS })
   const idempotency = { kind: 'key', key: 'order-7', fingerprint: new Uint8Array(32).fill(3) } as const
   const first = await cluster.finish(cluster.append(1, topic, 'paid', { idempotency }))
   cluster.wallOffsetMs.set(cluster.leaderOf(topic), 11 * MINUTE_MS)
@@ -54,8 +53,7 @@ for (const offsetMs of [YEAR_MS, -YEAR_MS]) {
   const side = offsetMs > 0 ? 'ahead' : 'behind'
 
   test(`all clocks a year ${side} for seconds: records and idempotency keys are kept, and the jump is logged`, async (t) => {
-    const cluster = await TestCluster.start(t)
-    const topic = await cluster.topic('orders', { retentionMs: HOUR_MS })
+    const { cluster, topic } = await withTopic(t, {}, { retentionMs: HOUR_MS })
     await cluster.finish(cluster.append(1, topic, 'a', KEYED))
     for (const each of [offsetMs, 0]) {
       setClocks(cluster, each)
@@ -67,8 +65,7 @@ for (const offsetMs of [YEAR_MS, -YEAR_MS]) {
   })
 
   test(`a restart with all clocks a year ${side} deletes nothing early, and dates, search and retention recover`, async (t) => {
-    const cluster = await TestCluster.start(t)
-    const topic = await cluster.topic('orders', { retentionMs: 30_000 })
+    const { cluster, topic } = await withTopic(t, {}, { retentionMs: 30_000 })
     await cluster.finish(cluster.append(1, topic, 'before'))
     await restartAll(cluster, offsetMs)
     await cluster.finish(cluster.append(1, topic, 'during'))
@@ -90,8 +87,7 @@ for (const offsetMs of [YEAR_MS, -YEAR_MS]) {
 }
 
 test('records that expired while the broker was down are deleted once the clock has settled', async (t) => {
-  const cluster = await TestCluster.start(t, { size: 1 })
-  const topic = await cluster.topic('orders', { retentionMs: HOUR_MS })
+  const { cluster, topic } = await withTopic(t, { size: 1 }, { retentionMs: HOUR_MS })
   await cluster.finish(cluster.append(1, topic, 'a'))
   await restartAll(cluster, 2 * HOUR_MS)
   await cluster.pass(2_000)

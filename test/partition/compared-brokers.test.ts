@@ -7,13 +7,13 @@ import {
   RECHECK_MS,
 } from '../../src/partition/hosting/consistency-checks.ts'
 import { TestCluster } from '../support/cluster.ts'
+import { withTopic } from './with-topic.ts'
 
 /** Waits until all checks of an idle group are complete, or a difference is resolved. */
 const PERIOD_MS = EXCHANGE_MS * FULL_EXCHANGE_EVERY + RECHECK_MS * (RECHECKS_MAX + 2)
 
 async function withRecord(t: Parameters<typeof TestCluster.start>[0]) {
-  const cluster = await TestCluster.start(t)
-  const topic = await cluster.topic()
+  const { cluster, topic } = await withTopic(t)
   const { group } = topic.partitions[0]!
   const leader = cluster.leaderOf(topic)
   const [follower, other] = cluster.others(leader) as [number, number]

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
 import { groupRange, INDEX_TAG } from '../../src/storage/keys.ts'
 import { flipText, putFlipped } from '../support/flip.ts'
-import { highWatermark, withTopic } from './with-topic.ts'
+import { highWatermark, partitionOn, withTopic } from './with-topic.ts'
 
 /** Applied state has reached the index, so that a start reads no entry of it. */
 const SETTLED_MS = 1_000
@@ -53,7 +53,7 @@ test('the repair counter does not fall when a topic is deleted', async (t) => {
 })
 
 test("a broker without a replica reads from a follower if the leader's copy is damaged", async (t) => {
-  const scene = await withTopic(t, 4)
+  const scene = await withTopic(t, { size: 4 })
   const { cluster, topic } = scene
   const group = topic.partitions[0]!.group
   const outside = cluster.ids.find((id) => cluster.broker(id).partition(group) === undefined)!
@@ -126,7 +126,7 @@ test('a trim at a batch that is damaged on the leader fails, and succeeds after 
   const trim = () => cluster.services(leader).log.trim(topic, 0, 1)
   const error = await cluster.refused(trim(), 'replica-damaged')
   assert.match(error.message, /The batch at offset 1 cannot be read on this broker/)
-  const { replica } = cluster.broker(leader).partition(topic.partitions[0]!.group)!
+  const { replica } = partitionOn(cluster, leader, topic)
   await cluster.until(() => assert.equal(replica.repairedCount, 1))
   assert.equal(await cluster.finish(trim()), 1)
 })

@@ -3,6 +3,7 @@ import { test } from 'node:test'
 import { brokerId, storeId, type Replica } from '../../src/types/ids.ts'
 import type { PartitionPlacement, Topic } from '../../src/types/topic.ts'
 import { TestCluster } from '../support/cluster.ts'
+import { withTopic } from './with-topic.ts'
 
 /** Delivers a placement to every running broker, as the control plane would. */
 function record(cluster: TestCluster, topic: Topic, change: Partial<PartitionPlacement>): Topic {
@@ -73,8 +74,7 @@ test('a partition moves from broker to broker, leader included, and no request f
 })
 
 test('a replica that votes by its log stays while the metadata that reaches its broker is older', async (t) => {
-  const cluster = await TestCluster.start(t, { size: 4 })
-  const topic = await cluster.topic('orders')
+  const { cluster, topic } = await withTopic(t, { size: 4 })
   const { group, replicas } = topic.partitions[0]!
   const added = cluster.ids.find((id) => !replicas.includes(brokerId(id)))!
   const leader = cluster.leaderOf(topic)

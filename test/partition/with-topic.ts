@@ -1,14 +1,24 @@
 import type { TestContext } from 'node:test'
+import type { Partition } from '../../src/partition/log/partition.ts'
+import type { TopicConfig } from '../../src/types/topic-settings.ts'
 import type { Topic } from '../../src/types/topic.ts'
-import { TestCluster } from '../support/cluster.ts'
+import { TestCluster, type ClusterOptions } from '../support/cluster.ts'
 
 /** A cluster with a topic, its leader and its followers. */
-export async function withTopic(t: TestContext, size = 3) {
-  const cluster = await TestCluster.start(t, { size })
-  const topic = await cluster.topic()
+export async function withTopic(
+  t: TestContext,
+  options: ClusterOptions = {},
+  config: Partial<TopicConfig> = {},
+) {
+  const cluster = await TestCluster.start(t, options)
+  const topic = await cluster.topic('orders', config)
   const leader = cluster.leaderOf(topic)
   const followers = topic.partitions[0]!.replicas.map(Number).filter((id) => id !== leader)
   return { cluster, topic, leader, followers, follower: followers[0]! }
+}
+
+export function partitionOn(cluster: TestCluster, id: number, topic: Topic): Partition {
+  return cluster.broker(id).partition(topic.partitions[0]!.group)!
 }
 
 export function highWatermark(cluster: TestCluster, id: number, topic: Topic): number | undefined {
@@ -17,7 +27,7 @@ export function highWatermark(cluster: TestCluster, id: number, topic: Topic): n
 
 /** Slots in the log of a broker's replica, decided or not. */
 export function slotCount(cluster: TestCluster, id: number, topic: Topic): number {
-  return cluster.broker(id).partition(topic.partitions[0]!.group)!.replica.paxos.lastSlot
+  return partitionOn(cluster, id, topic).replica.paxos.lastSlot
 }
 
 export function isLeader(cluster: TestCluster, id: number, topic: Topic): boolean {

@@ -1,17 +1,15 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { setImmediate as turn } from 'node:timers/promises'
-import { appliedKey, headKey, INDEX_TAG, markKey, tagRange } from '../../src/storage/keys.ts'
-import { memoryDisk, openMemoryStore, type MemoryDisk } from '../../src/storage/memory-log-store.ts'
+import { appliedKey, headKey, INDEX_TAG, markKey } from '../../src/storage/keys.ts'
+import { memoryDisk, type MemoryDisk } from '../../src/storage/memory-log-store.ts'
 import { DamagedIndexError } from '../../src/storage/storage-errors.ts'
-import { applied, bodiesOf, GROUP, OTHER, persist, SampleLog, TestHost } from './samples.ts'
+import { applied, bodiesOf, GROUP, OTHER, persist, rowsWithTag, SampleLog, startStore } from './samples.ts'
 
 /** Two groups, all of it in the index: one has applied what it holds, the other has only promised. */
 async function writtenDisk(): Promise<MemoryDisk> {
   const disk = memoryDisk()
-  const host = new TestHost()
-  const store = await openMemoryStore(disk, host.options({ indexSettleBytes: 300, sweepCountMin: 1 }))
-  await store.recover()
+  const { host, store } = await startStore(disk, { indexSettleBytes: 300, sweepCountMin: 1 })
   const log = new SampleLog()
   const other = new SampleLog()
   for (let round = 1; round <= 6; round++) {
@@ -30,8 +28,7 @@ async function lose(disk: MemoryDisk, key: Uint8Array): Promise<void> {
 }
 
 async function recovered(disk: MemoryDisk) {
-  const store = await openMemoryStore(disk, new TestHost().options())
-  const groups = await store.recover()
+  const { store, groups } = await startStore(disk)
   assert.deepEqual(groups.map(({ group, state }) => `${group}: ${state.promised.round}`).sort(), [
     `${GROUP}: 6`,
     `${OTHER}: 6`,
@@ -73,6 +70,6 @@ test('a key with an unknown tag triggers an index rebuild', async () => {
     const key = Buffer.from([tag, 7])
     await disk.index.batch([{ type: 'put', key, value: Buffer.alloc(8) }], { sync: true })
     await recovered(disk)
-    assert.deepEqual(await disk.index.scan({ ...tagRange(tag, tag + 1), countMax: 9 }), [])
+    assert.deepEqual(await rowsWithTag(disk.index, tag), [])
   }
 })

@@ -2,21 +2,28 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { Write } from '../../src/paxos/effects.ts'
 import type { Entry } from '../../src/paxos/state.ts'
-import { INDEX_TAG, recordKey, tagRange } from '../../src/storage/keys.ts'
+import { INDEX_TAG, recordKey } from '../../src/storage/keys.ts'
 import { MemoryKeyValue } from '../../src/storage/memory-key-value.ts'
-import { memoryDisk, openMemoryStore, type MemoryDisk } from '../../src/storage/memory-log-store.ts'
+import { memoryDisk, type MemoryDisk } from '../../src/storage/memory-log-store.ts'
 import type { StoreTuning } from '../../src/storage/options.ts'
 import { DamagedStoreError } from '../../src/storage/storage-errors.ts'
 import type { Slot } from '../../src/types/ids.ts'
-import { applied, ballot, bodiesOf, flippedAt, GROUP, persist, SampleLog, TestHost } from './samples.ts'
+import {
+  applied,
+  ballot,
+  bodiesOf,
+  flippedAt,
+  GROUP,
+  persist,
+  rowsWithTag,
+  SampleLog,
+  startStore,
+} from './samples.ts'
 
 async function startOn(disk: MemoryDisk, tuning: Partial<StoreTuning> = {}) {
-  const host = new TestHost()
-  const store = await openMemoryStore(disk, host.options(tuning))
-  const [group] = await store.recover()
-  const { flush } = host
+  const { host, store, groups, flush } = await startStore(disk, tuning)
   const damagedSlots = () => host.damage.flatMap(({ entries }) => entries.map(({ slot }) => slot as number))
-  return { host, store, group, flush, damagedSlots }
+  return { host, store, group: groups[0], flush, damagedSlots }
 }
 
 /** Four entries: the first two in one persist with the state record, the others each in one of its own. */
@@ -29,7 +36,7 @@ async function fourEntries(disk: MemoryDisk, tuning: Partial<StoreTuning> = {}) 
   await persist(run.store, GROUP, [state, ...writes.slice(0, 2)])
   await persist(run.store, GROUP, writes.slice(2, 3))
   await persist(run.store, GROUP, writes.slice(3))
-  return { ...run, log, entries }
+  return { ...run, disk, log, entries }
 }
 
 async function flip(disk: MemoryDisk, lsn: number, at = -1): Promise<void> {
@@ -47,8 +54,7 @@ async function lose(disk: MemoryDisk, lsn: number): Promise<void> {
 const repair = (entry: Entry | undefined): Write[] => [{ kind: 'repair', entry: entry as Entry }]
 
 test('a read reports a damaged entry and stops before it', async () => {
-  const disk = memoryDisk()
-  const { store, host, entries, damagedSlots } = await fourEntries(disk)
+  const { disk, store, host, entries, damagedSlots } = await fourEntries(memoryDisk())
   await flip(disk, 2)
   assert.deepEqual(await bodiesOf(store, 1, 4), ['one', 'two'])
   assert.deepEqual(damagedSlots(), [3])
@@ -95,8 +101,7 @@ test('a corrupt header that the index has not seen damages the whole store, beca
 })
 
 test('a repair takes the place of one entry, cuts nothing, and lasts', async () => {
-  const disk = memoryDisk()
-  const { store, flush, entries } = await fourEntries(disk)
+  const { disk, store, flush, entries } = await fourEntries(memoryDisk())
   await flip(disk, 1)
   await persist(store, GROUP, repair(entries[1]))
   assert.deepEqual(await bodiesOf(store, 1, 4), ['one', 'two', 'three', 'four'])
@@ -112,8 +117,7 @@ test('a repair takes the place of one entry, cuts nothing, and lasts', async () 
 })
 
 test('a repaired entry that is damaged again is repaired again', async () => {
-  const disk = memoryDisk()
-  const { store, flush, entries, damagedSlots } = await fourEntries(disk)
+  const { disk, store, flush, entries, damagedSlots } = await fourEntries(memoryDisk())
   await flip(disk, 2)
   await persist(store, GROUP, repair(entries[2]))
   await flush()
@@ -134,11 +138,7 @@ test('a cut drops a repair, whose journal key becomes garbage', async () => {
   await persist(store, GROUP, [log.promise(2, 2), ...log.write(3, ['other'], 2)])
   await flush(4)
   assert.deepEqual(await bodiesOf(store, 1, 9), ['one', 'two', 'other'])
-  const repaired = await disk.index.scan({
-    ...tagRange(INDEX_TAG.REPAIRED, INDEX_TAG.REPAIRED + 1),
-    countMax: 9,
-  })
-  assert.deepEqual(repaired, [])
+  assert.deepEqual(await rowsWithTag(disk.index, INDEX_TAG.REPAIRED), [])
   await persist(store, GROUP, log.write(4, ['more'], 2))
   await flush(8)
   assert.equal(await disk.journal.get(recordKey(4)), undefined, 'The repair has left the journal.')
@@ -148,8 +148,7 @@ test('a cut drops a repair, whose journal key becomes garbage', async () => {
 })
 
 test('recovery without an index reports applied entries that the journal cannot give back', async () => {
-  const disk = memoryDisk()
-  const { store, flush } = await fourEntries(disk)
+  const { disk, store, flush } = await fourEntries(memoryDisk())
   store.indexApplied(applied(4))
   await flush()
   await store.close()
@@ -171,24 +170,18 @@ test('a repair is a persist of its own', async () => {
 })
 
 test('a deleted group takes its repairs along', async () => {
-  const disk = memoryDisk()
-  const { store, flush, entries } = await fourEntries(disk)
+  const { disk, store, flush, entries } = await fourEntries(memoryDisk())
   await flip(disk, 2)
   await persist(store, GROUP, repair(entries[2]))
   await flush()
   await store.deleteGroup(GROUP)
   await flush(3)
-  const repaired = await disk.index.scan({
-    ...tagRange(INDEX_TAG.REPAIRED, INDEX_TAG.REPAIRED + 1),
-    countMax: 9,
-  })
-  assert.deepEqual(repaired, [])
+  assert.deepEqual(await rowsWithTag(disk.index, INDEX_TAG.REPAIRED), [])
   await assert.rejects(store.readEntries(GROUP, 1 as Slot, 4 as Slot, 99), /deleted/)
 })
 
 test('a log that begins above a repaired entry drops the repair', async () => {
-  const disk = memoryDisk()
-  const { store, flush, log, entries } = await fourEntries(disk)
+  const { disk, store, flush, log, entries } = await fourEntries(memoryDisk())
   await flip(disk, 2)
   await persist(store, GROUP, repair(entries[2]))
   await flush()
@@ -196,9 +189,5 @@ test('a log that begins above a repaired entry drops the repair', async () => {
   await persist(store, GROUP, [{ kind: 'state', state: { ...log.state, logStart, lastSlot: 4 as Slot } }])
   await flush(3)
   assert.deepEqual(await bodiesOf(store, 4, 4), ['four'])
-  const repaired = await disk.index.scan({
-    ...tagRange(INDEX_TAG.REPAIRED, INDEX_TAG.REPAIRED + 1),
-    countMax: 9,
-  })
-  assert.deepEqual(repaired, [])
+  assert.deepEqual(await rowsWithTag(disk.index, INDEX_TAG.REPAIRED), [])
 })

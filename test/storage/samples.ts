@@ -5,8 +5,11 @@ import { ENTRY_KIND, initialState, type Entry, type StateRecord } from '../../sr
 import type { Write } from '../../src/paxos/effects.ts'
 import { brokerId, groupId, slot, storeId, type GroupId, type Slot } from '../../src/types/ids.ts'
 import type { JournaledStore } from '../../src/storage/journaled-store.ts'
+import type { KeyValue } from '../../src/storage/key-value.ts'
+import { tagRange } from '../../src/storage/keys.ts'
 import type { DamageReport } from '../../src/storage/log-store.ts'
-import type { StoreOptions, StoreTuning } from '../../src/storage/options.ts'
+import { openMemoryStore } from '../../src/storage/memory-log-store.ts'
+import type { StoreFiles, StoreOptions, StoreTuning } from '../../src/storage/options.ts'
 
 export const GROUP = groupId(7)
 export const OTHER = groupId(8)
@@ -109,6 +112,17 @@ export class TestHost {
   elapse(): void {
     for (const run of this.#scheduled.splice(0)) run()
   }
+}
+
+/** Opens and recovers a store on in-memory files. */
+export async function startStore(files: StoreFiles, tuning: Partial<StoreTuning> = {}) {
+  const host = new TestHost()
+  const store = await openMemoryStore(files, host.options(tuning))
+  return { host, store, groups: await store.recover(), flush: host.flush }
+}
+
+export function rowsWithTag(database: KeyValue, tag: number) {
+  return database.scan({ ...tagRange(tag, tag + 1), countMax: 10_000 })
 }
 
 /** A copy with another byte at one place. */

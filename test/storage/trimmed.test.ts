@@ -7,13 +7,13 @@ import type { JournaledStore } from '../../src/storage/journaled-store.ts'
 import { INDEX_TAG, tagRange } from '../../src/storage/keys.ts'
 import { openLevelStore } from '../../src/storage/leveldb/level-log-store.ts'
 import { MemoryKeyValue } from '../../src/storage/memory-key-value.ts'
-import { memoryDisk, openMemoryStore, type MemoryDisk } from '../../src/storage/memory-log-store.ts'
+import { memoryDisk, type MemoryDisk } from '../../src/storage/memory-log-store.ts'
 import { DamagedStoreError, TrimmedSlotError } from '../../src/storage/storage-errors.ts'
 import { slot } from '../../src/types/ids.ts'
 import { eventually } from '../support/eventually.ts'
 import { folderBytes } from '../support/folder-bytes.ts'
 import { tempDir } from '../support/temp-dir.ts'
-import { applied, bodiesOf, BROKER, GROUP, persist, SampleLog, TestHost } from './samples.ts'
+import { applied, bodiesOf, BROKER, GROUP, persist, rowsWithTag, SampleLog, startStore } from './samples.ts'
 
 const MEBIBYTE = 1024 * 1024
 const TUNING = { indexSettleBytes: 300, sweepCountMin: 1, sweepBytesMin: 1, sweepShareMin: 0 }
@@ -64,13 +64,7 @@ async function persistAll(store: JournaledStore, persists: readonly (readonly Wr
   for (const writes of persists) await persist(store, GROUP, writes)
 }
 
-async function open(disk: MemoryDisk) {
-  const host = new TestHost()
-  const store = await openMemoryStore(disk, host.options(TUNING))
-  const groups = await store.recover()
-  const { flush } = host
-  return { host, store, groups, flush }
-}
+const open = (disk: MemoryDisk) => startStore(disk, TUNING)
 
 /** Ten applied and swept slots, with checkpoints at 4 and 8, trimmed through slot 4. */
 async function trimmed(disk: MemoryDisk, slotsPerFlush = 1) {
@@ -93,7 +87,7 @@ function withoutIndex(disk: MemoryDisk): MemoryDisk {
 }
 
 async function rowCount(disk: MemoryDisk, tag: number): Promise<number> {
-  return (await disk.index.scan({ ...tagRange(tag, tag + 1), countMax: 1_000 })).length
+  return (await rowsWithTag(disk.index, tag)).length
 }
 
 const textOf = (value: Uint8Array | undefined): string => Buffer.from(value ?? []).toString()

@@ -4,15 +4,14 @@ import { MemoryKeyValue } from '../../src/storage/memory-key-value.ts'
 import { memoryDisk, openMemoryStore, type MemoryDisk } from '../../src/storage/memory-log-store.ts'
 import { type GroupId } from '../../src/types/ids.ts'
 import { flipText } from '../support/flip.ts'
-import { GROUP, OTHER, persist, SampleLog, TestHost } from './samples.ts'
+import { GROUP, OTHER, persist, SampleLog, startStore, TestHost } from './samples.ts'
 
 const SIX = ['one', 'two', 'three', 'four', 'five', 'six']
 
 /** A journal with six entries in each of these groups, of which `known` are known to be chosen; its index is gone. */
 async function withoutIndex(known: number, ...groups: readonly GroupId[]): Promise<MemoryDisk> {
   const disk = memoryDisk()
-  const store = await openMemoryStore(disk, new TestHost().options())
-  await store.recover()
+  const { store } = await startStore(disk)
   for (const group of groups) {
     const log = new SampleLog()
     await persist(store, group, [log.promise(1), ...log.write(1, SIX)], known)

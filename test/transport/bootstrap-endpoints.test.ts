@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict'
 import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
-import { createServer, request as httpRequest } from 'node:http'
+import { createServer, request as httpRequest, type IncomingMessage } from 'node:http'
 import type { AddressInfo } from 'node:net'
+import { text } from 'node:stream/consumers'
 import { test } from 'node:test'
 import { SynodError } from '../../src/errors.ts'
 import { askHello, FORM_PATH, HELLO_PATH, sendBootstrap } from '../../src/transport/bootstrap-endpoints.ts'
@@ -22,27 +23,12 @@ const HELLO: Hello = { brokerId: brokerId(1), storeId: STORE, clusterId: '', emp
 const BOOTSTRAP: ClusterBootstrap = { clusterId: 'c1', voters: [{ broker: brokerId(1), store: STORE }] }
 const ASKER = { self: brokerId(2), secret: TEST_SECRET, timeoutMs: 2_000 }
 
-interface Answer {
-  readonly status: number
-  readonly headers: NodeJS.Dict<string | string[]>
-  readonly body: string
-}
-
-function post(port: number, path: string, headers: Record<string, string>, body = ''): Promise<Answer> {
-  return new Promise((resolve, reject) => {
-    const request = httpRequest(
-      { host: '127.0.0.1', port, path, method: 'POST', headers, agent: false },
-      (response) => {
-        let text = ''
-        response.on('data', (chunk: Buffer) => (text += chunk.toString()))
-        response.on('end', () =>
-          resolve({ status: response.statusCode ?? 0, headers: response.headers, body: text }),
-        )
-      },
-    )
-    request.on('error', reject)
-    request.end(body)
-  })
+async function post(port: number, path: string, headers: Record<string, string>, body = '') {
+  const request = httpRequest({ host: '127.0.0.1', port, path, method: 'POST', headers, agent: false })
+  const response = await new Promise<IncomingMessage>((resolve, reject) =>
+    request.on('response', resolve).on('error', reject).end(body),
+  )
+  return { status: response.statusCode, headers: response.headers, body: await text(response) }
 }
 
 test('a seed identifies itself and accepts a bootstrap request', async (t) => {
@@ -99,7 +85,7 @@ test('a bootstrap request cannot be replayed or sent without a challenge', async
     [HEADER.NONCE]: nonce,
     [HEADER.PROOF]: prove(TEST_SECRET, 'hello', [2, nonce]),
   })
-  const tell = (challenge: string, body = JSON.stringify(BOOTSTRAP)): Promise<Answer> =>
+  const tell = (challenge: string, body = JSON.stringify(BOOTSTRAP)) =>
     post(
       port,
       FORM_PATH,

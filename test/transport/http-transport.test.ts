@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { createHash, randomBytes } from 'node:crypto'
-import { test } from 'node:test'
+import { test, type TestContext } from 'node:test'
 import fc from 'fast-check'
 import type { Message } from '../../src/paxos/messages.ts'
 import { flushTag } from '../../src/transport/lanes/flush.ts'
@@ -62,6 +62,22 @@ async function linked(from: TestBroker, to: TestBroker): Promise<void> {
   to.handlers.messages.length = 0
 }
 
+async function linkedPair(t: TestContext, options?: Parameters<typeof startBroker>[2]) {
+  const [one, two] = [await startBroker(t, 1, options), await startBroker(t, 2, options)]
+  introduce(one, two)
+  await linked(one, two)
+  return [one, two] as const
+}
+
+/** Broker 1 reaches broker 2 through a proxy that passes each chunk through `filter`. */
+async function proxiedPair(t: TestContext, filter: Parameters<typeof tcpProxy>[2]) {
+  const [one, two] = [await startBroker(t, 1), await startBroker(t, 2)]
+  const proxy = await tcpProxy(t, two.transport.port, filter)
+  one.transport.setPeers(peersAt([[2, proxy.port]]))
+  await linked(one, two)
+  return { one, two, proxy }
+}
+
 test('messages of every kind, heartbeats and digests arrive among three brokers as they were sent', async (t) => {
   const brokers = [await startBroker(t, 1), await startBroker(t, 2), await startBroker(t, 3)] as const
   introduce(...brokers)
@@ -104,9 +120,7 @@ test('messages of every kind, heartbeats and digests arrive among three brokers 
 })
 
 test('messages of one lane keep their order, also in large numbers', async (t) => {
-  const [one, two] = [await startBroker(t, 1), await startBroker(t, 2)]
-  introduce(one, two)
-  await linked(one, two)
+  const [one, two] = await linkedPair(t)
   const count = 20_000
   for (let readId = 1; readId <= count; readId++) {
     one.transport.sendMessage(TWO, GROUP, { kind: 'readProbe', ballot: SAMPLE_BALLOT, readId })
@@ -125,9 +139,7 @@ test('messages of one lane keep their order, also in large numbers', async (t) =
 })
 
 test('a body of 40 MiB arrives whole', async (t) => {
-  const [one, two] = [await startBroker(t, 1), await startBroker(t, 2)]
-  introduce(one, two)
-  await linked(one, two)
+  const [one, two] = await linkedPair(t)
   const body = randomBytes(40 * 1024 * 1024)
   one.transport.sendMessage(TWO, GROUP, sampleAccept(5, body))
   const message = await eventually(() => {
@@ -146,12 +158,9 @@ test('a message too large for a frame is counted, not sent', async (t) => {
 })
 
 test('heartbeats pass while 100 MiB wait for a reader that does not read, and the queue keeps its limit', async (t) => {
-  const [one, two] = [await startBroker(t, 1), await startBroker(t, 2)]
-  const proxy = await tcpProxy(t, two.transport.port, (chunk, { firstLine, bytesBefore }) =>
+  const { one, two } = await proxiedPair(t, (chunk, { firstLine, bytesBefore }) =>
     firstLine.includes('lane=data') && bytesBefore > 2_000 ? undefined : chunk,
   )
-  one.transport.setPeers(peersAt([[2, proxy.port]]))
-  await linked(one, two)
   const before = process.memoryUsage().arrayBuffers
   for (let at = 1; at <= 100; at++) {
     one.transport.sendMessage(TWO, GROUP, sampleAccept(at, Buffer.alloc(1024 * 1024, at)))
@@ -248,9 +257,7 @@ test('a peer is reached at its fallback address, also after that becomes its mai
 })
 
 test('lanes are opened again after the peer restarts on the same port', async (t) => {
-  const [one, two] = [await startBroker(t, 1), await startBroker(t, 2)]
-  introduce(one, two)
-  await linked(one, two)
+  const [one, two] = await linkedPair(t)
   const { port } = two.transport
   await two.transport.stop()
   await eventually(() => assert.equal(one.handlers.refused.length, 1))
@@ -261,9 +268,7 @@ test('lanes are opened again after the peer restarts on the same port', async (t
 })
 
 test('a dead peer is reported within 200 ms', async (t) => {
-  const [one, two] = [await startBroker(t, 1), await startBroker(t, 2)]
-  introduce(one, two)
-  await linked(one, two)
+  const [one, two] = await linkedPair(t)
   await linked(two, one)
   const goneAtMs = performance.now()
   await two.transport.stop()
@@ -277,9 +282,8 @@ test('a dead peer is reported within 200 ms', async (t) => {
 })
 
 test('a lane on which a bit was flipped is closed, and nothing of that flush is delivered', async (t) => {
-  const [one, two] = [await startBroker(t, 1), await startBroker(t, 2)]
   let isTampering = false
-  const proxy = await tcpProxy(t, two.transport.port, (chunk) => {
+  const { one, two } = await proxiedPair(t, (chunk) => {
     if (!isTampering) return chunk
     const at = chunk.indexOf('payload')
     if (at < 0) return chunk
@@ -287,8 +291,6 @@ test('a lane on which a bit was flipped is closed, and nothing of that flush is 
     tampered.writeUInt8(tampered.readUInt8(at) ^ 1, at)
     return tampered
   })
-  one.transport.setPeers(peersAt([[2, proxy.port]]))
-  await linked(one, two)
   isTampering = true
   one.transport.sendMessage(TWO, GROUP, sampleAccept(1, Buffer.from('payload')))
   await eventually(() => {
@@ -342,13 +344,8 @@ test('a malformed frame closes only the lane of its sender', async (t) => {
 })
 
 test('lanes to a silent peer reconnect', async (t) => {
-  const [one, two] = [await startBroker(t, 1), await startBroker(t, 2)]
   let isCut = false
-  const proxy = await tcpProxy(t, two.transport.port, (chunk, { isOld }) =>
-    isCut || isOld ? undefined : chunk,
-  )
-  one.transport.setPeers(peersAt([[2, proxy.port]]))
-  await linked(one, two)
+  const { one, two, proxy } = await proxiedPair(t, (chunk, { isOld }) => (isCut || isOld ? undefined : chunk))
   isCut = true
   proxy.markOld()
   let sequence = 0
@@ -364,12 +361,9 @@ test('lanes to a silent peer reconnect', async (t) => {
 })
 
 test('a single half-open lane reconnects, and the others stay open', async (t) => {
-  const [one, two] = [await startBroker(t, 1), await startBroker(t, 2)]
-  const proxy = await tcpProxy(t, two.transport.port, (chunk, { firstLine, isOld }) =>
+  const { one, two, proxy } = await proxiedPair(t, (chunk, { firstLine, isOld }) =>
     isOld && firstLine.includes('lane=data') ? undefined : chunk,
   )
-  one.transport.setPeers(peersAt([[2, proxy.port]]))
-  await linked(one, two)
   proxy.markOld()
   await eventually(
     () => {
@@ -382,9 +376,7 @@ test('a single half-open lane reconnects, and the others stay open', async (t) =
 })
 
 test('an entry whose body fails its checksum is dropped and counted, and its lane stays', async (t) => {
-  const [one, two] = [await startBroker(t, 1), await startBroker(t, 2)]
-  introduce(one, two)
-  await linked(one, two)
+  const [one, two] = await linkedPair(t)
   const accept = sampleAccept(1, Buffer.from('whole'))
   one.transport.sendMessage(TWO, GROUP, {
     ...accept,
@@ -417,12 +409,7 @@ test('an unknown broker may connect if it has the secret', async (t) => {
 })
 
 test('brokers on loopback may go without a secret, others and short secrets are rejected at once', async (t) => {
-  const [one, two] = [
-    await startBroker(t, 1, { secret: undefined }),
-    await startBroker(t, 2, { secret: undefined }),
-  ]
-  introduce(one, two)
-  await linked(one, two)
+  await linkedPair(t, { secret: undefined })
   const options = {
     self: ONE,
     bootId: 'boot',

@@ -14,18 +14,8 @@ const ECHO: PeerRequest = { kind: 'echo', group: groupId(9), body: Buffer.from('
 
 async function pair(t: TestContext): Promise<readonly [TestBroker, TestBroker]> {
   const [one, two] = [await startBroker(t, 1), await startBroker(t, 2)]
-  two.handlers.onRequestDo = (from, request, { deadlineMs }) =>
-    Promise.resolve(
-      Buffer.from(
-        JSON.stringify([
-          from,
-          request.kind,
-          request.group,
-          Buffer.from(request.body).toString(),
-          deadlineMs > 0,
-        ]),
-      ),
-    )
+  two.handlers.onRequestDo = async (from, { kind, group, body }, { deadlineMs }) =>
+    Buffer.from(JSON.stringify([from, kind, group, Buffer.from(body).toString(), deadlineMs > 0]))
   introduce(one, two)
   return [one, two]
 }
@@ -35,6 +25,16 @@ async function firstAnswer(one: TestBroker): Promise<string> {
   return eventually(async () =>
     Buffer.from(await one.transport.request(TWO, ECHO, { timeoutMs: 1_000 })).toString(),
   )
+}
+
+/** Leaves requests to the broker pending. The result shows the deadline and signal of the latest one. */
+function neverRespond({ handlers }: TestBroker) {
+  const seen: { deadlineMs: number; signal?: AbortSignal } = { deadlineMs: 0 }
+  handlers.onRequestDo = (_from, _request, { deadlineMs, signal }) => {
+    Object.assign(seen, { deadlineMs, signal })
+    return new Promise(() => undefined)
+  }
+  return seen
 }
 
 test('a request is answered', async (t) => {
@@ -148,50 +148,36 @@ test('a request whose lane breaks is lost, and is aborted at the peer', async (t
   const proxy = await tcpProxy(t, two.transport.port, (chunk) => chunk)
   one.transport.setPeers(peersAt([[2, proxy.port]]))
   await firstAnswer(one)
-  let signal: AbortSignal | undefined
-  two.handlers.onRequestDo = (_from, _request, options) => {
-    signal = options.signal
-    return new Promise(() => undefined)
-  }
+  const seen = neverRespond(two)
   const lost = assert.rejects(one.transport.request(TWO, ECHO, { timeoutMs: 10_000 }), PeerLost)
-  await eventually(() => assert.ok(signal !== undefined))
+  await eventually(() => assert.ok(seen.signal !== undefined))
   proxy.breakConnections()
   await lost
-  await eventually(() => assert.equal(signal?.aborted, true))
+  await eventually(() => assert.equal(seen.signal?.aborted, true))
 })
 
 test('a request without a response in time is lost, and its deadline reaches the peer', async (t) => {
   const [one, two] = await pair(t)
   await firstAnswer(one)
-  let deadlineMs = 0
-  let signal: AbortSignal | undefined
-  two.handlers.onRequestDo = (_from, _request, options) => {
-    deadlineMs = options.deadlineMs
-    signal = options.signal
-    return new Promise(() => undefined)
-  }
+  const seen = neverRespond(two)
   await assert.rejects(one.transport.request(TWO, ECHO, { timeoutMs: 150 }), PeerLost)
-  assert.ok(deadlineMs > 0 && deadlineMs <= 150)
-  await eventually(() => assert.equal(signal?.aborted, true))
+  assert.ok(seen.deadlineMs > 0 && seen.deadlineMs <= 150)
+  await eventually(() => assert.equal(seen.signal?.aborted, true))
 })
 
 test('a cancelled request aborts the peer that runs it', async (t) => {
   const [one, two] = await pair(t)
   await firstAnswer(one)
-  let signal: AbortSignal | undefined
-  two.handlers.onRequestDo = (_from, _request, options) => {
-    signal = options.signal
-    return new Promise(() => undefined)
-  }
+  const seen = neverRespond(two)
   const controller = new AbortController()
   const lost = assert.rejects(
     one.transport.request(TWO, ECHO, { timeoutMs: 60_000, signal: controller.signal }),
     PeerLost,
   )
-  await eventually(() => assert.ok(signal !== undefined))
+  await eventually(() => assert.ok(seen.signal !== undefined))
   controller.abort()
   await lost
-  await eventually(() => assert.match(String(signal?.reason), /cancelled/))
+  await eventually(() => assert.match(String(seen.signal?.reason), /cancelled/))
   await assert.rejects(
     one.transport.request(TWO, ECHO, { timeoutMs: 1_000, signal: controller.signal }),
     PeerUnreachable,

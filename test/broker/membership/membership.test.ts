@@ -4,6 +4,7 @@ import { ownAddress } from '../../../src/broker/membership/peer-addresses.ts'
 import { loadConfig } from '../../../src/config.ts'
 import { CONTROLLER_GROUP } from '../../../src/types/ids.ts'
 import { MemoryIdentityFile } from '../../../src/storage/identity.ts'
+import { withTopic } from '../../partition/with-topic.ts'
 import { TestCluster } from '../../support/cluster.ts'
 import { copyOf } from '../../support/test-broker.ts'
 
@@ -70,8 +71,7 @@ test('a broker that comes back is in its cluster without asking the seeds', asyn
 })
 
 test('wiped brokers form no new cluster beside one that holds data, and do not vote in it', async (t) => {
-  const cluster = await TestCluster.start(t)
-  const topic = await cluster.topic()
+  const { cluster, topic } = await withTopic(t)
   await cluster.finish(cluster.append(1, topic, 'precious'))
   for (const id of cluster.ids) await cluster.kill(id)
   cluster.wipe(1)
@@ -90,8 +90,7 @@ test('wiped brokers form no new cluster beside one that holds data, and do not v
 })
 
 test('one wiped broker stays outside while the others have no majority without it', async (t) => {
-  const cluster = await TestCluster.start(t)
-  const topic = await cluster.topic()
+  const { cluster, topic } = await withTopic(t)
   await cluster.finish(cluster.append(2, topic, 'a'))
   await cluster.kill(1)
   cluster.wipe(1)
@@ -121,8 +120,7 @@ test('a broker is reached where the seeds say, else where it listens', () => {
 })
 
 test('an unknown broker joins an existing cluster and becomes the third metadata voter', async (t) => {
-  const cluster = await TestCluster.start(t, { size: 2 })
-  const topic = await cluster.topic('orders')
+  const { cluster, topic } = await withTopic(t, { size: 2 })
   const joined = await cluster.open(3)
   await cluster.allReady()
   assert.deepEqual(joined.control.group.metadata.topic('orders'), topic)

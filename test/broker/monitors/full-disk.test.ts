@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { withTopic } from '../../partition/with-topic.ts'
 import { TestCluster } from '../../support/cluster.ts'
 
 const FULL = { freeBytes: 10, full: true }
@@ -36,9 +37,7 @@ test('a broker whose disk fills hands all its leaderships over, and no write is 
 })
 
 test('a broker without room is handed nothing, and leads again when there is room', async (t) => {
-  const cluster = await TestCluster.start(t)
-  const topic = await cluster.topic()
-  const leader = cluster.leaderOf(topic)
+  const { cluster, topic, leader } = await withTopic(t)
   const [full, other] = cluster.others(leader) as [number, number]
   cluster.broker(full).space = FULL
   await cluster.until(() =>
@@ -57,9 +56,7 @@ test('a broker without room is handed nothing, and leads again when there is roo
 })
 
 test('where all disks are full the leaderships stay, writes are refused, and room on one of them is enough', async (t) => {
-  const cluster = await TestCluster.start(t)
-  const topic = await cluster.topic()
-  const leader = cluster.leaderOf(topic)
+  const { cluster, topic, leader } = await withTopic(t)
   for (const broker of cluster.brokers) broker.space = FULL
   await cluster.pass(6_000)
   assert.equal(cluster.leaderOf(topic), leader)
@@ -72,9 +69,7 @@ test('where all disks are full the leaderships stay, writes are refused, and roo
 })
 
 test('full brokers elect one of them when the leader dies: reading needs one, and so does making room', async (t) => {
-  const cluster = await TestCluster.start(t)
-  const topic = await cluster.topic()
-  const leader = cluster.leaderOf(topic)
+  const { cluster, topic, leader } = await withTopic(t)
   for (const id of cluster.others(leader)) cluster.broker(id).space = FULL
   await cluster.pass(3_000)
   await cluster.kill(leader)

@@ -3,14 +3,14 @@ import { test } from 'node:test'
 import { initialState } from '../../../src/paxos/state.ts'
 import { groupId } from '../../../src/types/ids.ts'
 import { TestCluster } from '../../support/cluster.ts'
+import { withTopic } from '../with-topic.ts'
 
 /** Long enough that no applied state reaches the index before a kill. */
 const LAZY = { indexDelayMs: 60_000 }
 
 test('brokers that are killed come back with every record', async (t) => {
   for (const tuning of [{}, LAZY]) {
-    const cluster = await TestCluster.start(t, { tuning })
-    const topic = await cluster.topic()
+    const { cluster, topic } = await withTopic(t, { tuning })
     await cluster.finish(cluster.append(1, topic, ['a', 'b']))
     await cluster.finish(cluster.append(2, topic, 'c'))
     for (const id of cluster.ids) await cluster.kill(id)
@@ -25,8 +25,7 @@ test('brokers that are killed come back with every record', async (t) => {
 
 test('a broker that is killed right after a topic was deleted starts again without it', async (t) => {
   for (const isKnown of [false, true]) {
-    const cluster = await TestCluster.start(t, { tuning: isKnown ? { indexDelayMs: 2_000 } : LAZY })
-    const topic = await cluster.topic()
+    const { cluster, topic } = await withTopic(t, { tuning: isKnown ? { indexDelayMs: 2_000 } : LAZY })
     if (isKnown) await cluster.pass(3_000)
     await cluster.finish(cluster.services(1).directory.delete('orders', undefined))
     const { group } = topic.partitions[0]!
@@ -81,8 +80,7 @@ test('a group that no metadata ever named is reported and kept', async (t) => {
 })
 
 test('the remains of a deleted topic are freed at the next start', async (t) => {
-  const cluster = await TestCluster.start(t, { size: 4 })
-  const topic = await cluster.topic()
+  const { cluster, topic } = await withTopic(t, { size: 4 })
   const { group, replicas } = topic.partitions[0]!
   const outside = cluster.ids.find((id) => !replicas.map(Number).includes(id))!
   const { configuration } = cluster.broker(Number(replicas[0])).partition(group)!.replica.paxos
@@ -100,8 +98,7 @@ test('the remains of a deleted topic are freed at the next start', async (t) => 
 })
 
 test('a broker whose store lost a partition that was placed here does not start', async (t) => {
-  const cluster = await TestCluster.start(t, { size: 1 })
-  const topic = await cluster.topic()
+  const { cluster, topic } = await withTopic(t, { size: 1 })
   const { group } = topic.partitions[0]!
   const broker = cluster.broker(1)
   broker.engine.registry.remove(group)
@@ -112,9 +109,7 @@ test('a broker whose store lost a partition that was placed here does not start'
 })
 
 test('new topic settings take effect at the leader immediately', async (t) => {
-  const cluster = await TestCluster.start(t)
-  const topic = await cluster.topic()
-  const leader = cluster.leaderOf(topic)
+  const { cluster, topic, leader } = await withTopic(t)
   const { directory } = cluster.services(leader)
   const change = { config: { minInSync: 3 }, partitions: undefined }
   await cluster.kill(cluster.others(leader)[0]!)

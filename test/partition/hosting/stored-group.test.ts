@@ -7,16 +7,15 @@ import { memoryDisk, openMemoryStore } from '../../../src/storage/memory-log-sto
 import { DEFAULT_TOPIC_CONFIG } from '../../../src/types/topic-settings.ts'
 import { GROUP, persist, SampleLog, TestHost } from '../../storage/samples.ts'
 import { PausableKeyValue } from '../../support/pausable-key-value.ts'
-import { TestCluster } from '../../support/cluster.ts'
 import { slot } from '../../../src/types/ids.ts'
 import { key } from '../entries.ts'
+import { withTopic } from '../with-topic.ts'
 
 /** Recovery keeps no unapplied entries in memory. */
 const TUNING = { unappliedBytesMax: 0 }
 
 test('brokers that have lost their indexes apply their logs from the disk, and know all they knew', async (t) => {
-  const cluster = await TestCluster.start(t, { tuning: TUNING })
-  const topic = await cluster.topic()
+  const { cluster, topic } = await withTopic(t, { tuning: TUNING })
   const values = Array.from({ length: 20 }, (_, at) => `value ${at}`)
   for (const [at, value] of values.entries())
     await cluster.finish(cluster.append(1, topic, value, { idempotency: key(`key ${at}`) }))

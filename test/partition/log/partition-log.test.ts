@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { TestCluster } from '../../support/cluster.ts'
 import { key, producer } from '../entries.ts'
-import { highWatermark, withTopic } from '../with-topic.ts'
+import { highWatermark, partitionOn, withTopic } from '../with-topic.ts'
 
 test('a record that is appended through any broker is read on every broker, under one offset', async (t) => {
   const { cluster, topic, leader } = await withTopic(t)
@@ -17,7 +17,7 @@ test('a record that is appended through any broker is read on every broker, unde
 })
 
 test('a broker that holds no replica appends, reads and finds offsets at the leader', async (t) => {
-  const { cluster, topic } = await withTopic(t, 4)
+  const { cluster, topic } = await withTopic(t, { size: 4 })
   const outside = cluster.ids.find((id) => !topic.partitions[0]!.replicas.map(Number).includes(id))!
   const receipt = await cluster.finish(cluster.append(outside, topic, ['a', 'b']))
   assert.equal(receipt.baseOffset, 0)
@@ -236,7 +236,7 @@ test('acks=all fails immediately when the leader steps down', async (t) => {
   cluster.disk(follower).journal.pause()
   const all = cluster.append(leader, topic, 'a', { acks: 'all' })
   await cluster.until(() => assert.equal(highWatermark(cluster, leader, topic), 1))
-  cluster.broker(leader).partition(topic.partitions[0]!.group)!.replica.resign()
+  partitionOn(cluster, leader, topic).replica.resign()
   await cluster.refused(all, 'outcome-unknown', { withinMs: 1_000 })
 })
 

@@ -1,14 +1,11 @@
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
 
-import { TestCluster } from '../../support/cluster.ts'
-import { highWatermark, withTopic } from '../with-topic.ts'
+import { highWatermark, partitionOn, withTopic } from '../with-topic.ts'
 
 /** A follower that lags by more than maxLagSlots and cannot catch up yet. */
 async function late(t: TestContext) {
-  const cluster = await TestCluster.start(t)
-  const topic = await cluster.topic('orders', { maxLagSlots: 5 })
-  const leader = cluster.leaderOf(topic)
+  const { cluster, topic, leader } = await withTopic(t, {}, { maxLagSlots: 5 })
   const follower = cluster.others(leader)[0]!
   await cluster.finish(cluster.append(leader, topic, '0'))
   await cluster.until(() => assert.equal(highWatermark(cluster, follower, topic), 1))
@@ -92,7 +89,7 @@ test('without a leader a follower shows a record that was named, if it has it', 
 test('a follower beyond MaxLag forwards reads to the leader, and serves them itself if there is none', async (t) => {
   const { cluster, topic, follower } = await late(t)
   const { log } = cluster.services(follower)
-  const partition = cluster.broker(follower).partition(topic.partitions[0]!.group)!
+  const partition = partitionOn(cluster, follower, topic)
   assert.equal(partition.isBeyondMaxLag, false, 'It has not heard of it yet.')
   assert.deepEqual(await cluster.finish(cluster.read(follower, topic)), ['0'])
   await cluster.until(() => assert.ok(partition.isBeyondMaxLag))

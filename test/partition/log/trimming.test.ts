@@ -1,16 +1,12 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import type { Partition } from '../../../src/partition/log/partition.ts'
 import type { Topic } from '../../../src/types/topic.ts'
 import { TestCluster } from '../../support/cluster.ts'
+import { partitionOn, withTopic } from '../with-topic.ts'
 
 const MEBIBYTE = 1024 * 1024
 const CHUNK = 'x'.repeat(64 * 1024)
 const TUNING = { sweepBytesMin: 1, sweepCountMin: 1 }
-
-function partitionOn(cluster: TestCluster, id: number, topic: Topic): Partition {
-  return cluster.broker(id).partition(topic.partitions[0]!.group)!
-}
 
 async function appendChunks(cluster: TestCluster, topic: Topic, count: number): Promise<void> {
   for (let done = 0; done < count; done++)
@@ -23,8 +19,7 @@ function assertSameStart(cluster: TestCluster, topic: Topic): void {
 }
 
 test('all replicas trim the oldest records above retentionBytes', async (t) => {
-  const cluster = await TestCluster.start(t, { tuning: TUNING })
-  const topic = await cluster.topic('orders', { retentionBytes: MEBIBYTE })
+  const { cluster, topic } = await withTopic(t, { tuning: TUNING }, { retentionBytes: MEBIBYTE })
   await appendChunks(cluster, topic, 80)
   await cluster.until(() => {
     for (const { id } of cluster.brokers) {
@@ -48,8 +43,7 @@ test('all replicas trim the oldest records above retentionBytes', async (t) => {
 })
 
 test('expired records are trimmed, and an empty log costs nothing', async (t) => {
-  const cluster = await TestCluster.start(t, { tuning: TUNING })
-  const topic = await cluster.topic('orders', { retentionMs: 3_000 })
+  const { cluster, topic } = await withTopic(t, { tuning: TUNING }, { retentionMs: 3_000 })
   for (const value of ['a', 'b', 'c']) await cluster.finish(cluster.append(1, topic, value))
   assert.equal(partitionOn(cluster, 1, topic).logStart, 0)
   await cluster.until(() => {
@@ -66,8 +60,7 @@ test('expired records are trimmed, and an empty log costs nothing', async (t) =>
 })
 
 test('expired records are trimmed under constant writes', async (t) => {
-  const cluster = await TestCluster.start(t, { tuning: TUNING })
-  const topic = await cluster.topic('orders', { retentionMs: 9_000 })
+  const { cluster, topic } = await withTopic(t, { tuning: TUNING }, { retentionMs: 9_000 })
   for (let second = 1; second <= 40; second++) {
     await cluster.finish(cluster.append(1, topic, `second ${second}`))
     await cluster.pass(1_000)
@@ -82,8 +75,7 @@ test('expired records are trimmed under constant writes', async (t) => {
 })
 
 test('an operator trims to a batch, and no replica shows a record below it', async (t) => {
-  const cluster = await TestCluster.start(t)
-  const topic = await cluster.topic()
+  const { cluster, topic } = await withTopic(t)
   for (const values of [
     ['a', 'b'],
     ['c', 'd'],
@@ -114,8 +106,7 @@ test('an operator trims to a batch, and no replica shows a record below it', asy
 })
 
 test('a manual trim survives a restart', async (t) => {
-  const cluster = await TestCluster.start(t)
-  const topic = await cluster.topic()
+  const { cluster, topic } = await withTopic(t)
   for (const value of ['a', 'b', 'c']) await cluster.finish(cluster.append(1, topic, value))
   await cluster.finish(cluster.services(1).log.trim(topic, 0, 2))
   for (const id of cluster.ids) await cluster.kill(id)
@@ -127,8 +118,7 @@ test('a manual trim survives a restart', async (t) => {
 })
 
 test('a broker that was away for longer than records are kept goes on from a checkpoint', async (t) => {
-  const cluster = await TestCluster.start(t, { tuning: TUNING })
-  const topic = await cluster.topic('orders', { retentionBytes: MEBIBYTE })
+  const { cluster, topic } = await withTopic(t, { tuning: TUNING }, { retentionBytes: MEBIBYTE })
   const idempotency = { kind: 'producer', id: 'p', epoch: 1, seq: 0 } as const
   const leader = cluster.leaderOf(topic)
   const [away = 0] = cluster.others(leader)
@@ -157,8 +147,7 @@ test('a broker that was away for longer than records are kept goes on from a che
 })
 
 test('a reader at a trimmed offset gets an error and is never moved silently', async (t) => {
-  const cluster = await TestCluster.start(t)
-  const topic = await cluster.topic()
+  const { cluster, topic } = await withTopic(t)
   await cluster.finish(cluster.append(1, topic, ['a', 'b']))
   const leader = cluster.leaderOf(topic)
   const [away = 0] = cluster.others(leader)
@@ -185,8 +174,7 @@ test('a topic that refuses when it is full takes records again once a part of it
 })
 
 test('one mark is made at a time, however long its checkpoint takes', async (t) => {
-  const cluster = await TestCluster.start(t, { tuning: TUNING })
-  const topic = await cluster.topic('orders', { retentionMs: 6_000 })
+  const { cluster, topic } = await withTopic(t, { tuning: TUNING }, { retentionMs: 6_000 })
   for (let key = 0; key < 40; key++) {
     const idempotency = {
       kind: 'key',

@@ -9,7 +9,7 @@ async function sendWhileItMoves(
   t: Parameters<typeof withTopic>[0],
   idempotency?: (seq: number) => Idempotency,
 ) {
-  const { cluster, topic, leader, followers } = await withTopic(t, 4)
+  const { cluster, topic, leader, followers } = await withTopic(t, { size: 4 })
   const [nonReplica] = cluster.others(leader, ...followers)
   const sent: string[] = []
   for (const at of [nonReplica!, leader, followers[0]!]) {
@@ -42,7 +42,7 @@ test('a numbered producer that does not wait for answers meets no gap while the 
 })
 
 test('appends that hang at a partitioned leader delay later ones only briefly', async (t) => {
-  const { cluster, topic, leader, followers } = await withTopic(t, 4)
+  const { cluster, topic, leader, followers } = await withTopic(t, { size: 4 })
   const [nonReplica] = cluster.others(leader, ...followers)
   for (const follower of followers) cluster.network.cut(brokerId(leader), brokerId(follower))
   for (let count = 0; count < 20; count++) cluster.append(nonReplica!, topic, 'hangs').catch(() => {})
@@ -54,7 +54,7 @@ test('appends that hang at a partitioned leader delay later ones only briefly', 
 })
 
 test('appends do not wait for a leader transfer that is repeatedly rejected', async (t) => {
-  const { cluster, topic, leader, followers } = await withTopic(t, 4)
+  const { cluster, topic, leader, followers } = await withTopic(t, { size: 4 })
   const [nonReplica] = cluster.others(leader, ...followers)
   await cluster.finish(cluster.append(nonReplica!, topic, 'first'))
   cluster.isolate(followers[0]!)

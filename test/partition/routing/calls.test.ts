@@ -10,8 +10,7 @@ const GROUP = 1
 const ACKS = ['majority', 1_000]
 
 test('a broker without a replica appends, reads, resolves and trims through the leader', async (t) => {
-  const cluster = await TestCluster.start(t, { size: 4 })
-  const topic = await cluster.topic()
+  const { cluster, topic } = await withTopic(t, { size: 4 })
   const remote = cluster.ids.find((id) => !topic.partitions[0]!.replicas.map(Number).includes(id))!
   assert.deepEqual(await cluster.finish(cluster.read(remote, topic)), [])
   await cluster.finish(cluster.append(remote, topic, ['a', 'b'], { acks: 'all' }))

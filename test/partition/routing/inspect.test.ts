@@ -2,6 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { brokerId, groupId } from '../../../src/types/ids.ts'
 import { TestCluster } from '../../support/cluster.ts'
+import { withTopic } from '../with-topic.ts'
 
 test('every broker reports the state that the partition leaders have', async (t) => {
   const cluster = await TestCluster.start(t, { size: 4 })
@@ -32,8 +33,7 @@ test('a broker without a replica finds the leader while the preferred leader is 
 })
 
 test('a broker without a replica finds the leader after the previous one lost its replica', async (t) => {
-  const cluster = await TestCluster.start(t, { size: 5 })
-  const topic = await cluster.topic()
+  const { cluster, topic } = await withTopic(t, { size: 5 })
   const [{ replicas, group }] = topic.partitions as [(typeof topic.partitions)[number]]
   const [asked, other] = cluster.ids.filter((id) => replicas.every((broker) => Number(broker) !== id))
   await cluster.finish(cluster.append(asked!, topic, 'a'))
@@ -48,9 +48,7 @@ test('a broker without a replica finds the leader after the previous one lost it
 })
 
 test('a leader reports the progress and reachability of each replica', async (t) => {
-  const cluster = await TestCluster.start(t)
-  const topic = await cluster.topic()
-  const leader = cluster.leaderOf(topic)
+  const { cluster, topic, leader } = await withTopic(t)
   const [follower, dead] = cluster.others(leader) as [number, number]
   await cluster.finish(cluster.append(leader, topic, 'a', { acks: 'all' }))
   await cluster.kill(dead)
@@ -65,9 +63,7 @@ test('a leader reports the progress and reachability of each replica', async (t)
 })
 
 test('an isolated broker reports its own view and names no unreachable leader', async (t) => {
-  const cluster = await TestCluster.start(t)
-  const topic = await cluster.topic()
-  const leader = cluster.leaderOf(topic)
+  const { cluster, topic, leader } = await withTopic(t)
   const follower = cluster.others(leader)[0]!
   cluster.isolate(follower)
   const state = await cluster.finish(cluster.services(follower).inspector.partition(topic, 0))

@@ -1,11 +1,10 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { brokerId } from '../../../src/types/ids.ts'
-import { TestCluster } from '../../support/cluster.ts'
+import { withTopic } from '../with-topic.ts'
 
 test('any broker moves a partition to any replica, and no request fails meanwhile', async (t) => {
-  const cluster = await TestCluster.start(t)
-  const topic = await cluster.topic()
+  const { cluster, topic } = await withTopic(t)
   let isOver = false
   let longestMs = 0
   const stored: string[] = []
@@ -34,9 +33,7 @@ test('any broker moves a partition to any replica, and no request fails meanwhil
 })
 
 test('proposals during an aborted transfer are stored by the old leader', async (t) => {
-  const cluster = await TestCluster.start(t)
-  const topic = await cluster.topic()
-  const leader = cluster.leaderOf(topic)
+  const { cluster, topic, leader } = await withTopic(t)
   const [target] = cluster.others(leader) as [number]
   const { group } = topic.partitions[0]!
   const replica = cluster.broker(leader).partition(group)!.replica
@@ -51,9 +48,7 @@ test('proposals during an aborted transfer are stored by the old leader', async 
 })
 
 test('a broker that holds no replica, is cut off, or leads already', async (t) => {
-  const cluster = await TestCluster.start(t)
-  const topic = await cluster.topic()
-  const leader = cluster.leaderOf(topic)
+  const { cluster, topic, leader } = await withTopic(t)
   const [one, other] = cluster.others(leader) as [number, number]
   const move = (to: number) => cluster.services(one).admin.moveLeader(topic, 0, brokerId(to))
   const error = await cluster.refused(move(9), 'not-a-replica')
@@ -66,9 +61,7 @@ test('a broker that holds no replica, is cut off, or leads already', async (t) =
 })
 
 test('an unanswered transfer request is treated like a missing leader', async (t) => {
-  const cluster = await TestCluster.start(t)
-  const topic = await cluster.topic()
-  const leader = cluster.leaderOf(topic)
+  const { cluster, topic, leader } = await withTopic(t)
   const [asking, target] = cluster.others(leader) as [number, number]
   const { group } = topic.partitions[0]!
   const order = () => cluster.services(asking).admin.moveLeaderFrom(brokerId(leader), group, brokerId(target))

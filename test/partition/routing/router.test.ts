@@ -17,7 +17,7 @@ const ROUTED = { group: GROUP, replicas: [1, 2, 3].map(brokerId) }
 type Reaction = string | Error | { readonly afterMs: number; readonly answer: string | Error }
 
 /** A router whose peers and local replica follow a script, one response per call. */
-function open(options: { readonly isHere?: boolean; readonly alive?: readonly number[] } = {}) {
+function open(options: { isHere?: boolean; alive?: readonly number[]; leader?: number } = {}) {
   const clock = new VirtualClock()
   const registry = new Registry()
   const paxos = { isVoter: true, leader: undefined as BrokerId | undefined }
@@ -89,6 +89,7 @@ function open(options: { readonly isHere?: boolean; readonly alive?: readonly nu
     alive.delete(brokerId(broker))
     router.linksChanged()
   }
+  setLeader(options.leader)
   return { clock, router, registry, asked, reactions, send, run, setLeader, miss }
 }
 
@@ -132,8 +133,7 @@ test('a broker without a replica asks the replicas, follows their hints and cach
 
 test('an idempotent call moves on when its target is suspected', async () => {
   for (const changes of ['idempotent', 'read-only'] as const) {
-    const { clock, asked, reactions, run, setLeader, miss } = open()
-    setLeader(2)
+    const { clock, asked, reactions, run, setLeader, miss } = open({ leader: 2 })
     reactions.push({ afterMs: 5_000, answer: 'late' }, 'done')
     clock.later(() => miss(2), 1_000)
     clock.later(() => setLeader(3), 1_100)
@@ -145,8 +145,7 @@ test('an idempotent call moves on when its target is suspected', async () => {
 })
 
 test('a non-idempotent call waits for its response even if its target is suspected', async () => {
-  const { clock, asked, reactions, run, setLeader, miss } = open()
-  setLeader(2)
+  const { clock, asked, reactions, run, setLeader, miss } = open({ leader: 2 })
   reactions.push({ afterMs: 5_000, answer: 'late' })
   clock.later(() => miss(2), 1_000)
   clock.later(() => setLeader(3), 1_100)
@@ -155,8 +154,7 @@ test('a non-idempotent call waits for its response even if its target is suspect
 })
 
 test('a call that hangs at a former leader delays later calls briefly, and only once', async () => {
-  const { clock, asked, reactions, send, run, setLeader } = open()
-  setLeader(2)
+  const { clock, asked, reactions, send, run, setLeader } = open({ leader: 2 })
   const slow = Array.from({ length: 20 }, () => {
     reactions.push({ afterMs: 5_000, answer: 'late' })
     return send()
@@ -203,8 +201,7 @@ test('a hint at a broker that can not be reached is forgotten', async () => {
 })
 
 test('a call is retried after an unreachable peer, no leader, too few in-sync replicas, or draining', async () => {
-  const { asked, reactions, run, setLeader } = open()
-  setLeader(2)
+  const { asked, reactions, run } = open({ leader: 2 })
   reactions.push(
     new PeerUnreachable('no lane'),
     error('no-leader'),
@@ -216,8 +213,7 @@ test('a call is retried after an unreachable peer, no leader, too few in-sync re
 })
 
 test('a leader that has too few in sync for long says so in the end', async () => {
-  const { reactions, run, setLeader } = open()
-  setLeader(2)
+  const { reactions, run } = open({ leader: 2 })
   for (let count = 0; count < 100; count++) reactions.push(error('not-enough-in-sync'))
   const { outcome, tookMs } = await run()
   assert.equal(outcome, 'not-enough-in-sync')
@@ -230,8 +226,7 @@ test('a change that was lost on the way is never sent twice unless that is harml
     ['idempotent', 'done by 2', 2],
     ['read-only', 'done by 2', 2],
   ] as const) {
-    const { asked, reactions, run, setLeader } = open()
-    setLeader(2)
+    const { asked, reactions, run } = open({ leader: 2 })
     reactions.push(new PeerLost('cut'))
     assert.equal((await run(changes)).outcome, expected)
     assert.equal(asked.length, attempts)
@@ -247,8 +242,7 @@ test('after a lost write, no error claims that nothing was done', async () => {
     ...(['operation-ended', 'not-found'] as const),
   ]
   for (const refusal of refusals) {
-    const { reactions, run, setLeader } = open()
-    setLeader(2)
+    const { reactions, run } = open({ leader: 2 })
     reactions.push(new PeerLost('cut'))
     for (let count = 0; count < 100; count++) reactions.push(error(refusal))
     assert.equal((await run('idempotent')).outcome, 'outcome-unknown', refusal)
@@ -257,21 +251,18 @@ test('after a lost write, no error claims that nothing was done', async () => {
 
 test('a retry of a lost write reports what the log decided, and a lost read has no unknown outcome', async () => {
   for (const decided of ['sequence-gap', 'idempotency-key-reused', 'offset-mismatch'] as const) {
-    const { reactions, run, setLeader } = open()
-    setLeader(2)
+    const { reactions, run } = open({ leader: 2 })
     reactions.push(new PeerLost('cut'), error(decided))
     assert.equal((await run('idempotent')).outcome, decided)
   }
-  const { reactions, run, setLeader } = open()
-  setLeader(2)
+  const { reactions, run } = open({ leader: 2 })
   reactions.push(new PeerLost('cut'))
   for (let count = 0; count < 100; count++) reactions.push(error('no-leader'))
   assert.equal((await run('read-only')).outcome, 'no-leader')
 })
 
 test('the time that a leader worked on a call does not count as waiting for one', async () => {
-  const { clock, reactions, run, setLeader } = open()
-  setLeader(2)
+  const { clock, reactions, run, setLeader } = open({ leader: 2 })
   reactions.push({ afterMs: 6_000, answer: new PeerLost('cut') })
   clock.later(() => setLeader(undefined), 6_000)
   clock.later(() => setLeader(3), 7_000)
@@ -281,8 +272,7 @@ test('the time that a leader worked on a call does not count as waiting for one'
 })
 
 test('a call that is lost again and again ends: each attempt gets the time that is left', async () => {
-  const { asked, reactions, run, setLeader } = open()
-  setLeader(2)
+  const { asked, reactions, run } = open({ leader: 2 })
   for (let count = 0; count < 10; count++) reactions.push({ afterMs: 4_000, answer: new PeerLost('cut') })
   const { outcome, tookMs } = await run('idempotent')
   assert.equal(outcome, 'outcome-unknown')
@@ -292,8 +282,7 @@ test('a call that is lost again and again ends: each attempt gets the time that 
 
 test('errors of the call itself are passed through', async () => {
   for (const own of ['offset-out-of-range', 'topic-deleted', 'overloaded'] as const) {
-    const { asked, reactions, run, setLeader } = open()
-    setLeader(2)
+    const { asked, reactions, run } = open({ leader: 2 })
     reactions.push(error(own))
     assert.equal((await run('read-only')).outcome, own)
     assert.equal(asked.length, 1)

@@ -1,44 +1,46 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { setImmediate as turn } from 'node:timers/promises'
-import { INDEX_TAG, tagRange } from '../../../src/storage/keys.ts'
+import { INDEX_TAG } from '../../../src/storage/keys.ts'
 import { openLevelStore } from '../../../src/storage/leveldb/level-log-store.ts'
-import { memoryDisk, openMemoryStore, type MemoryDisk } from '../../../src/storage/memory-log-store.ts'
+import { memoryDisk, type MemoryDisk } from '../../../src/storage/memory-log-store.ts'
 import type { StoreTuning } from '../../../src/storage/options.ts'
-import type { KeyRange, KeyValue } from '../../../src/storage/key-value.ts'
+import type { KeyRange } from '../../../src/storage/key-value.ts'
 import { groupId } from '../../../src/types/ids.ts'
 import { eventually } from '../../support/eventually.ts'
 import { folderBytes } from '../../support/folder-bytes.ts'
 import { tempDir } from '../../support/temp-dir.ts'
-import { CrashingKeyValue } from '../crashing-disk.ts'
-import { bodiesOf, BROKER, GROUP, OTHER, persist, SampleLog, TestHost } from '../samples.ts'
+import { crashingFiles } from '../crashing-disk.ts'
+import {
+  bodiesOf,
+  BROKER,
+  GROUP,
+  OTHER,
+  persist,
+  rowsWithTag,
+  SampleLog,
+  startStore,
+  TestHost,
+} from '../samples.ts'
 
 const MEBIBYTE = 1024 * 1024
 
 async function startOn(disk: MemoryDisk, tuning: Partial<StoreTuning>) {
-  const host = new TestHost()
-  const journal = new CrashingKeyValue(disk.journal)
-  const index = new CrashingKeyValue(disk.index)
+  const files = crashingFiles(disk)
+  const { journal, index } = files
   const compacted: string[] = []
   const { compact } = journal
   journal.compact = async (range: KeyRange) => {
     compacted.push(Buffer.from(range.from).toString('hex'))
     await compact.call(journal, range)
   }
-  const store = await openMemoryStore({ journal, index, identity: disk.identity }, host.options(tuning))
-  await store.recover()
-  const { flush } = host
-  const keyCount = async (database: KeyValue, first: number, below: number): Promise<number> =>
-    (await database.scan({ ...tagRange(first, below), countMax: 10_000 })).length
   return {
-    host,
-    store,
+    ...(await startStore(files, tuning)),
     journal,
     index,
     compacted,
-    flush,
-    recordCount: () => keyCount(journal, 3, 4),
-    garbageCount: () => keyCount(index, INDEX_TAG.GARBAGE, INDEX_TAG.GARBAGE + 1),
+    recordCount: async () => (await rowsWithTag(journal, 3)).length,
+    garbageCount: async () => (await rowsWithTag(index, INDEX_TAG.GARBAGE)).length,
   }
 }
 

@@ -1,18 +1,16 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { recordKey } from '../../../src/storage/keys.ts'
-import { memoryDisk, openMemoryStore } from '../../../src/storage/memory-log-store.ts'
+import { memoryDisk } from '../../../src/storage/memory-log-store.ts'
 import type { StoreFiles } from '../../../src/storage/options.ts'
 import { slot } from '../../../src/types/ids.ts'
 import { eventually } from '../../support/eventually.ts'
 import { PausableKeyValue } from '../../support/pausable-key-value.ts'
-import { ballot, flippedAt, GROUP, OTHER, persist, SampleLog, TestHost } from '../samples.ts'
+import { ballot, flippedAt, GROUP, OTHER, persist, SampleLog, startStore } from '../samples.ts'
 
 /** Two groups of twelve entries of 100,000 bytes, a persist each: record 1 and 2 are their states. */
 async function filled(disk: StoreFiles = memoryDisk()) {
-  const host = new TestHost()
-  const store = await openMemoryStore(disk, host.options())
-  await store.recover()
+  const { host, store } = await startStore(disk)
   for (const group of [GROUP, OTHER]) {
     const log = new SampleLog()
     await persist(store, group, [log.promise(1)])

@@ -1,12 +1,21 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
-import { INDEX_TAG, markKey, tagRange } from '../../../src/storage/keys.ts'
+import { INDEX_TAG, markKey } from '../../../src/storage/keys.ts'
 import type { OffsetMark } from '../../../src/storage/log-store.ts'
 import { markPuts, MARKS_PER_ROW, readMarkRow } from '../../../src/storage/index/mark-rows.ts'
 import { memoryDisk, openMemoryStore } from '../../../src/storage/memory-log-store.ts'
 import { slot } from '../../../src/types/ids.ts'
-import { applied, flippedAt, GROUP, persist, SampleLog, TestHost } from '../samples.ts'
+import {
+  applied,
+  flippedAt,
+  GROUP,
+  persist,
+  rowsWithTag,
+  SampleLog,
+  startStore,
+  TestHost,
+} from '../samples.ts'
 
 /** Marks with the given record counts, separated by slots without records. */
 function marksOf(counts: readonly number[], from = 0): readonly OffsetMark[] {
@@ -60,9 +69,7 @@ test('every offset and time is found whatever rows its marks lie in, also where 
       fc.boolean(),
       async (each, cuts, overlaps) => {
         const disk = memoryDisk()
-        const host = new TestHost()
-        const store = await openMemoryStore(disk, host.options())
-        await store.recover()
+        const { store } = await startStore(disk)
         const log = new SampleLog()
         await persist(store, GROUP, [log.promise(1), ...log.write(1, Array<string>(200).fill('body'))])
         const marks = marksOf(each)
@@ -97,9 +104,7 @@ test('every offset and time is found whatever rows its marks lie in, also where 
 
 test('applying entries again after a power failure leaves no old row among the new ones', async () => {
   const disk = memoryDisk()
-  const host = new TestHost()
-  const store = await openMemoryStore(disk, host.options())
-  await store.recover()
+  const { host, store } = await startStore(disk)
   const log = new SampleLog()
   await persist(store, GROUP, [log.promise(1), ...log.write(1, Array<string>(40).fill('body'))])
   for (const [from, to] of [
@@ -113,7 +118,7 @@ test('applying entries again after a power failure leaves no old row among the n
   }
   await store.close()
   // The batch with the applied row survives the power failure, but the earlier batches that make it trusted do not.
-  const batches = await disk.index.scan({ ...tagRange(INDEX_TAG.BATCH, INDEX_TAG.BATCH + 1), countMax: 9 })
+  const batches = await rowsWithTag(disk.index, INDEX_TAG.BATCH)
   await disk.index.batch(
     batches.map(({ key }) => ({ type: 'del', key })),
     { sync: true },

@@ -5,16 +5,14 @@ import { JournalWriter, type JournalItem } from '../../../src/storage/journal/jo
 import type { Operation } from '../../../src/storage/key-value.ts'
 import { recordKey } from '../../../src/storage/keys.ts'
 import { MemoryKeyValue } from '../../../src/storage/memory-key-value.ts'
-import { memoryDisk, openMemoryStore } from '../../../src/storage/memory-log-store.ts'
+import { memoryDisk } from '../../../src/storage/memory-log-store.ts'
 import { DEFAULT_STORE_TUNING, type StoreTuning } from '../../../src/storage/options.ts'
 import { crashingFiles } from '../crashing-disk.ts'
-import { applied, GROUP, OTHER, persist, SampleLog, TestHost } from '../samples.ts'
+import { applied, GROUP, OTHER, persist, SampleLog, startStore } from '../samples.ts'
 
 async function start(tuning: Partial<StoreTuning> = {}) {
   const files = crashingFiles(memoryDisk())
-  const host = new TestHost()
-  const store = await openMemoryStore(files, host.options(tuning))
-  await store.recover()
+  const { host, store } = await startStore(files, tuning)
   const log = new SampleLog()
   await persist(store, GROUP, [log.promise(1)])
   return { files, host, store, log }

@@ -2,15 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { setImmediate as turn } from 'node:timers/promises'
 import type { KeyValue, Operation } from '../../../src/storage/key-value.ts'
-import {
-  FLOOR_KEY,
-  garbageKey,
-  headKey,
-  INDEX_TAG,
-  recordKey,
-  runKey,
-  tagRange,
-} from '../../../src/storage/keys.ts'
+import { FLOOR_KEY, garbageKey, headKey, INDEX_TAG, recordKey, runKey } from '../../../src/storage/keys.ts'
 import type { RecoveredGroup } from '../../../src/storage/log-store.ts'
 import { memoryDisk, openMemoryStore, type MemoryDisk } from '../../../src/storage/memory-log-store.ts'
 import { MemoryKeyValue } from '../../../src/storage/memory-key-value.ts'
@@ -22,7 +14,7 @@ import {
   DamagedStoreError,
 } from '../../../src/storage/storage-errors.ts'
 import type { Slot } from '../../../src/types/ids.ts'
-import { CrashingKeyValue } from '../crashing-disk.ts'
+import { crashingFiles } from '../crashing-disk.ts'
 import {
   applied,
   ballot,
@@ -31,25 +23,23 @@ import {
   GROUP,
   OTHER,
   persist,
+  rowsWithTag,
   SampleLog,
+  startStore,
   TestHost,
 } from '../samples.ts'
 
 /** A store whose index batches a test may lose. */
 async function startOn(disk: MemoryDisk, tuning: Partial<StoreTuning> = {}) {
-  const host = new TestHost()
-  const journal = new CrashingKeyValue(disk.journal)
-  const index = new CrashingKeyValue(disk.index)
-  const store = await openMemoryStore({ journal, index, identity: disk.identity }, host.options(tuning))
-  const groups = await store.recover()
-  const { flush } = host
+  const files = crashingFiles(disk)
+  const { journal, index } = files
   /** What a power cut leaves when it takes these batches of the index, counted from 0. */
   const crash = async (...lost: number[]): Promise<MemoryDisk> => ({
     journal: await journal.crash(() => false, 0),
     index: await index.crash((at) => lost.includes(at), Infinity),
     identity: disk.identity,
   })
-  return { host, store, groups, journal, index, flush, crash }
+  return { ...(await startStore(files, tuning)), journal, index, crash }
 }
 
 async function recover(disk: MemoryDisk): Promise<readonly RecoveredGroup[]> {
@@ -353,7 +343,7 @@ test('rebuilds an index with a damaged row', async () => {
   await persist(store, GROUP, [log.promise(1), ...log.write(1, ['a'])])
   await flush()
   const disk = await crash()
-  const rows = await disk.index.scan({ ...tagRange(INDEX_TAG.HEAD, INDEX_TAG.HEAD + 1), countMax: 9 })
+  const rows = await rowsWithTag(disk.index, INDEX_TAG.HEAD)
   for (const { key, value } of rows) {
     const flipped = Buffer.from(value)
     flipped[20] = (flipped[20] as number) ^ 1
@@ -429,7 +419,7 @@ test('frees the rows and journal keys of a deleted group and never finds it agai
   }
   const disk = await crash()
   for (const tag of [INDEX_TAG.RUN, INDEX_TAG.MARK, INDEX_TAG.MACHINE]) {
-    assert.deepEqual(await disk.index.scan({ ...tagRange(tag, tag + 1), countMax: 99 }), [])
+    assert.deepEqual(await rowsWithTag(disk.index, tag), [])
   }
   assert.equal(await disk.journal.get(recordKey(2)), undefined)
   const plain = await recover({ ...disk, journal: disk.journal.copy(), index: disk.index.copy() })
