@@ -68,7 +68,7 @@ export class Composition {
       config,
       store,
       ...options.bootstrapCalls,
-      drawClusterId: options.newId,
+      newClusterId: options.newId,
       controllers: () => this.#control?.group.replica.paxos.configuration.voters,
       warn,
       isStopped: () => this.#isStopped,

@@ -23,12 +23,12 @@ export interface ClusterBootstrapOptions {
   /** Includes this broker. */
   readonly seeds: readonly BrokerId[]
   ask(seed: BrokerId): Promise<SeedStatus>
-  tell(seed: BrokerId, configuration: FirstConfiguration): Promise<void>
+  send(seed: BrokerId, configuration: FirstConfiguration): Promise<void>
   /** Persists the first configuration, then the cluster's id. */
   adopt(configuration: FirstConfiguration): Promise<void>
   /** Like `adopt`, for a broker that joins an existing cluster and learns the metadata from these voters. */
   adoptAsLearner(cluster: FirstConfiguration): Promise<void>
-  drawClusterId(): string
+  newClusterId(): string
   /** False if this store replaced a damaged one. */
   mayFound(): boolean
   pause(delayMs: number): Promise<void>
@@ -99,7 +99,7 @@ export class ClusterBootstrap {
 
   /** Polls the seeds once. Returns the reason if this broker cannot join yet. */
   async #tryToJoin(): Promise<string | undefined> {
-    const { self, seeds, adopt, drawClusterId, mayFound } = this.#options
+    const { self, seeds, adopt, newClusterId, mayFound } = this.#options
     const others = seeds.filter((seed) => seed !== self.brokerId)
     const answers = await Promise.all(others.map((seed) => this.#ask(seed)))
     if (this.#isAdopting) return undefined
@@ -124,7 +124,7 @@ export class ClusterBootstrap {
     if (founder !== self.brokerId)
       return `Waiting for broker ${founder} to form the cluster. Check that it runs and that all brokers have the same seeds.`
     const voters = [self, ...statuses].map((status) => ({ broker: status.brokerId, store: status.storeId }))
-    const configuration = { clusterId: drawClusterId(), voters: voters.sort((a, b) => a.broker - b.broker) }
+    const configuration = { clusterId: newClusterId(), voters: voters.sort((a, b) => a.broker - b.broker) }
     this.#isAdopting = true
     await adopt(configuration)
     this.#adopted = configuration
@@ -187,7 +187,7 @@ function lowest(ids: readonly BrokerId[]): BrokerId {
  */
 export async function spreadConfiguration(
   configuration: FirstConfiguration,
-  options: Pick<ClusterBootstrapOptions, 'self' | 'ask' | 'tell' | 'pause' | 'isStopped'>,
+  options: Pick<ClusterBootstrapOptions, 'self' | 'ask' | 'send' | 'pause' | 'isStopped'>,
 ): Promise<void> {
   const waiting = new Map(configuration.voters.map((voter) => [voter.broker, voter.store]))
   // A broker that joined later may know the first configuration from a checkpoint.
@@ -202,7 +202,7 @@ export async function spreadConfiguration(
         const status = await options.ask(broker)
         if (status.clusterId === configuration.clusterId) waiting.delete(broker)
         else if (status.clusterId !== '' || status.storeId !== store) waiting.delete(broker)
-        else if (status.empty) await options.tell(broker, configuration)
+        else if (status.empty) await options.send(broker, configuration)
       } catch {
         // Unreachable: retry after the pause.
       }

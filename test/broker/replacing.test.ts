@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
+import { test, type TestContext } from 'node:test'
 import type { Operation } from '../../src/types/operation.ts'
 import type { Topic } from '../../src/types/topic.ts'
 import { TestCluster } from '../support/cluster.ts'
@@ -42,10 +42,13 @@ async function votesEverywhere(cluster: TestCluster, topic: Topic, id: number): 
   )
 }
 
-async function filled(cluster: TestCluster, topic: Topic): Promise<void> {
+async function filledCluster(t: TestContext) {
+  const cluster = await TestCluster.start(t)
+  const topic = await cluster.topic('orders', {}, PARTITIONS)
   for (const { partition } of topic.partitions)
     for (const value of ['a', 'b'])
       await cluster.finish(cluster.append(1, topic, `${partition}${value}`, { partition }))
+  return { cluster, topic }
 }
 
 async function holdsAll(cluster: TestCluster, topic: Topic, at: number, values: string): Promise<void> {
@@ -66,9 +69,7 @@ async function wiped(cluster: TestCluster, id: number): Promise<void> {
 }
 
 test('a broker that lost its disk votes in all its groups again, and then another one may die', async (t) => {
-  const cluster = await TestCluster.start(t)
-  const topic = await cluster.topic('orders', {}, PARTITIONS)
-  await filled(cluster, topic)
+  const { cluster, topic } = await filledCluster(t)
   const lost = cluster.others(controllerOf(cluster))[0]!
   await wiped(cluster, lost)
   await votesEverywhere(cluster, topic, lost)
@@ -85,9 +86,7 @@ test('a broker that lost its disk votes in all its groups again, and then anothe
 })
 
 test('the controller itself comes back with an empty disk', async (t) => {
-  const cluster = await TestCluster.start(t)
-  const topic = await cluster.topic('orders', {}, PARTITIONS)
-  await filled(cluster, topic)
+  const { cluster, topic } = await filledCluster(t)
   const lost = controllerOf(cluster)
   await wiped(cluster, lost)
   await votesEverywhere(cluster, topic, lost)
@@ -95,9 +94,7 @@ test('the controller itself comes back with an empty disk', async (t) => {
 })
 
 test('all disks can be replaced one after the other', async (t) => {
-  const cluster = await TestCluster.start(t)
-  const topic = await cluster.topic('orders', {}, PARTITIONS)
-  await filled(cluster, topic)
+  const { cluster, topic } = await filledCluster(t)
   for (const id of [1, 2, 3]) {
     await wiped(cluster, id)
     await votesEverywhere(cluster, topic, id)
@@ -106,9 +103,7 @@ test('all disks can be replaced one after the other', async (t) => {
 })
 
 test('another controller goes on with a replacement where one died', async (t) => {
-  const cluster = await TestCluster.start(t)
-  const topic = await cluster.topic('orders', {}, PARTITIONS)
-  await filled(cluster, topic)
+  const { cluster, topic } = await filledCluster(t)
   const controller = controllerOf(cluster)
   const [lost, other] = cluster.others(controller)
   await wiped(cluster, lost!)
@@ -123,9 +118,7 @@ test('another controller goes on with a replacement where one died', async (t) =
 })
 
 test('a second disk lost in the middle of the replacement of the first is replaced instead', async (t) => {
-  const cluster = await TestCluster.start(t)
-  const topic = await cluster.topic('orders', {}, PARTITIONS)
-  await filled(cluster, topic)
+  const { cluster, topic } = await filledCluster(t)
   const [lost, other] = cluster.others(controllerOf(cluster))
   await wiped(cluster, lost!)
   await cluster.until(() => assert.ok((replacements(cluster, other!)[0]?.stepsDone ?? 0) > 0), {
@@ -137,9 +130,7 @@ test('a second disk lost in the middle of the replacement of the first is replac
 })
 
 test('the lost disk that turns up again gets the votes back that went to the new one', async (t) => {
-  const cluster = await TestCluster.start(t)
-  const topic = await cluster.topic('orders', {}, PARTITIONS)
-  await filled(cluster, topic)
+  const { cluster, topic } = await filledCluster(t)
   const [lost, other] = cluster.others(controllerOf(cluster))
   await cluster.kill(lost!)
   const disk = cluster.disk(lost!)
@@ -156,9 +147,7 @@ test('the lost disk that turns up again gets the votes back that went to the new
 })
 
 test('a store waits for its votes while the others have no majority, and gets them when they have', async (t) => {
-  const cluster = await TestCluster.start(t)
-  const topic = await cluster.topic('orders', {}, PARTITIONS)
-  await filled(cluster, topic)
+  const { cluster, topic } = await filledCluster(t)
   const controller = controllerOf(cluster)
   const [lost, other] = cluster.others(controller)
   await cluster.kill(other!)

@@ -58,7 +58,7 @@ class Seeds {
     return {
       self: this.at(self).status,
       ask: (id: BrokerId) => this.#ask(id),
-      tell: async (id: BrokerId, configuration: FirstConfiguration) => {
+      send: async (id: BrokerId, configuration: FirstConfiguration) => {
         await this.#ask(id)
         await this.at(id).formation.accept(configuration)
       },
@@ -93,7 +93,7 @@ class Seeds {
       self: status,
       seeds: this.ids.map(brokerId),
       ask: (id) => this.#ask(id),
-      tell: () => Promise.reject(new Error('ClusterBootstrap itself tells no broker.')),
+      send: () => Promise.reject(new Error('ClusterBootstrap itself tells no broker.')),
       adopt: async (configuration) => {
         await turns(1)
         seed.adopted.push(configuration)
@@ -104,7 +104,7 @@ class Seeds {
         seed.learnsFrom.push(cluster)
         seed.status = { ...status, clusterId: cluster.clusterId, empty: false }
       },
-      drawClusterId: () => `cluster-${++this.drawn}`,
+      newClusterId: () => `cluster-${++this.drawn}`,
       mayFound: () => status.empty,
       pause: (delayMs) => new Promise((resolve) => void this.clock.later(resolve, delayMs)),
       warn: (sentence) => void seed.warnings.push(sentence),

@@ -1,11 +1,4 @@
-import {
-  CONTROLLER_GROUP,
-  NO_SLOT,
-  storeId,
-  type BrokerId,
-  type Replica,
-  type Replica as ReplicaId,
-} from '../../types/ids.ts'
+import { CONTROLLER_GROUP, NO_SLOT, storeId, type BrokerId, type Replica } from '../../types/ids.ts'
 import type { BrokerConfig } from '../../config.ts'
 import {
   ClusterBootstrap,
@@ -28,7 +21,7 @@ export interface MembershipOptions {
   sendBootstrap(address: PeerAddress, bootstrap: BootstrapRequest): Promise<void>
   /** The voters of the metadata group, once they are known. */
   controllers(): readonly Replica[] | undefined
-  drawClusterId(): string
+  newClusterId(): string
   warn(sentence: string): void
   isStopped(): boolean
   pause(delayMs: number): Promise<void>
@@ -65,7 +58,7 @@ export class Membership {
       seeds: [config.brokerId, ...this.seedAddresses.keys()],
       adopt: (configuration) => this.#adopt(configuration, FIRST_NUMBER),
       adoptAsLearner: (cluster) => this.#adopt(cluster, LEARNER_NUMBER),
-      drawClusterId: options.drawClusterId,
+      newClusterId: options.newClusterId,
       mayFound: () => this.#mayFound,
       warn: options.warn,
     })
@@ -128,7 +121,7 @@ export class Membership {
     return {
       self: this.#status(),
       ask: (seed: BrokerId) => askHello(this.#addressOf(seed)),
-      tell: (seed: BrokerId, configuration: FirstConfiguration) =>
+      send: (seed: BrokerId, configuration: FirstConfiguration) =>
         sendBootstrap(this.#addressOf(seed), configuration),
       pause,
       isStopped,

@@ -29,7 +29,7 @@ test('a broker rejects a bootstrap request before its store is recovered, and ac
     askHello: () => Promise.reject(new Error('Connection refused.')),
     sendBootstrap: () => Promise.reject(new Error('Connection refused.')),
     controllers: () => undefined,
-    drawClusterId: randomUUID,
+    newClusterId: randomUUID,
     warn: () => {},
     isStopped: () => false,
     pause: () => turns(1),

@@ -4,18 +4,9 @@ import fc from 'fast-check'
 import { INDEX_TAG, markKey } from '../../../src/storage/keys.ts'
 import type { OffsetMark } from '../../../src/storage/log-store.ts'
 import { markPuts, MARKS_PER_ROW, readMarkRow } from '../../../src/storage/index/mark-rows.ts'
-import { memoryDisk, openMemoryStore } from '../../../src/storage/memory-log-store.ts'
+import { memoryDisk } from '../../../src/storage/memory-log-store.ts'
 import { slot } from '../../../src/types/ids.ts'
-import {
-  applied,
-  flippedAt,
-  GROUP,
-  persist,
-  rowsWithTag,
-  SampleLog,
-  startStore,
-  TestHost,
-} from '../samples.ts'
+import { applied, flippedAt, GROUP, persist, rowsWithTag, SampleLog, startStore } from '../samples.ts'
 
 /** Marks with the given record counts, separated by slots without records. */
 function marksOf(counts: readonly number[], from = 0): readonly OffsetMark[] {
@@ -84,8 +75,7 @@ test('every offset and time is found whatever rows its marks lie in, also where 
         })
         await disk.index.batch(operations, { sync: true })
 
-        const found = await openMemoryStore(disk, new TestHost().options())
-        await found.recover()
+        const { store: found } = await startStore(disk)
         assert.deepEqual(await found.readMarks(GROUP, 0, 1_000), marks)
         for (const [place, mark] of marks.entries()) {
           for (let offset = mark.baseOffset; offset < mark.baseOffset + mark.recordCount; offset++)
@@ -124,13 +114,11 @@ test('applying entries again after a power failure leaves no old row among the n
     { sync: true },
   )
 
-  const again = await openMemoryStore(disk, new TestHost().options())
-  const [recovered] = await again.recover()
-  assert.equal(recovered?.applied.slot, 0)
+  const { store: again, groups } = await startStore(disk)
+  assert.equal(groups[0]?.applied.slot, 0)
   again.indexApplied(applied(40))
   await again.close()
-  const found = await openMemoryStore(disk, new TestHost().options())
-  await found.recover()
+  const { store: found } = await startStore(disk)
   for (let offset = 0; offset < 40; offset++)
     assert.equal((await found.findOffset(GROUP, offset))?.baseOffset, offset)
   await found.close()
