@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { Topic } from '../../src/types/topic.ts'
 import { withTopic } from '../partition/with-topic.ts'
-import { readAll, TestCluster } from '../support/cluster.ts'
+import { readAll, type TestCluster } from '../support/cluster.ts'
 
 const MINUTE_MS = 60_000
 const HOUR_MS = 60 * MINUTE_MS

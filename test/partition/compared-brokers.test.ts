@@ -6,7 +6,7 @@ import {
   RECHECKS_MAX,
   RECHECK_MS,
 } from '../../src/partition/hosting/consistency-checks.ts'
-import { TestCluster } from '../support/cluster.ts'
+import type { TestCluster } from '../support/cluster.ts'
 import { withTopic } from './with-topic.ts'
 
 /** Waits until all checks of an idle group are complete, or a difference is resolved. */
