@@ -3,7 +3,7 @@ import { request } from 'node:http'
 import { test } from 'node:test'
 import { gzipSync } from 'node:zlib'
 
-import { openGateway, problem } from './support/open-gateway.ts'
+import { openGateway, openWithTopic, problem } from './support/open-gateway.ts'
 import type { Endpoint } from '../../src/gateway/api/endpoint.ts'
 import { RouteTable } from '../../src/gateway/dispatch.ts'
 import { ENDPOINTS } from '../../src/gateway/docs/endpoints.ts'
@@ -45,8 +45,7 @@ test('every request has a unique id', async (t) => {
 })
 
 test('HEAD works wherever GET does', async (t) => {
-  const { call, ports } = await openGateway(t)
-  ports.topics.add('t')
+  const { call } = await openWithTopic(t)
   for (const path of [
     '/livez',
     '/v1/topics',
@@ -61,8 +60,7 @@ test('HEAD works wherever GET does', async (t) => {
 })
 
 test('a listed origin gets CORS headers, also on errors', async (t) => {
-  const { call, ports } = await openGateway(t, { allowedOrigins: ['https://app.example'] })
-  ports.topics.add('t')
+  const { call } = await openWithTopic(t, { allowedOrigins: ['https://app.example'] })
   const headers = { Origin: 'https://app.example' }
   for (const path of ['/v1/topics/t', '/v1/topics/missing', '/nowhere']) {
     const response = await call('GET', path, { headers })
@@ -147,8 +145,7 @@ test('a request target may be absolute, but not ambiguous', async (t) => {
 })
 
 test('every endpoint rejects a compressed body', async (t) => {
-  const { call, refused, ports } = await openGateway(t)
-  ports.topics.add('t')
+  const { call, refused, ports } = await openWithTopic(t)
   const packed = { body: gzipSync('{"text":"x"}'), headers: { 'Content-Encoding': 'gzip' } }
   for (const [method, path] of [
     ['POST', '/v1/topics/t/records'],

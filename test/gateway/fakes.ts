@@ -1,6 +1,11 @@
+import { SynodError } from '../../src/errors.ts'
+import { DEFAULT_GATEWAY_OPTIONS } from '../../src/gateway/options.ts'
 import type { ClusterView, Ports } from '../../src/gateway/ports.ts'
+import { ByteBudget } from '../../src/gateway/server/byte-budget.ts'
+import type { RequestContext } from '../../src/gateway/server/context.ts'
 import { brokerId, type BrokerId } from '../../src/types/ids.ts'
 import type { BrokerStatus } from '../../src/types/status.ts'
+import { pluck } from '../support/lists.ts'
 import { FakeLog } from './fake-log.ts'
 import { FakeOperations } from './fake-operations.ts'
 import { FakeTopics } from './fake-topics.ts'
@@ -45,12 +50,7 @@ export class FakeCluster implements ClusterView {
     return Promise.resolve(this.#brokers)
   }
 
-  health(): {
-    readonly live: boolean
-    readonly ready: boolean
-    readonly started: boolean
-    readonly reason: string | undefined
-  } {
+  health() {
     return {
       live: true,
       ready: this.isReady,
@@ -71,13 +71,37 @@ export interface FakePorts extends Ports {
 export function fakePorts(brokerCount = 3): FakePorts {
   const log = new FakeLog()
   const cluster = new FakeCluster(brokerCount)
+  const ids = pluck(cluster.brokers(), 'id')
+  return { log, cluster, operations: new FakeOperations(ids), topics: new FakeTopics(log, ids) }
+}
+
+/** A hook for the fake log that always fails. */
+export function failWith(...error: ConstructorParameters<typeof SynodError>): () => never {
+  return () => {
+    throw new SynodError(...error)
+  }
+}
+
+/** `held` stays pending until `release` is called. */
+export function gate() {
+  let release = (): void => undefined
+  const held = new Promise<void>((resolve) => (release = resolve))
+  return { held, release }
+}
+
+/** The context for calling a handler without a gateway. Logged errors are added to `errors`. */
+export function fakeContext(ports: FakePorts, errors: unknown[] = []): RequestContext {
+  const log = { info() {}, warn() {}, error: (fields: unknown) => void errors.push(fields) }
   return {
-    log,
-    cluster,
-    operations: new FakeOperations(cluster.brokers().map(({ id }) => id)),
-    topics: new FakeTopics(
-      log,
-      cluster.brokers().map(({ id }) => id),
-    ),
+    ports,
+    options: { ...DEFAULT_GATEWAY_OPTIONS, version: '0.0.0', metrics: () => Promise.resolve(''), log },
+    closing: new AbortController().signal,
+    responses: new ByteBudget(1024),
+    ingests: new ByteBudget(1024),
+    requestId: 'r1',
+    path: '/',
+    search: '',
+    params: [],
+    host: 'localhost:8080',
   }
 }

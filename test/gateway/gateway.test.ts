@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict'
-import { test, type TestContext } from 'node:test'
+import { test } from 'node:test'
 
 import { Gateway } from '../../src/gateway/gateway.ts'
 import { eventually } from '../support/eventually.ts'
 import { fakePorts } from './fakes.ts'
-import { openGateway, rawConnection } from './support/open-gateway.ts'
+import { answerTo, openGateway, openWithTopic, rawConnection } from './support/open-gateway.ts'
 
 /** Limits small enough to be reached within a test. */
 const QUICK = {
@@ -15,16 +15,12 @@ const QUICK = {
   lingerMs: 100,
 }
 
+const POST = 'POST /v1/topics/t/records HTTP/1.1\r\nHost: x\r\n'
+const LIVEZ = 'GET /livez HTTP/1.1\r\nHost: x\r\nConnection: close\r\n'
+
 function problemOf(text: string): { code: string; status: number; hint: string; requestId: string } {
   const body = text.slice(text.indexOf('\r\n\r\n') + 4)
   return JSON.parse(body) as { code: string; status: number; hint: string; requestId: string }
-}
-
-async function answerTo(t: TestContext, port: number, request: string): Promise<string> {
-  const { socket, received, closed } = await rawConnection(t, port)
-  socket.write(request)
-  await closed
-  return received()
 }
 
 test('invalid HTTP gets a problem, and the connection closes', async (t) => {
@@ -47,17 +43,9 @@ test('headers that are too large, too many or too slow are rejected', async (t) 
   const large = await answerTo(t, port, `GET / HTTP/1.1\r\nHost: x\r\nA: ${'x'.repeat(20_000)}\r\n\r\n`)
   assert.deepEqual([problemOf(large).status, problemOf(large).code], [431, 'headers-too-large'])
   const lines = (count: number) => Array.from({ length: count }, (_, index) => `H${index}: x\r\n`).join('')
-  const many = await answerTo(
-    t,
-    port,
-    `GET /livez HTTP/1.1\r\nHost: x\r\nConnection: close\r\n${lines(63)}\r\n`,
-  )
+  const many = await answerTo(t, port, `${LIVEZ}${lines(63)}\r\n`)
   assert.equal(problemOf(many).code, 'headers-too-large')
-  const enough = await answerTo(
-    t,
-    port,
-    `GET /livez HTTP/1.1\r\nHost: x\r\nConnection: close\r\n${lines(62)}\r\n`,
-  )
+  const enough = await answerTo(t, port, `${LIVEZ}${lines(62)}\r\n`)
   assert.ok(enough.startsWith('HTTP/1.1 200'))
   assert.equal((await fetch(`${url}/livez`)).status, 200)
   const impatient = await openGateway(t, { ...QUICK, headersTimeoutMs: 60 })
@@ -66,13 +54,8 @@ test('headers that are too large, too many or too slow are rejected', async (t) 
 })
 
 test('a body that times out is rejected and its memory is released', async (t) => {
-  const { port, ports, gateway } = await openGateway(t, { ...QUICK, bodyTimeoutMs: 50 })
-  ports.topics.add('t')
-  const text = await answerTo(
-    t,
-    port,
-    'POST /v1/topics/t/records HTTP/1.1\r\nHost: x\r\nContent-Length: 10\r\n\r\nabc',
-  )
+  const { port, ports, gateway } = await openWithTopic(t, { ...QUICK, bodyTimeoutMs: 50 })
+  const text = await answerTo(t, port, `${POST}Content-Length: 10\r\n\r\nabc`)
   assert.deepEqual([problemOf(text).status, problemOf(text).code], [408, 'request-timeout'])
   assert.match(text, /\r\nConnection: close\r\n/)
   assert.equal(gateway.inFlightBytes, 0)
@@ -87,7 +70,7 @@ test('a very slow body is rejected long before the timeout', async (t) => {
   })
   ports.topics.add('t')
   const { socket, received, closed } = await rawConnection(t, port)
-  socket.write('POST /v1/topics/t/records HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n')
+  socket.write(`${POST}Transfer-Encoding: chunked\r\n\r\n`)
   const drip = setInterval(() => socket.write('1\r\nx\r\n'), 5)
   t.after(() => clearInterval(drip))
   await closed
@@ -96,10 +79,9 @@ test('a very slow body is rejected long before the timeout', async (t) => {
 })
 
 test('a body declared too large is refused before it is read', async (t) => {
-  const { port, ports } = await openGateway(t, QUICK)
-  ports.topics.add('t')
+  const { port } = await openWithTopic(t, QUICK)
   const { socket, received, closed } = await rawConnection(t, port)
-  socket.write('POST /v1/topics/t/records HTTP/1.1\r\nHost: x\r\nContent-Length: 999999999\r\n\r\n')
+  socket.write(`${POST}Content-Length: 999999999\r\n\r\n`)
   await eventually(() => assert.equal(problemOf(received()).code, 'record-too-large'))
   socket.write('x'.repeat(100_000))
   await closed
@@ -107,10 +89,9 @@ test('a body declared too large is refused before it is read', async (t) => {
 })
 
 test('a body is rejected as soon as it grows too large, and the client gets the response', async (t) => {
-  const { port, ports, gateway } = await openGateway(t, { ...QUICK, recordBytesMax: 50_000 })
-  ports.topics.add('t')
+  const { port, gateway } = await openWithTopic(t, { ...QUICK, recordBytesMax: 50_000 })
   const { socket, received, closed } = await rawConnection(t, port)
-  socket.write('POST /v1/topics/t/records HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n')
+  socket.write(`${POST}Transfer-Encoding: chunked\r\n\r\n`)
   for (let index = 0; index < 20; index++) socket.write(`2710\r\n${'x'.repeat(10_000)}\r\n`)
   await eventually(() => assert.equal(problemOf(received()).code, 'record-too-large'))
   await closed
@@ -118,10 +99,9 @@ test('a body is rejected as soon as it grows too large, and the client gets the 
 })
 
 test('100 Continue is not sent for a body that would be rejected', async (t) => {
-  const { port, ports } = await openGateway(t, QUICK)
-  ports.topics.add('t')
+  const { port } = await openWithTopic(t, QUICK)
   const head = (length: number) =>
-    `POST /v1/topics/t/records HTTP/1.1\r\nHost: x\r\nExpect: 100-continue\r\nContent-Length: ${length}\r\nConnection: close\r\n\r\n`
+    `${POST}Expect: 100-continue\r\nContent-Length: ${length}\r\nConnection: close\r\n\r\n`
   const refused = await rawConnection(t, port)
   refused.socket.write(head(2_000_000))
   await eventually(() => assert.match(refused.received(), /^HTTP\/1\.1 413 /))
@@ -134,12 +114,9 @@ test('100 Continue is not sent for a body that would be rejected', async (t) => 
 })
 
 test('a disconnect during the body stores nothing and leaks nothing', async (t) => {
-  const { port, ports, gateway, logged } = await openGateway(t, QUICK)
-  ports.topics.add('t')
+  const { port, ports, gateway, logged } = await openWithTopic(t, QUICK)
   const { socket } = await rawConnection(t, port)
-  socket.write(
-    `POST /v1/topics/t/records HTTP/1.1\r\nHost: x\r\nContent-Length: 1000\r\n\r\n${'x'.repeat(500)}`,
-  )
+  socket.write(`${POST}Content-Length: 1000\r\n\r\n${'x'.repeat(500)}`)
   await eventually(() => assert.equal(gateway.inFlightBytes, 500))
   socket.destroy()
   await eventually(() => assert.equal(gateway.inFlightBytes, 0))
@@ -148,24 +125,16 @@ test('a disconnect during the body stores nothing and leaks nothing', async (t) 
 })
 
 test('a body that breaks its framing is answered with a problem', async (t) => {
-  const { port, ports, gateway } = await openGateway(t, QUICK)
-  ports.topics.add('t')
-  const text = await answerTo(
-    t,
-    port,
-    'POST /v1/topics/t/records HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n3\r\nabc\r\nZZ\r\n',
-  )
+  const { port, gateway } = await openWithTopic(t, QUICK)
+  const text = await answerTo(t, port, `${POST}Transfer-Encoding: chunked\r\n\r\n3\r\nabc\r\nZZ\r\n`)
   assert.equal(problemOf(text).code, 'malformed-request')
   await eventually(() => assert.equal(gateway.inFlightBytes, 0))
 })
 
 test('request bodies share one budget, and excess requests get 503', async (t) => {
-  const { port, ports, refused, call, gateway } = await openGateway(t, { ...QUICK, inFlightBytesMax: 1_000 })
-  ports.topics.add('t')
+  const { port, refused, call, gateway } = await openWithTopic(t, { ...QUICK, inFlightBytesMax: 1_000 })
   const { socket } = await rawConnection(t, port)
-  socket.write(
-    `POST /v1/topics/t/records HTTP/1.1\r\nHost: x\r\nContent-Length: 950\r\n\r\n${'x'.repeat(900)}`,
-  )
+  socket.write(`${POST}Content-Length: 950\r\n\r\n${'x'.repeat(900)}`)
   await eventually(() => assert.equal(gateway.inFlightBytes, 900))
   const problem = await refused('overloaded', 'POST', '/v1/topics/t/records', { body: 'y'.repeat(101) })
   assert.deepEqual([problem.retryable, problem['retryAfterMs']], [true, 1_000])
@@ -176,10 +145,8 @@ test('request bodies share one budget, and excess requests get 503', async (t) =
 
 test('a 503 keeps the connection open, unless the body never ends', async (t) => {
   const limits = { inFlightBytesMax: 1_000, lingerMs: 100 }
-  const { port, ports, gateway } = await openGateway(t, { ...QUICK, ...limits })
-  ports.topics.add('t')
-  const post = (length: number, rest = '') =>
-    `POST /v1/topics/t/records HTTP/1.1\r\nHost: x\r\n${rest}Content-Length: ${length}\r\n\r\n`
+  const { port, ports, gateway } = await openWithTopic(t, { ...QUICK, ...limits })
+  const post = (length: number, rest = '') => `${POST}${rest}Content-Length: ${length}\r\n\r\n`
   const holding = await rawConnection(t, port)
   holding.socket.write(`${post(950)}${'x'.repeat(900)}`)
   await eventually(() => assert.equal(gateway.inFlightBytes, 900))
@@ -200,8 +167,7 @@ test('a 503 keeps the connection open, unless the body never ends', async (t) =>
 })
 
 test('pending writes are limited, and an oversized one is admitted alone', async (t) => {
-  const { ports, call, refused } = await openGateway(t, { ...QUICK, storingBytesMax: 10 })
-  ports.topics.add('t')
+  const { ports, call, refused } = await openWithTopic(t, { ...QUICK, storingBytesMax: 10 })
   const store: (() => void)[] = []
   ports.log.beforeAppend = () => new Promise((resolve) => store.push(resolve))
   const producing = call('POST', '/v1/topics/t/records', { body: 'y'.repeat(20) })
@@ -216,8 +182,7 @@ test('pending writes are limited, and an oversized one is admitted alone', async
 })
 
 test('the budget holds a body until its record is stored', async (t) => {
-  const { ports, call, gateway } = await openGateway(t)
-  ports.topics.add('t')
+  const { ports, call, gateway } = await openWithTopic(t)
   let store: (() => void) | undefined
   ports.log.beforeAppend = () => new Promise((resolve) => (store = resolve))
   const producing = call('POST', '/v1/topics/t/records', { body: 'hello' })
@@ -244,8 +209,7 @@ test('a stalled response is closed without affecting others', async (t) => {
 })
 
 test('a long poll does not count as stalled', async (t) => {
-  const { port, ports } = await openGateway(t, { ...QUICK, responseStallMs: 40 })
-  ports.topics.add('t')
+  const { port } = await openWithTopic(t, { ...QUICK, responseStallMs: 40 })
   const text = await answerTo(
     t,
     port,
@@ -273,10 +237,8 @@ test('connections above the limit are dropped', async (t) => {
 })
 
 test('pipelined requests are answered in order', async (t) => {
-  const { port, ports } = await openGateway(t, QUICK)
-  ports.topics.add('t')
-  const post = (text: string, more = '') =>
-    `POST /v1/topics/t/records HTTP/1.1\r\nHost: x\r\nContent-Length: ${text.length}\r\n${more}\r\n${text}`
+  const { port } = await openWithTopic(t, QUICK)
+  const post = (text: string, more = '') => `${POST}Content-Length: ${text.length}\r\n${more}\r\n${text}`
   const text = await answerTo(t, port, `${post('a')}${post('b')}${post('c', 'Connection: close\r\n')}`)
   assert.deepEqual(
     [...text.matchAll(/"offset":(\d)/g)].map((match) => match[1]),
@@ -285,8 +247,7 @@ test('pipelined requests are answered in order', async (t) => {
 })
 
 test('an HTTP/2 upgrade offer is ignored', async (t) => {
-  const { port, ports } = await openGateway(t, QUICK)
-  ports.topics.add('t')
+  const { port, ports } = await openWithTopic(t, QUICK)
   const offer =
     'Host: x\r\nConnection: Upgrade, HTTP2-Settings\r\nUpgrade: h2c\r\nHTTP2-Settings: AAMAAABkAAQAAP__\r\n'
   const { socket, received } = await rawConnection(t, port)
@@ -298,8 +259,7 @@ test('an HTTP/2 upgrade offer is ignored', async (t) => {
 })
 
 test('closing finishes running requests, fails readiness, and leaves nothing open', async (t) => {
-  const { gateway, ports, url, call } = await openGateway(t)
-  ports.topics.add('t')
+  const { gateway, ports, url, call } = await openWithTopic(t)
   let store: (() => void) | undefined
   ports.log.beforeAppend = () => new Promise((resolve) => (store = resolve))
   const producing = call('POST', '/v1/topics/t/records', { body: 'x' })
@@ -312,8 +272,7 @@ test('closing finishes running requests, fails readiness, and leaves nothing ope
 })
 
 test('closing aborts requests after the drain time', async (t) => {
-  const { gateway, ports, url } = await openGateway(t)
-  ports.topics.add('t')
+  const { gateway, ports, url } = await openWithTopic(t)
   ports.log.beforeAppend = () => new Promise(() => undefined)
   const producing = fetch(`${url}/v1/topics/t/records`, { method: 'POST', body: 'x' })
   await eventually(() => assert.equal(ports.log.appends.length, 1))

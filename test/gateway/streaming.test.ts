@@ -3,11 +3,10 @@ import { test } from 'node:test'
 import { WebSocket } from 'ws'
 
 import { eventually } from '../support/eventually.ts'
-import { openGateway } from './support/open-gateway.ts'
+import { openWithTopic } from './support/open-gateway.ts'
 
 test('a stream runs through the gateway and ends with it', async (t) => {
-  const { gateway, ports, url } = await openGateway(t)
-  const topic = ports.topics.add('t')
+  const { gateway, ports, url, topic } = await openWithTopic(t)
   const response = await fetch(`${url}/v1/topics/t/stream`)
   assert.equal(response.headers.get('content-type'), 'application/x-ndjson')
   assert.ok(response.headers.get('request-id'))
@@ -22,8 +21,7 @@ test('a stream runs through the gateway and ends with it', async (t) => {
 })
 
 test('the gateway counts a subscriber and notifies it of a shutdown', async (t) => {
-  const { gateway, ports, url } = await openGateway(t)
-  const topic = ports.topics.add('t')
+  const { gateway, ports, url, topic } = await openWithTopic(t)
   const socket = new WebSocket(`${url.replace('http', 'ws')}/v1/topics/t/subscribe?from=earliest`)
   const frames: string[] = []
   socket.on('message', (data) => frames.push(String(data as Buffer)))
@@ -37,8 +35,7 @@ test('the gateway counts a subscriber and notifies it of a shutdown', async (t) 
 })
 
 test('other origins cannot subscribe, and upgrades on other paths get 404', async (t) => {
-  const { ports, url } = await openGateway(t)
-  ports.topics.add('t')
+  const { url } = await openWithTopic(t)
   const refusal = (path: string, origin?: string) =>
     new Promise<number | undefined>((resolve) => {
       const socket = new WebSocket(

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 
+import { pluck } from '../../support/lists.ts'
 import { fields, openGateway, problem } from '../support/open-gateway.ts'
 
 test('moving a partition returns an operation and its location', async (t) => {
@@ -39,14 +40,11 @@ test('a broker is drained, returned to service and removed', async (t) => {
   assert.deepEqual(ports.operations.activated, [2])
   await api.delete('/v1/brokers/2').expect(202)
   await api.delete('/v1/brokers/3?force=true').expect(202)
-  assert.deepEqual(
-    ports.operations.all.map(({ subject }) => subject),
-    [
-      { kind: 'drain-broker', broker: 2 },
-      { kind: 'remove-broker', broker: 2, isForced: false },
-      { kind: 'remove-broker', broker: 3, isForced: true },
-    ],
-  )
+  assert.deepEqual(pluck(ports.operations.all, 'subject'), [
+    { kind: 'drain-broker', broker: 2 },
+    { kind: 'remove-broker', broker: 2, isForced: false },
+    { kind: 'remove-broker', broker: 3, isForced: true },
+  ])
   await api.post('/v1/brokers/9/drain').expect(problem('not-found'))
   await api.delete('/v1/brokers/0').expect(problem('not-found'))
   await api.delete('/v1/brokers/3?force=yes').expect(problem('invalid-parameter'))

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 
-import { fields, openGateway, problem } from '../support/open-gateway.ts'
+import { fields, openGateway, openWithTopic, problem } from '../support/open-gateway.ts'
 import type { ErrorCode } from '../../../src/errors.ts'
 import { VERSION } from '../../../src/version.ts'
 
@@ -32,8 +32,7 @@ test('the Hono adapter keeps the global Request and Response, and accepts a non-
 })
 
 test('PUT reports how an existing topic differs', async (t) => {
-  const { api, ports } = await openGateway(t)
-  ports.topics.add('t', 3)
+  const { api } = await openWithTopic(t, { partitions: 3 })
   const differences = [{ field: 'partitions', actual: 3, asked: 4 }]
   await api
     .put('/v1/topics/t')
@@ -97,8 +96,7 @@ test('PATCH changes the given fields and honours If-Match', async (t) => {
 })
 
 test('DELETE removes a topic and honours If-Match', async (t) => {
-  const { api, ports } = await openGateway(t)
-  ports.topics.add('t')
+  const { api } = await openWithTopic(t)
   await api.delete('/v1/topics/t').set('If-Match', '"1-9"').expect(problem('etag-mismatch'))
   await api.delete('/v1/topics/t').set('If-Match', '"1-1"').expect(204)
   await api.delete('/v1/topics/t').expect(problem('topic-not-found'))
@@ -119,8 +117,7 @@ test('topics are listed in pages, sorted by name', async (t) => {
 })
 
 test('the offsets endpoint returns both ends and resolves a position', async (t) => {
-  const { api, ports } = await openGateway(t)
-  const topic = ports.topics.add('t')
+  const { api, ports, topic } = await openWithTopic(t)
   for (let index = 0; index < 5; index++) ports.log.put(topic, 0, [{ value: 'x' }])
   ports.log.trim(topic, 0, 2)
   const ends = { topic: 't', partition: 0, earliest: 2, latest: 5 }

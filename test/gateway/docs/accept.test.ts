@@ -3,6 +3,7 @@ import { describe, test } from 'node:test'
 
 import { SynodError } from '../../../src/errors.ts'
 import { preferredType } from '../../../src/gateway/docs/accept.ts'
+import { errorOf } from '../../support/errors.ts'
 
 const OFFERED = ['text/markdown', 'text/html', 'application/json'] as const
 
@@ -23,10 +24,7 @@ describe('preferredType', () => {
     for (const accept of ['image/png', '', 'text/html;q=0', 'text/*;q=x', '*/*;q=7'])
       assert.throws(
         () => preferredType(accept, OFFERED),
-        (error) =>
-          error instanceof SynodError &&
-          error.code === 'not-acceptable' &&
-          /text\/html/.test(error.hint ?? ''),
+        errorOf(SynodError, { code: 'not-acceptable', hint: /text\/html/ }),
         accept,
       )
   })

@@ -6,6 +6,7 @@ import type { Log, ReadRequest } from '../../../src/gateway/ports.ts'
 import { SYSTEM_CLOCK } from '../../../src/time/clock.ts'
 import type { Topic } from '../../../src/types/topic.ts'
 import { eventually } from '../../support/eventually.ts'
+import { turns } from '../../support/virtual-clock.ts'
 import { fakePorts, type FakePorts } from '../fakes.ts'
 import { VirtualTimers } from './virtual-timers.ts'
 
@@ -14,6 +15,11 @@ const defaults: FollowOptions = {
   bytesMax: 4_096,
   timers: SYSTEM_CLOCK,
   findTopic: undefined,
+}
+
+function withTopic(partitions = 1) {
+  const ports = fakePorts()
+  return { ports, topic: ports.topics.add('t', partitions) }
 }
 
 function follow(
@@ -65,8 +71,7 @@ async function collect(
 }
 
 test('reads a partition in order, from the middle of a batch, and continues as records come', async () => {
-  const ports = fakePorts()
-  const topic = ports.topics.add('t')
+  const { ports, topic } = withTopic()
   fill(ports, topic, 0, 5, 3)
   const follower = follow(ports, topic, { 0: 4 })
   await collect(follower, { 0: 4 }, 11)
@@ -78,8 +83,7 @@ test('reads a partition in order, from the middle of a batch, and continues as r
 })
 
 test('partitions take turns: none waits until another is read to its end', async () => {
-  const ports = fakePorts()
-  const topic = ports.topics.add('t', 3)
+  const { ports, topic } = withTopic(3)
   for (const partition of [0, 1, 2]) fill(ports, topic, partition, 30)
   const starts = { 0: 0, 1: 0, 2: 0 }
   const follower = follow(ports, topic, starts, { bytesMax: 300 })
@@ -95,8 +99,7 @@ test('partitions take turns: none waits until another is read to its end', async
 })
 
 test('a partition that catches up does not delay one at its tail', async () => {
-  const ports = fakePorts()
-  const topic = ports.topics.add('t', 2)
+  const { ports, topic } = withTopic(2)
   fill(ports, topic, 1, 200)
   const follower = follow(ports, topic, { 0: 0, 1: 0 }, { bytesMax: 200 })
   await collect(follower, { 0: 0, 1: 0 }, 20)
@@ -109,20 +112,18 @@ test('a partition that catches up does not delay one at its tail', async () => {
 })
 
 test('reads only when the consumer asks', async () => {
-  const ports = fakePorts()
-  const topic = ports.topics.add('t')
+  const { ports, topic } = withTopic()
   fill(ports, topic, 0, 100)
   const follower = follow(ports, topic, { 0: 0 }, { bytesMax: 200 })
   await follower.next()
   const readCount = ports.log.reads.length
-  for (let turn = 0; turn < 20; turn++) await new Promise((resolve) => setImmediate(resolve))
+  await turns(20)
   assert.equal(ports.log.reads.length, readCount)
   follower.stop()
 })
 
 test('buffers within its limit when many partitions wake while the consumer is busy', async () => {
-  const ports = fakePorts()
-  const topic = ports.topics.add('t', 50)
+  const { ports, topic } = withTopic(50)
   const starts = Object.fromEntries(topic.partitions.map(({ partition }) => [partition, 0]))
   const follower = follow(ports, topic, starts, { bytesMax: 300 })
   const first = follower.next()
@@ -147,8 +148,7 @@ async function collectRest(follower: TopicFollower, count: number): Promise<void
 }
 
 test('stops at the given ends, and never returns later records', async () => {
-  const ports = fakePorts()
-  const topic = ports.topics.add('t', 3)
+  const { ports, topic } = withTopic(3)
   fill(ports, topic, 0, 4)
   fill(ports, topic, 1, 2)
   const ends = new Map([
@@ -167,8 +167,7 @@ test('stops at the given ends, and never returns later records', async () => {
 
 test('retries with backoff without a leader, and resumes at the next offset', async () => {
   const timers = new VirtualTimers()
-  const ports = fakePorts()
-  const topic = ports.topics.add('t')
+  const { ports, topic } = withTopic()
   fill(ports, topic, 0, 3)
   let failures = 7
   ports.log.beforeRead = () => {
@@ -193,8 +192,7 @@ test('retries with backoff without a leader, and resumes at the next offset', as
 })
 
 test('one partition without a leader does not keep the others from being read', async () => {
-  const ports = fakePorts()
-  const topic = ports.topics.add('t', 2)
+  const { ports, topic } = withTopic(2)
   fill(ports, topic, 1, 10)
   ports.log.beforeRead = ({ partition }) => {
     if (partition === 0) throw new SynodError('no-leader', 'unknown')
@@ -206,8 +204,7 @@ test('one partition without a leader does not keep the others from being read', 
 })
 
 test('throws a permanent error after returning the records before it', async () => {
-  const ports = fakePorts()
-  const topic = ports.topics.add('t', 2)
+  const { ports, topic } = withTopic(2)
   fill(ports, topic, 0, 1)
   ports.log.beforeRead = ({ partition }) => {
     if (partition === 1) throw new SynodError('topic-deleted', 'gone')
@@ -219,8 +216,7 @@ test('throws a permanent error after returning the records before it', async () 
 })
 
 test('reports a trimmed offset instead of skipping it', async () => {
-  const ports = fakePorts()
-  const topic = ports.topics.add('t')
+  const { ports, topic } = withTopic()
   fill(ports, topic, 0, 10)
   ports.log.trim(topic, 0, 5)
   await assert.rejects(follow(ports, topic, { 0: 2 }).next(), {
@@ -230,8 +226,7 @@ test('reports a trimmed offset instead of skipping it', async () => {
 })
 
 test('stop cancels a waiting read, and next returns undefined', async () => {
-  const ports = fakePorts()
-  const topic = ports.topics.add('t', 20)
+  const { ports, topic } = withTopic(20)
   const follower = follow(
     ports,
     topic,
@@ -245,8 +240,7 @@ test('stop cancels a waiting read, and next returns undefined', async () => {
 })
 
 test('an idle follower costs one waiting read per partition', async () => {
-  const ports = fakePorts()
-  const topic = ports.topics.add('t', 3)
+  const { ports, topic } = withTopic(3)
   const follower = follow(ports, topic, { 0: 0, 1: 0, 2: 0 })
   const waiting = follower.next()
   await eventually(() => assert.equal(ports.log.waitingCount, 3))
@@ -257,8 +251,7 @@ test('an idle follower costs one waiting read per partition', async () => {
 
 test('does not spin when reads come back empty without having waited', async () => {
   const timers = new VirtualTimers()
-  const ports = fakePorts()
-  const topic = ports.topics.add('t')
+  const { ports, topic } = withTopic()
   let readCount = 0
   const log: Log = {
     append: (request) => ports.log.append(request),
@@ -279,8 +272,7 @@ test('does not spin when reads come back empty without having waited', async () 
 
 test('notices partitions that are added and reads them from their first record', async () => {
   const timers = new VirtualTimers()
-  const ports = fakePorts()
-  const topic = ports.topics.add('t', 1)
+  const { ports, topic } = withTopic(1)
   const follower = follow(ports, topic, { 0: 0 }, { timers, findTopic: (name) => ports.topics.find(name) })
   const first = follower.next()
   await eventually(() => assert.equal(ports.log.waitingCount, 1))
@@ -294,8 +286,7 @@ test('notices partitions that are added and reads them from their first record',
 })
 
 test('fails rather than leave out an offset', async () => {
-  const ports = fakePorts()
-  const topic = ports.topics.add('t')
+  const { ports, topic } = withTopic()
   fill(ports, topic, 0, 3)
   ports.log.partition(topic, 0).batches.splice(1, 1)
   await assert.rejects(follow(ports, topic, { 0: 0 }).next(), { name: 'InvariantError' })

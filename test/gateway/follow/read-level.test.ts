@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 
 import { SynodError } from '../../../src/errors.ts'
-import { openGateway } from '../support/open-gateway.ts'
+import { openWithTopic } from '../support/open-gateway.ts'
 
 const READS = [
   '/v1/topics/t/partitions/0/records',
@@ -16,8 +16,7 @@ function withQuery(path: string, query: string): string {
 }
 
 test('every read endpoint passes on the required consistency for each partition', async (t) => {
-  const { call, ports } = await openGateway(t)
-  const topic = ports.topics.add('t', 2)
+  const { call, ports, topic } = await openWithTopic(t, { partitions: 2 })
   ports.log.put(topic, 0, [{ value: 'a' }])
   for (const path of READS) {
     ports.log.reads.length = 0
@@ -35,8 +34,7 @@ test('every read endpoint passes on the required consistency for each partition'
 })
 
 test('an invalid consistency or Read-After is rejected', async (t) => {
-  const { refused, ports } = await openGateway(t)
-  ports.topics.add('t')
+  const { refused } = await openWithTopic(t)
   for (const path of READS) {
     await refused('invalid-parameter', 'GET', withQuery(path, 'consistency=strong'))
     for (const place of ['17', '0@', '0@x', '0@1,', '0@99999999999999999'])
@@ -45,8 +43,7 @@ test('an invalid consistency or Read-After is rejected', async (t) => {
 })
 
 test('a replica that is behind is 504, and a majority that is missing 503', async (t) => {
-  const { refused, ports } = await openGateway(t)
-  ports.topics.add('t')
+  const { refused, ports } = await openWithTopic(t)
   for (const code of ['replica-behind', 'no-quorum'] as const) {
     ports.log.beforeRead = () => {
       throw new SynodError(code, 'Not now.')

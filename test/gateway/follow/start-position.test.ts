@@ -5,6 +5,7 @@ import { SynodError } from '../../../src/errors.ts'
 import { encodeCursor } from '../../../src/gateway/follow/cursor.ts'
 import { parseFrom } from '../../../src/gateway/follow/start-position.ts'
 import { topicId } from '../../../src/types/ids.ts'
+import { errorOf } from '../../support/errors.ts'
 
 const topic = { id: topicId('t7'), name: 'orders' }
 const one = { topic, partitions: [0], fallback: 'latest' } as const
@@ -156,12 +157,9 @@ test('a cursor without a position for a partition, or of another topic, is rejec
   const positions = new Map([[1, 9]])
   const from = (id: string) =>
     `cursor:${encodeCursor({ topicId: topicId(id), isWholeTopic: false, positions, firstPartition: 0 })}`
-  assert.throws(
-    () => parseFrom(from('t7'), three),
-    (error) => error instanceof SynodError && error.code === 'invalid-cursor',
-  )
+  assert.throws(() => parseFrom(from('t7'), three), errorOf(SynodError, { code: 'invalid-cursor' }))
   assert.throws(
     () => parseFrom(from('t8'), { ...three, partitions: [1] }),
-    (error) => error instanceof SynodError && error.code === 'topic-deleted',
+    errorOf(SynodError, { code: 'topic-deleted' }),
   )
 })

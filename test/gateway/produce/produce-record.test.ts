@@ -2,10 +2,12 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { crc32 } from 'node:zlib'
 
-import { SynodError } from '../../../src/errors.ts'
 import { brokerId } from '../../../src/types/ids.ts'
-import { openGateway, type ProblemBody } from '../support/open-gateway.ts'
+import { pluck } from '../../support/lists.ts'
+import { failWith } from '../fakes.ts'
+import { openGateway, openWithTopic, type ProblemBody } from '../support/open-gateway.ts'
 
+const RECORDS = '/v1/topics/t/records'
 const FORM_TYPE = { 'Content-Type': 'application/x-www-form-urlencoded' }
 
 test('the body is the value, and curl’s default content type counts as none', async (t) => {
@@ -26,14 +28,12 @@ test('the body is the value, and curl’s default content type counts as none', 
 })
 
 test('a body with a JSON content type must be JSON of at most 32 levels', async (t) => {
-  const { call, refused, ports } = await openGateway(t)
-  ports.topics.add('t')
+  const { call, refused, ports } = await openWithTopic(t)
   const headers = { 'Content-Type': 'application/vnd.order+json; charset=utf-8' }
   const nested = (depth: number) => `${'['.repeat(depth)}${']'.repeat(depth)}`
-  for (const body of ['{"a": 1e400}', nested(32)])
-    await call('POST', '/v1/topics/t/records', { body, headers })
+  for (const body of ['{"a": 1e400}', nested(32)]) await call('POST', RECORDS, { body, headers })
   for (const body of ['{"a": ', new Uint8Array([0xff, 0x00, 0xfe]), '', nested(33)])
-    await refused('malformed-json', 'POST', '/v1/topics/t/records', { body, headers })
+    await refused('malformed-json', 'POST', RECORDS, { body, headers })
   assert.deepEqual(
     ports.log.appends.map(({ records }) => records[0]?.form),
     ['json', 'json'],
@@ -42,8 +42,7 @@ test('a body with a JSON content type must be JSON of at most 32 levels', async 
 })
 
 test('key, headers and time are kept, also beyond ASCII', async (t) => {
-  const { call, refused, ports } = await openGateway(t)
-  ports.topics.add('t')
+  const { call, refused, ports } = await openWithTopic(t)
   const headers = {
     'Record-Header-Trace': 'abc',
     'Record-Header-Name': Buffer.from('Żółć').toString('latin1'),
@@ -61,19 +60,15 @@ test('key, headers and time are kept, also beyond ASCII', async (t) => {
     ]),
   )
   for (const time of ['2026-02-30T00:00:00Z', '9999-12-31T23:59:59-01:00'])
-    await refused('invalid-parameter', 'POST', '/v1/topics/t/records', {
-      body: 'x',
-      headers: { 'Record-Timestamp': time },
-    })
+    await refused('invalid-parameter', 'POST', RECORDS, { body: 'x', headers: { 'Record-Timestamp': time } })
   // What a record is read with: it would be lost in silence.
   const withKey = { body: 'x', headers: { 'Record-Key': 'ada' } }
-  const problem = await refused('invalid-parameter', 'POST', '/v1/topics/t/records', withKey)
+  const problem = await refused('invalid-parameter', 'POST', RECORDS, withKey)
   assert.match(String(problem['hint']), /\?key=/)
 })
 
 test('the partition is explicit, else by key, else by idempotency fields, else in rotation', async (t) => {
-  const { call, ports } = await openGateway(t)
-  ports.topics.add('t', 6)
+  const { call, ports } = await openWithTopic(t, { partitions: 6 })
   const produce = (query: string, headers: Record<string, string> = {}) =>
     call('POST', `/v1/topics/t/records${query}`, { body: 'x', headers })
   await produce('?partition=4&key=a')
@@ -101,53 +96,47 @@ test('concurrent requests auto-create a topic once', async (t) => {
   const answers = await Promise.all(
     [1, 2, 3, 4].map(() => call('POST', '/v1/topics/fresh/records', { body: 'x' })),
   )
-  assert.deepEqual(
-    answers.map(({ status }) => status),
-    [201, 201, 201, 201],
-  )
+  assert.deepEqual(pluck(answers, 'status'), [201, 201, 201, 201])
   assert.ok(ports.topics.createCount >= 1)
   assert.equal(ports.topics.list({ prefix: '', after: '', limit: 10 }).length, 1)
   await refused('invalid-parameter', 'POST', '/v1/topics/-bad/records', { body: 'x' })
 })
 
 test('an idempotency key replays the first receipt and rejects another request', async (t) => {
-  const { call, refused, ports } = await openGateway(t)
-  ports.topics.add('t', 3)
+  const { call, refused } = await openWithTopic(t, { partitions: 3 })
   const headers = { 'Idempotency-Key': 'k-1' }
-  const first = await call('POST', '/v1/topics/t/records', { body: 'x', headers })
-  const again = await call('POST', '/v1/topics/t/records', { body: 'x', headers })
+  const first = await call('POST', RECORDS, { body: 'x', headers })
+  const again = await call('POST', RECORDS, { body: 'x', headers })
   assert.equal(first.status, 201)
   assert.equal(first.headers.get('idempotency-replayed'), null)
   assert.equal(again.status, 200)
   assert.equal(again.headers.get('idempotency-replayed'), 'true')
   assert.deepEqual(again.json(), { ...(first.json() as object), duplicate: true })
-  await refused('idempotency-key-reused', 'POST', '/v1/topics/t/records', { body: 'y', headers })
-  await refused('idempotency-key-reused', 'POST', '/v1/topics/t/records', {
+  await refused('idempotency-key-reused', 'POST', RECORDS, { body: 'y', headers })
+  await refused('idempotency-key-reused', 'POST', RECORDS, {
     body: 'x',
     headers: { ...headers, 'Record-Header-A': 'b' },
   })
 })
 
 test('reports a producer’s duplicates, sequence gaps and old epochs', async (t) => {
-  const { call, refused, ports } = await openGateway(t)
-  ports.topics.add('t')
+  const { call, refused } = await openWithTopic(t)
   const send = (epoch: number, seq: number) => ({
     body: 'x',
     headers: { 'Producer-Id': 'p', 'Producer-Epoch': String(epoch), 'Producer-Seq': String(seq) },
   })
-  await call('POST', '/v1/topics/t/records', send(5, 0))
-  const duplicate = await call('POST', '/v1/topics/t/records', send(5, 0))
+  await call('POST', RECORDS, send(5, 0))
+  const duplicate = await call('POST', RECORDS, send(5, 0))
   assert.equal(duplicate.status, 200)
   assert.equal(duplicate.headers.get('idempotency-replayed'), null)
-  const gap = await call('POST', '/v1/topics/t/records', send(5, 3))
+  const gap = await call('POST', RECORDS, send(5, 3))
   assert.equal(gap.status, 409)
   assert.equal(gap.headers.get('producer-expected-seq'), '1')
-  await refused('producer-fenced', 'POST', '/v1/topics/t/records', send(4, 0))
+  await refused('producer-fenced', 'POST', RECORDS, send(4, 0))
 })
 
 test('a duplicate whose position is forgotten has no offset in its receipt', async (t) => {
-  const { call, ports } = await openGateway(t)
-  ports.topics.add('t')
+  const { call, ports } = await openWithTopic(t)
   ports.log.append = () =>
     Promise.resolve({
       baseOffset: undefined,
@@ -157,14 +146,13 @@ test('a duplicate whose position is forgotten has no offset in its receipt', asy
       leader: brokerId(2),
     })
   const headers = { 'Producer-Id': 'p', 'Producer-Epoch': '0', 'Producer-Seq': '0' }
-  const answer = await call('POST', '/v1/topics/t/records', { body: 'x', headers })
+  const answer = await call('POST', RECORDS, { body: 'x', headers })
   assert.equal(answer.status, 200)
   assert.ok(!('offset' in (answer.json() as object)))
 })
 
 test('inconsistent idempotency fields are rejected before anything is stored', async (t) => {
-  const { refused, ports } = await openGateway(t)
-  ports.topics.add('t')
+  const { refused, ports } = await openWithTopic(t)
   const all = { 'Producer-Id': 'p', 'Producer-Epoch': '0', 'Producer-Seq': '0' }
   const sets: Record<string, string>[] = [
     { 'Producer-Id': 'p' },
@@ -177,8 +165,7 @@ test('inconsistent idempotency fields are rejected before anything is stored', a
     { 'Idempotency-Key': 'k'.repeat(256) },
     { 'Expected-Offset': 'x' },
   ]
-  for (const headers of sets)
-    await refused('invalid-parameter', 'POST', '/v1/topics/t/records', { body: 'x', headers })
+  for (const headers of sets) await refused('invalid-parameter', 'POST', RECORDS, { body: 'x', headers })
   assert.equal(ports.log.appends.length, 0)
 })
 
@@ -198,14 +185,10 @@ test('Expected-Offset appends at that position only, and needs one partition', a
 })
 
 test('acks is passed to the log, and unknown values are rejected', async (t) => {
-  const { call, refused, ports } = await openGateway(t)
-  ports.topics.add('t')
+  const { call, refused, ports } = await openWithTopic(t)
   await call('POST', '/v1/topics/t/records?acks=all', { body: 'x' })
-  await call('POST', '/v1/topics/t/records', { body: 'x' })
-  assert.deepEqual(
-    ports.log.appends.map(({ acks }) => acks),
-    ['all', 'majority'],
-  )
+  await call('POST', RECORDS, { body: 'x' })
+  assert.deepEqual(pluck(ports.log.appends, 'acks'), ['all', 'majority'])
   await refused('invalid-parameter', 'POST', '/v1/topics/t/records?acks=0', { body: 'x' })
   const typo = await refused('unknown-parameter', 'POST', '/v1/topics/t/records?ack=all', { body: 'x' })
   assert.ok(typo.hint.includes('acks'))
@@ -217,7 +200,7 @@ test('a record that is larger than its topic allows is rejected, key and headers
   const { call, refused, ports } = await openGateway(t, { recordBytesMax: 2_000 })
   ports.topics.add('t', 1, { recordBytesMax: 100 })
   ports.topics.add('wide', 1)
-  assert.equal((await call('POST', '/v1/topics/t/records', { body: 'x'.repeat(100) })).status, 201)
+  assert.equal((await call('POST', RECORDS, { body: 'x'.repeat(100) })).status, 201)
   await refused('record-too-large', 'POST', '/v1/topics/t/records?key=k', { body: 'x'.repeat(100) })
   assert.equal((await call('POST', '/v1/topics/wide/records', { body: 'x'.repeat(2_000) })).status, 201)
   await refused('record-too-large', 'POST', '/v1/topics/wide/records', { body: 'x'.repeat(2_001) })
@@ -227,19 +210,14 @@ test('a record that is larger than its topic allows is rejected, key and headers
 })
 
 test('errors of the log are passed on, with their retry delay', async (t) => {
-  const { call, refused, ports } = await openGateway(t)
-  ports.topics.add('t')
-  ports.log.beforeAppend = () => {
-    throw new SynodError('no-leader', 'Partition 0 has no leader.', { retryAfterMs: 1_500 })
-  }
-  const answer = await call('POST', '/v1/topics/t/records', { body: 'x' })
+  const { call, refused, ports } = await openWithTopic(t)
+  ports.log.beforeAppend = failWith('no-leader', 'Partition 0 has no leader.', { retryAfterMs: 1_500 })
+  const answer = await call('POST', RECORDS, { body: 'x' })
   assert.equal(answer.headers.get('retry-after'), '2')
-  ports.log.beforeAppend = () => {
-    throw new SynodError('outcome-unknown', 'Partition 0 did not answer.')
-  }
-  const unknown = await refused('outcome-unknown', 'POST', '/v1/topics/t/records', { body: 'x' })
+  ports.log.beforeAppend = failWith('outcome-unknown', 'Partition 0 did not answer.')
+  const unknown = await refused('outcome-unknown', 'POST', RECORDS, { body: 'x' })
   assert.deepEqual([unknown.retryable, unknown.sideEffects], [false, 'possible'])
-  const safe = await refused('outcome-unknown', 'POST', '/v1/topics/t/records', {
+  const safe = await refused('outcome-unknown', 'POST', RECORDS, {
     body: 'x',
     headers: { 'Idempotency-Key': 'k' },
   })
@@ -247,20 +225,18 @@ test('errors of the log are passed on, with their retry delay', async (t) => {
 })
 
 test('a log that never answers ends in an unknown outcome', async (t) => {
-  const { refused, ports } = await openGateway(t, { produceTimeoutMs: -900 })
-  ports.topics.add('t')
+  const { refused, ports } = await openWithTopic(t, { produceTimeoutMs: -900 })
   ports.log.beforeAppend = () => new Promise(() => undefined)
-  const problem: ProblemBody = await refused('outcome-unknown', 'POST', '/v1/topics/t/records', { body: 'x' })
+  const problem: ProblemBody = await refused('outcome-unknown', 'POST', RECORDS, { body: 'x' })
   assert.equal(problem.sideEffects, 'possible')
 })
 
 test('an internal error is logged, and the response reveals no details', async (t) => {
-  const { refused, ports, logged } = await openGateway(t)
-  ports.topics.add('t')
+  const { refused, ports, logged } = await openWithTopic(t)
   ports.log.beforeAppend = () => {
     throw new TypeError('secret of the inside')
   }
-  const problem = await refused('internal', 'POST', '/v1/topics/t/records', { body: 'x' })
+  const problem = await refused('internal', 'POST', RECORDS, { body: 'x' })
   assert.ok(!JSON.stringify(problem).includes('secret'))
   assert.equal(logged[0]?.['requestId'], problem.requestId)
 })

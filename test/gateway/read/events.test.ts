@@ -1,18 +1,14 @@
 import assert from 'node:assert/strict'
-import { createServer } from 'node:http'
-import { once } from 'node:events'
-import type { AddressInfo } from 'node:net'
 import { test, type TestContext } from 'node:test'
 
-import { SynodError } from '../../../src/errors.ts'
-import { ByteBudget } from '../../../src/gateway/server/byte-budget.ts'
 import { handleEvents } from '../../../src/gateway/read/events.ts'
-import { DEFAULT_GATEWAY_OPTIONS } from '../../../src/gateway/options.ts'
 import { encodeCursor } from '../../../src/gateway/follow/cursor.ts'
 import { eventually } from '../../support/eventually.ts'
-import { fakePorts } from '../fakes.ts'
+import { startHttpServer } from '../../support/http-server.ts'
+import { pluck } from '../../support/lists.ts'
+import { failWith, fakeContext, fakePorts } from '../fakes.ts'
 import { VirtualTimers } from '../follow/virtual-timers.ts'
-import { openGateway } from '../support/open-gateway.ts'
+import { openWithTopic } from '../support/open-gateway.ts'
 
 const EVENTS = '/v1/topics/t/events'
 
@@ -46,8 +42,7 @@ async function listen(t: TestContext, url: string, headers: Record<string, strin
 }
 
 test('each record is an event, and the id of the last one resumes exactly after it', async (t) => {
-  const { url, ports } = await openGateway(t)
-  const topic = ports.topics.add('t', 2)
+  const { url, ports, topic } = await openWithTopic(t, { partitions: 2 })
   ports.log.put(topic, 0, [{ value: 'a' }, { value: 'b' }, { value: 'c' }])
   ports.log.put(topic, 1, [{ value: '{"x":\n1}', form: 'json' }])
   const first = await listen(t, `${url}${EVENTS}?from=earliest`)
@@ -59,20 +54,13 @@ test('each record is an event, and the id of the last one resumes exactly after 
     const again = await listen(t, `${url}${EVENTS}?from=earliest`, { 'Last-Event-ID': id })
     const rest = all.slice(index + 1)
     await eventually(() => assert.equal(again.records().length, rest.length))
-    assert.deepEqual(
-      again
-        .records()
-        .map(({ place }) => place)
-        .toSorted(),
-      rest.toSorted(),
-    )
+    assert.deepEqual(pluck(again.records(), 'place').toSorted(), rest.toSorted())
     again.leave()
   }
 })
 
 test('a client that disconnects before the first record resumes at its start position', async (t) => {
-  const { url, ports } = await openGateway(t)
-  const topic = ports.topics.add('t')
+  const { url, ports, topic } = await openWithTopic(t)
   ports.log.put(topic, 0, [{ value: 'old' }])
   const first = await listen(t, `${url}${EVENTS}`)
   await eventually(() => assert.match(first.text(), /^id: \S+\n\n/))
@@ -80,45 +68,18 @@ test('a client that disconnects before the first record resumes at its start pos
   ports.log.put(topic, 0, [{ value: 'missed' }])
   const id = /^id: (\S+)/.exec(first.text())?.[1] ?? ''
   const again = await listen(t, `${url}${EVENTS}`, { 'Last-Event-ID': id })
-  await eventually(() =>
-    assert.deepEqual(
-      again.records().map(({ place }) => place),
-      ['0@1'],
-    ),
-  )
+  await eventually(() => assert.deepEqual(pluck(again.records(), 'place'), ['0@1']))
 })
 
 test('a comment is sent after every 15 idle seconds', async (t) => {
   const ports = fakePorts()
   const topic = ports.topics.add('t')
   const timers = new VirtualTimers()
-  const log = { info: () => undefined, warn: () => undefined, error: () => undefined }
-  const server = createServer((_request, response) => {
-    void handleEvents(
-      _request,
-      response,
-      {
-        ports,
-        options: { ...DEFAULT_GATEWAY_OPTIONS, version: '0', metrics: () => Promise.resolve(''), log },
-        closing: new AbortController().signal,
-        responses: new ByteBudget(1024),
-        ingests: new ByteBudget(1024),
-        requestId: 'r1',
-        path: EVENTS,
-        search: '',
-        params: ['t'],
-        host: 'localhost',
-      },
-      { timers, query: new Map() },
-    )
+  const context = { ...fakeContext(ports), path: EVENTS, params: ['t'] }
+  const { url } = await startHttpServer(t, (request, response) => {
+    void handleEvents(request, response, context, { timers, query: new Map() })
   })
-  server.listen(0, '127.0.0.1')
-  await once(server, 'listening')
-  t.after(() => {
-    server.closeAllConnections()
-    server.close()
-  })
-  const seen = await listen(t, `http://127.0.0.1:${(server.address() as AddressInfo).port}${EVENTS}`)
+  const seen = await listen(t, `${url}${EVENTS}`)
   const beats = () => seen.text().split(': hb\n\n').length - 1
   await timers.advance(14_999)
   assert.equal(beats(), 0)
@@ -134,14 +95,11 @@ test('a comment is sent after every 15 idle seconds', async (t) => {
 })
 
 test('a failure is an event after the headers, and a status before them', async (t) => {
-  const { url, refused, ports } = await openGateway(t)
-  const topic = ports.topics.add('t')
+  const { url, refused, ports, topic } = await openWithTopic(t)
   ports.log.put(topic, 0, [{ value: 'a' }])
   const seen = await listen(t, `${url}${EVENTS}?from=earliest`)
   await eventually(() => assert.equal(ports.log.waitingCount, 1))
-  ports.log.beforeRead = () => {
-    throw new SynodError('topic-deleted', 'Gone.')
-  }
+  ports.log.beforeRead = failWith('topic-deleted', 'Gone.')
   ports.log.put(topic, 0, [{ value: 'b' }])
   await eventually(() =>
     assert.match(seen.text(), /event: problem\ndata: \{.*"code":"topic-deleted".*\}\n\n$/),
@@ -153,11 +111,8 @@ test('a failure is an event after the headers, and a status before them', async 
 })
 
 test('an EventSource gets transient failures as events, and permanent ones as a status', async (t) => {
-  const { url, call, refused, ports } = await openGateway(t)
-  ports.topics.add('t')
-  ports.log.beforeRead = () => {
-    throw new SynodError('draining', 'About to stop.')
-  }
+  const { url, call, refused, ports } = await openWithTopic(t)
+  ports.log.beforeRead = failWith('draining', 'About to stop.')
   const headers = { Accept: 'text/event-stream' }
   const answer = await call('GET', `${EVENTS}?from=0`, { headers })
   assert.equal(answer.status, 200)
@@ -168,8 +123,7 @@ test('an EventSource gets transient failures as events, and permanent ones as a 
 })
 
 test('a trim that overtakes an open stream is a reset, and the stream goes on', async (t) => {
-  const { url, ports } = await openGateway(t)
-  const topic = ports.topics.add('t')
+  const { url, ports, topic } = await openWithTopic(t)
   const seen = await listen(t, `${url}${EVENTS}`)
   await eventually(() => assert.equal(ports.log.waitingCount, 1))
   ports.log.beforeRead = () => {
@@ -179,15 +133,11 @@ test('a trim that overtakes an open stream is a reset, and the stream goes on', 
   }
   ports.log.put(topic, 0, [{ value: 'a' }])
   await eventually(() => assert.match(seen.text(), /"a"[^]*event: reset\ndata: .*"lost":2,[^]*"d"/))
-  assert.deepEqual(
-    seen.records().map(({ place }) => place),
-    ['0@0', '0@3'],
-  )
+  assert.deepEqual(pluck(seen.records(), 'place'), ['0@0', '0@3'])
 })
 
 test('an id beyond the end of a restored topic is a reset', async (t) => {
-  const { url, ports } = await openGateway(t)
-  const topic = ports.topics.add('t')
+  const { url, ports, topic } = await openWithTopic(t)
   ports.log.put(topic, 0, [{ value: 'a' }])
   const id = encodeCursor({
     topicId: topic.id,

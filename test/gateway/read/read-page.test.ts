@@ -2,7 +2,8 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 
 import { eventually } from '../../support/eventually.ts'
-import { openGateway, problem } from '../support/open-gateway.ts'
+import { pluck, upTo } from '../../support/lists.ts'
+import { openWithTopic, problem } from '../support/open-gateway.ts'
 
 interface Page {
   readonly records: { readonly offset: number; readonly text?: string }[]
@@ -16,8 +17,7 @@ interface Page {
 const RECORDS = '/v1/topics/t/partitions/0/records'
 
 test('a page begins at the earliest record and says where the next one begins', async (t) => {
-  const { api, ports } = await openGateway(t)
-  const topic = ports.topics.add('t')
+  const { api, ports, topic } = await openWithTopic(t)
   for (let batch = 0; batch < 5; batch++)
     ports.log.put(topic, 0, [{ value: 'a' }, { value: 'b' }, { value: 'c' }])
   const offsets: number[] = []
@@ -29,15 +29,11 @@ test('a page begins at the earliest record and says where the next one begins', 
     assert.equal(response.upToDate, next === 15)
     assert.equal(response.highWatermark, 15)
   }
-  assert.deepEqual(
-    offsets,
-    Array.from({ length: 15 }, (_, offset) => offset),
-  )
+  assert.deepEqual(offsets, upTo(15))
 })
 
 test('every form of from is resolved', async (t) => {
-  const { api, refused, ports } = await openGateway(t)
-  const topic = ports.topics.add('t')
+  const { api, refused, ports, topic } = await openWithTopic(t)
   let nowMs = Date.UTC(2026, 0, 1)
   ports.log.nowMs = () => nowMs
   for (let index = 0; index < 10; index++, nowMs += 1_000) ports.log.put(topic, 0, [{ value: String(index) }])
@@ -59,8 +55,7 @@ test('every form of from is resolved', async (t) => {
 })
 
 test('a page may be empty, but an offset out of range is an error', async (t) => {
-  const { api, ports } = await openGateway(t)
-  const topic = ports.topics.add('t')
+  const { api, ports, topic } = await openWithTopic(t)
   const { cursor, ...page } = (await api.get(RECORDS)).body as Page
   assert.ok(cursor.length > 0)
   assert.deepEqual(page, {
@@ -78,15 +73,11 @@ test('a page may be empty, but an offset out of range is an error', async (t) =>
 })
 
 test('the cursor of a page works with every read endpoint', async (t) => {
-  const { api, call, url, ports } = await openGateway(t)
-  const topic = ports.topics.add('t')
+  const { api, call, url, ports, topic } = await openWithTopic(t)
   ports.log.put(topic, 0, [{ value: 'a' }, { value: 'b' }, { value: 'c' }])
   const { cursor } = (await api.get(`${RECORDS}?limit=2`)).body as Page
   const rest = (await api.get(`${RECORDS}?from=cursor:${cursor}`)).body as Page
-  assert.deepEqual(
-    rest.records.map(({ offset }) => offset),
-    [2],
-  )
+  assert.deepEqual(pluck(rest.records, 'offset'), [2])
   const lines = await (await fetch(`${url}/v1/topics/t/stream?follow=false&from=cursor:${cursor}`)).text()
   assert.equal((JSON.parse(lines) as { offset: number }).offset, 2)
   const offsets = await call('GET', `/v1/topics/t/partitions/0/offsets?at=cursor:${cursor}`)
@@ -94,8 +85,7 @@ test('the cursor of a page works with every read endpoint', async (t) => {
 })
 
 test('a corrupt cursor, or one from a deleted topic, is rejected', async (t) => {
-  const { api, refused, ports } = await openGateway(t)
-  ports.topics.add('t')
+  const { api, refused, ports } = await openWithTopic(t)
   const { cursor } = (await api.get(RECORDS)).body as Page
   await api.get(`${RECORDS}?from=cursor:${cursor.slice(1)}`).expect(problem('invalid-cursor'))
   await api.delete('/v1/topics/t')
@@ -109,8 +99,7 @@ test('a corrupt cursor, or one from a deleted topic, is rejected', async (t) => 
 })
 
 test('until ends a page before its record, in every form', async (t) => {
-  const { api, ports } = await openGateway(t)
-  const topic = ports.topics.add('t')
+  const { api, ports, topic } = await openWithTopic(t)
   let nowMs = Date.UTC(2026, 0, 1)
   ports.log.nowMs = () => nowMs
   for (let index = 0; index < 10; index++, nowMs += 1_000) ports.log.put(topic, 0, [{ value: String(index) }])
@@ -129,8 +118,7 @@ test('until ends a page before its record, in every form', async (t) => {
 })
 
 test('a complete page between two offsets has an ETag and no live fields', async (t) => {
-  const { call, ports } = await openGateway(t)
-  const topic = ports.topics.add('t')
+  const { call, ports, topic } = await openWithTopic(t)
   for (let index = 0; index < 10; index++) ports.log.put(topic, 0, [{ value: String(index) }])
   const first = await call('GET', `${RECORDS}?from=2&until=5`)
   const etag = first.headers.get('etag') ?? ''
@@ -153,8 +141,7 @@ test('a complete page between two offsets has an ETag and no live fields', async
 })
 
 test('a page that may still change is not kept by caches', async (t) => {
-  const { call, ports } = await openGateway(t)
-  const topic = ports.topics.add('t')
+  const { call, ports, topic } = await openWithTopic(t)
   for (let index = 0; index < 10; index++) ports.log.put(topic, 0, [{ value: String(index) }])
   for (const query of [
     'from=2',
@@ -179,8 +166,7 @@ test('a page that may still change is not kept by caches', async (t) => {
 })
 
 test('maxBytes ends a page, but one record always fits', async (t) => {
-  const { api, ports } = await openGateway(t)
-  const topic = ports.topics.add('t')
+  const { api, ports, topic } = await openWithTopic(t)
   ports.log.put(
     topic,
     0,
@@ -192,8 +178,7 @@ test('maxBytes ends a page, but one record always fits', async (t) => {
 })
 
 test('a long poll returns the first record, or an empty page on timeout', async (t) => {
-  const { api, call, ports } = await openGateway(t)
-  const topic = ports.topics.add('t')
+  const { api, call, ports, topic } = await openWithTopic(t)
   assert.deepEqual((await api.get(`${RECORDS}?wait=20ms`)).body.records, [])
   const waiting = call('GET', `${RECORDS}?wait=60`)
   await eventually(() => assert.equal(ports.log.waitingCount, 1))
@@ -202,8 +187,7 @@ test('a long poll returns the first record, or an empty page on timeout', async 
 })
 
 test('a disconnect ends a long poll', async (t) => {
-  const { url, ports } = await openGateway(t)
-  ports.topics.add('t')
+  const { url, ports } = await openWithTopic(t)
   const gone = new AbortController()
   const waiting = fetch(`${url}${RECORDS}?wait=60s`, { signal: gone.signal })
   await eventually(() => assert.equal(ports.log.waitingCount, 1))
@@ -213,8 +197,7 @@ test('a disconnect ends a long poll', async (t) => {
 })
 
 test('a closing gateway completes long polls', async (t) => {
-  const { call, gateway, ports, logged } = await openGateway(t)
-  ports.topics.add('t')
+  const { call, gateway, ports, logged } = await openWithTopic(t)
   const waiting = call('GET', `${RECORDS}?wait=60s`)
   await eventually(() => assert.equal(ports.log.waitingCount, 1))
   await gateway.close({ drainMs: 5_000 })
@@ -223,8 +206,7 @@ test('a closing gateway completes long polls', async (t) => {
 })
 
 test('invalid parameters are rejected', async (t) => {
-  const { api, ports } = await openGateway(t)
-  ports.topics.add('t')
+  const { api } = await openWithTopic(t)
   for (const query of [
     'limit=0',
     'limit=1001',

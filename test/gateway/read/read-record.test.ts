@@ -1,11 +1,10 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 
-import { openGateway, problem } from '../support/open-gateway.ts'
+import { openGateway, openWithTopic, problem } from '../support/open-gateway.ts'
 
 test('a value comes back as it was sent, with its type, key, time and headers', async (t) => {
-  const { call, ports } = await openGateway(t)
-  ports.topics.add('t')
+  const { call } = await openWithTopic(t)
   const bytes = Buffer.from([0, 1, 2, 0xff, 0x0d, 0x0a])
   await call('POST', '/v1/topics/t/records?key=%C3%A9%20/', {
     body: bytes,
@@ -31,15 +30,13 @@ test('a timestamp is clamped to the year 9999', async (t) => {
 })
 
 test('an HTML value cannot run in the broker’s origin', async (t) => {
-  const { api, ports } = await openGateway(t)
-  ports.topics.add('t')
+  const { api } = await openWithTopic(t)
   await api.post('/v1/topics/t/records').type('html').send('<script>alert(1)</script>')
   await api.get('/v1/topics/t/partitions/0/records/0').expect('Content-Security-Policy', /sandbox/)
 })
 
 test('the content type defaults by form, and a tombstone has no body', async (t) => {
-  const { call, ports } = await openGateway(t)
-  const topic = ports.topics.add('t')
+  const { call, ports, topic } = await openWithTopic(t)
   ports.log.put(topic, 0, [
     { value: '{}', form: 'json' },
     { value: 'x' },
@@ -62,8 +59,7 @@ test('HEAD returns only the headers', async (t) => {
 })
 
 test('a future, trimmed or malformed offset is rejected', async (t) => {
-  const { api, refused, ports } = await openGateway(t)
-  const topic = ports.topics.add('t')
+  const { api, refused, ports, topic } = await openWithTopic(t)
   ports.log.put(topic, 0, [{ value: 'a' }])
   ports.log.put(topic, 0, [{ value: 'b' }])
   ports.log.trim(topic, 0, 1)
@@ -75,8 +71,7 @@ test('a future, trimmed or malformed offset is rejected', async (t) => {
 })
 
 test('a value has an ETag and supports If-None-Match', async (t) => {
-  const { call, ports } = await openGateway(t)
-  const topic = ports.topics.add('t')
+  const { call, ports, topic } = await openWithTopic(t)
   ports.log.put(topic, 0, [{ value: 'a' }, { value: 'b' }])
   const first = await call('GET', '/v1/topics/t/partitions/0/records/0')
   const etag = first.headers.get('etag') ?? ''

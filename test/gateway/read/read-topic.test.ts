@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 
 import { eventually } from '../../support/eventually.ts'
-import { openGateway, type OpenGateway } from '../support/open-gateway.ts'
+import { openGateway, openWithTopic, type OpenGateway } from '../support/open-gateway.ts'
 
 interface Page {
   readonly records: { readonly partition: number; readonly offset: number; readonly text?: string }[]
@@ -82,8 +82,7 @@ test('a long poll returns the first record of any partition, or an empty page on
 })
 
 test('a shutdown or a disconnect ends a long poll', async (t) => {
-  const { url, call, gateway, ports, logged } = await openGateway(t)
-  ports.topics.add('t', 2)
+  const { url, call, gateway, ports, logged } = await openWithTopic(t, { partitions: 2 })
   const gone = new AbortController()
   const left = fetch(`${url}${RECORDS}?wait=60s`, { signal: gone.signal })
   await eventually(() => assert.equal(ports.log.waitingCount, 2))

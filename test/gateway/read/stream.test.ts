@@ -1,59 +1,32 @@
 import assert from 'node:assert/strict'
-import { setMaxListeners, once } from 'node:events'
-import { createServer } from 'node:http'
-import { connect, type AddressInfo, type Socket } from 'node:net'
+import { once, setMaxListeners } from 'node:events'
+import { connect, type Socket } from 'node:net'
 import { test, type TestContext } from 'node:test'
-import { SynodError } from '../../../src/errors.ts'
-import { ByteBudget } from '../../../src/gateway/server/byte-budget.ts'
-import type { RequestContext } from '../../../src/gateway/server/context.ts'
 import { handleStream } from '../../../src/gateway/read/stream.ts'
-import { DEFAULT_GATEWAY_OPTIONS } from '../../../src/gateway/options.ts'
 import { toProblem } from '../../../src/gateway/problem.ts'
 import type { Timers } from '../../../src/time/clock.ts'
 import { eventually } from '../../support/eventually.ts'
-import { fakePorts, type FakePorts } from '../fakes.ts'
+import { startHttpServer } from '../../support/http-server.ts'
+import { pluck, upTo } from '../../support/lists.ts'
+import { failWith, fakeContext, fakePorts } from '../fakes.ts'
 import { countedBatch, storedRecord } from '../follow/batches.ts'
 import { VirtualTimers } from '../follow/virtual-timers.ts'
 import { RouteTable } from '../../../src/gateway/dispatch.ts'
 import { READ_ENDPOINTS } from '../../../src/gateway/read/endpoints.ts'
 import { parseQuery } from '../../../src/gateway/server/request.ts'
 
-interface StreamServer {
-  readonly ports: FakePorts
-  readonly port: number
-  readonly url: string
-  readonly closing: AbortController
-  readonly errors: unknown[]
-}
-
 const text = (value: string) => [{ value: Buffer.from(value) }]
 
 /** A bare server with nothing but streams, as the gateway calls them. */
-async function startStreams(t: TestContext, timers?: Timers): Promise<StreamServer> {
+async function startStreams(t: TestContext, timers?: Timers) {
   const ports = fakePorts()
   const closing = new AbortController()
   setMaxListeners(0, closing.signal)
   const errors: unknown[] = []
-  const log = {
-    info: () => undefined,
-    warn: () => undefined,
-    error: (fields: unknown) => void errors.push(fields),
-  }
-  const options = { ...DEFAULT_GATEWAY_OPTIONS, version: '0', metrics: () => Promise.resolve(''), log }
-  const server = createServer((request, response) => {
+  const { port, url } = await startHttpServer(t, (request, response) => {
     const [path = '', search = ''] = (request.url ?? '/').split('?')
-    const context: RequestContext = {
-      ports,
-      options,
-      closing: closing.signal,
-      responses: new ByteBudget(1024),
-      ingests: new ByteBudget(1024),
-      requestId: 'r1',
-      path,
-      search,
-      params: [path.split('/')[3] ?? ''],
-      host: 'localhost:8080',
-    }
+    const params = [path.split('/')[3] ?? '']
+    const context = { ...fakeContext(ports, errors), closing: closing.signal, path, search, params }
     const serve = async () => {
       const query = parseQuery(search, new RouteTable(READ_ENDPOINTS).match('GET', path).queryNames)
       await handleStream(request, response, context, { query, ...(timers && { timers }) })
@@ -63,14 +36,7 @@ async function startStreams(t: TestContext, timers?: Timers): Promise<StreamServ
       response.writeHead(problem.status).end(JSON.stringify(problem))
     })
   })
-  server.listen(0, '127.0.0.1')
-  await once(server, 'listening')
-  const { port } = server.address() as AddressInfo
-  t.after(() => {
-    server.closeAllConnections()
-    server.close()
-  })
-  return { ports, port, url: `http://127.0.0.1:${port}/v1/topics`, closing, errors }
+  return { ports, port, url: `${url}/v1/topics`, closing, errors }
 }
 
 interface Line {
@@ -88,15 +54,7 @@ function linesOf(body: string): Line[] {
 }
 
 /** Reads a streaming response in the background. Resolves when the headers arrive. */
-async function tail(
-  t: TestContext,
-  url: string,
-): Promise<{
-  readonly response: Response
-  text(): string
-  lines(): Line[]
-  readonly ended: Promise<void>
-}> {
+async function tail(t: TestContext, url: string) {
   const abort = new AbortController()
   t.after(() => abort.abort())
   const response = await fetch(url, { signal: abort.signal })
@@ -135,16 +93,16 @@ test('follow=false begins at the earliest record and ends at what was readable t
   assert.equal(lines.length, 250)
   for (const partition of [0, 1]) {
     assert.deepEqual(
-      lines.filter((line) => line.partition === partition).map(({ offset }) => offset),
-      Array.from({ length: 125 }, (_, offset) => offset),
+      pluck(
+        lines.filter((line) => line.partition === partition),
+        'offset',
+      ),
+      upTo(125),
     )
   }
   assert.equal(await (await fetch(`${server.url}/t/stream?follow=false&from=latest`)).text(), '')
   const last = linesOf(await (await fetch(`${server.url}/t/stream?follow=false&from=-2&partition=1`)).text())
-  assert.deepEqual(
-    last.map(({ offset }) => offset),
-    [123, 124],
-  )
+  assert.deepEqual(pluck(last, 'offset'), [123, 124])
   server.ports.topics.add('empty')
   assert.equal(await (await fetch(`${server.url}/empty/stream?follow=false`)).text(), '')
 })
@@ -176,9 +134,7 @@ test('ends with a line that holds the problem when something goes wrong after th
   const topic = server.ports.topics.add('t')
   const { lines, ended } = await tail(t, `${server.url}/t/stream`)
   await eventually(() => assert.equal(server.ports.log.waitingCount, 1))
-  server.ports.log.beforeRead = () => {
-    throw new SynodError('topic-deleted', 'It was deleted.')
-  }
+  server.ports.log.beforeRead = failWith('topic-deleted', 'It was deleted.')
   server.ports.log.put(topic, 0, text('last'))
   await ended
   assert.deepEqual(
@@ -250,7 +206,7 @@ test('100 streams cost one encoding of a batch', async (t) => {
   assert.equal(batch.looks(), 1)
 })
 
-async function deafClient(t: TestContext, server: StreamServer): Promise<Socket> {
+async function deafClient(t: TestContext, server: { port: number }): Promise<Socket> {
   const socket = connect(server.port, '127.0.0.1')
   t.after(() => socket.destroy())
   socket.on('error', () => undefined)

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { eventually } from '../../support/eventually.ts'
-import { openGateway, rawConnection } from '../support/open-gateway.ts'
+import { openGateway, openWithTopic, rawConnection } from '../support/open-gateway.ts'
 import { openSession, PLENTY } from '../ws/session-client.ts'
 import { startSubscribeServer } from '../ws/subscribe-server.ts'
 
@@ -63,8 +63,7 @@ test('binary keys and headers survive text and binary sessions', async (t) => {
 })
 
 test('ambiguous, malformed and oversized base64 fields are rejected', async (t) => {
-  const { refused, ports } = await openGateway(t)
-  ports.topics.add('t')
+  const { refused } = await openWithTopic(t)
   for (const record of [
     { key: 'a', keyBase64: 'YQ==' },
     { keyBase64: 'YQ' },
@@ -82,8 +81,7 @@ test('ambiguous, malformed and oversized base64 fields are rejected', async (t) 
 })
 
 test('at feature level 1, binary fields are rejected and header names are stored in lower case', async (t) => {
-  const { call, refused, ports } = await openGateway(t)
-  ports.topics.add('t')
+  const { call, refused, ports } = await openWithTopic(t)
   ports.cluster.featureLevel = () => 1
   for (const [name, value] of Object.entries(RECORD))
     await refused('upgrade-unfinished', 'POST', '/v1/topics/t/batches', batchOf({ [name]: value }))

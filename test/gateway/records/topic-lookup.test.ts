@@ -1,39 +1,14 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 
-import { ByteBudget } from '../../../src/gateway/server/byte-budget.ts'
-import type { RequestContext } from '../../../src/gateway/server/context.ts'
 import { findPartition, TopicCreator } from '../../../src/gateway/records/topic-lookup.ts'
-import { DEFAULT_GATEWAY_OPTIONS } from '../../../src/gateway/options.ts'
 import type { Topic } from '../../../src/types/topic.ts'
-import { fakePorts } from '../fakes.ts'
-
-function contextOf(ports = fakePorts()): RequestContext {
-  const log = { info: () => undefined, warn: () => undefined, error: () => undefined }
-  const options = {
-    ...DEFAULT_GATEWAY_OPTIONS,
-    autoCreateTopics: true,
-    version: '0',
-    metrics: () => Promise.resolve(''),
-    log,
-  }
-  return {
-    ports,
-    options,
-    closing: new AbortController().signal,
-    responses: new ByteBudget(1024),
-    ingests: new ByteBudget(1024),
-    requestId: 'r',
-    path: '/',
-    search: '',
-    params: [],
-    host: 'here',
-  }
-}
+import { fakeContext, fakePorts } from '../fakes.ts'
 
 test('pending creations are bounded, and a failed one is not cached', async () => {
   const ports = fakePorts()
-  const context = contextOf(ports)
+  const plain = fakeContext(ports)
+  const context = { ...plain, options: { ...plain.options, autoCreateTopics: true } }
   const creator = new TopicCreator()
   const failing: ((error: Error) => void)[] = []
   ports.topics.create = () =>

@@ -5,7 +5,7 @@ import { test } from 'node:test'
 
 import { PENDING_RESPONSES_MAX, disconnectSignal } from '../../../src/gateway/server/http-connection.ts'
 import { eventually } from '../../support/eventually.ts'
-import { openGateway, rawConnection } from '../support/open-gateway.ts'
+import { answerTo, openGateway, openWithTopic, rawConnection } from '../support/open-gateway.ts'
 
 const WAIT = 'GET /v1/topics/t/partitions/0/records?from=latest&wait=60s HTTP/1.1\r\nHost: x\r\n\r\n'
 const PRODUCE = 'POST /v1/topics/t/records HTTP/1.1\r\nHost: x\r\nContent-Length: 5\r\n\r\nhello'
@@ -16,8 +16,7 @@ function standStill(ms: number): void {
 }
 
 test('a produce gets its real result even if invalid HTTP follows it', async (t) => {
-  const { ports, port } = await openGateway(t)
-  ports.topics.add('t')
+  const { ports, port } = await openWithTopic(t)
   let store: () => void = () => undefined
   ports.log.beforeAppend = () => new Promise((resolve) => (store = resolve))
   const { socket, received, closed } = await rawConnection(t, port)
@@ -32,8 +31,7 @@ test('a produce gets its real result even if invalid HTTP follows it', async (t)
 })
 
 test('a half-closed client gets its response, but long polls end', async (t) => {
-  const { ports, port, url } = await openGateway(t)
-  const topic = ports.topics.add('t')
+  const { ports, port, url, topic } = await openWithTopic(t)
   let store: () => void = () => undefined
   ports.log.beforeAppend = () => new Promise((resolve) => (store = resolve))
   const producer = await rawConnection(t, port)
@@ -71,8 +69,7 @@ test('a half-closed client gets its response, but long polls end', async (t) => 
 })
 
 test('a request that arrives during a process pause does not time out', async (t) => {
-  const { ports, port, url } = await openGateway(t, { headersTimeoutMs: 2_000, sweepMs: 10 })
-  ports.topics.add('t')
+  const { ports, port, url } = await openWithTopic(t, { headersTimeoutMs: 2_000, sweepMs: 10 })
   const { socket, received } = await rawConnection(t, port)
   // Once this request returns, the earlier connection has been accepted.
   await fetch(`${url}/livez`)
@@ -83,8 +80,7 @@ test('a request that arrives during a process pause does not time out', async (t
 })
 
 test('a request never runs after its header timeout', async (t) => {
-  const { ports, port } = await openGateway(t, { headersTimeoutMs: 50, sweepMs: 10 })
-  ports.topics.add('t')
+  const { ports, port } = await openWithTopic(t, { headersTimeoutMs: 50, sweepMs: 10 })
   const { socket, received, closed } = await rawConnection(t, port)
   // It goes on sending after the other side has ended.
   socket.allowHalfOpen = true
@@ -96,26 +92,20 @@ test('a request never runs after its header timeout', async (t) => {
 })
 
 test('a running request with a broken body is never reported as having no effect', async (t) => {
-  const { ports, port } = await openGateway(t)
-  ports.topics.add('t')
+  const { ports, port } = await openWithTopic(t)
   const broken = '\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\nZZ\r\n'
-  const remover = await rawConnection(t, port)
-  remover.socket.write(`DELETE /v1/topics/t HTTP/1.1${broken}`)
-  await remover.closed
-  assert.doesNotMatch(remover.received(), /"sideEffects":"none"/)
+  const remover = await answerTo(t, port, `DELETE /v1/topics/t HTTP/1.1${broken}`)
+  assert.doesNotMatch(remover, /"sideEffects":"none"/)
   assert.equal(await ports.topics.find('t'), undefined)
   // A request whose body is still being buffered has had no effect, so it gets a problem.
   ports.topics.add('t')
-  const producer = await rawConnection(t, port)
-  producer.socket.write(`POST /v1/topics/t/records HTTP/1.1${broken}`)
-  await producer.closed
-  assert.match(producer.received(), /^HTTP\/1\.1 400 [^]*"sideEffects":"none"/)
+  const producer = await answerTo(t, port, `POST /v1/topics/t/records HTTP/1.1${broken}`)
+  assert.match(producer, /^HTTP\/1\.1 400 [^]*"sideEffects":"none"/)
   assert.equal(ports.log.appends.length, 0)
 })
 
 test('pipelined requests are served in turn, but produce requests share an fsync', async (t) => {
-  const { ports, port } = await openGateway(t)
-  ports.topics.add('t')
+  const { ports, port } = await openWithTopic(t)
   let reading = 0
   let readingMost = 0
   ports.log.beforeRead = async () => {
@@ -137,8 +127,7 @@ test('pipelined requests are served in turn, but produce requests share an fsync
 })
 
 test('a connection with too many pipelined requests is closed', async (t) => {
-  const { ports, port, url } = await openGateway(t)
-  ports.topics.add('t')
+  const { port, url } = await openWithTopic(t)
   const patient = await rawConnection(t, port)
   patient.socket.write(WAIT.repeat(PENDING_RESPONSES_MAX))
   const greedy = await rawConnection(t, port)
@@ -150,19 +139,14 @@ test('a connection with too many pipelined requests is closed', async (t) => {
 
 test('a Host header is required, except in HTTP/1.0', async (t) => {
   const { port } = await openGateway(t)
-  const without = await rawConnection(t, port)
-  without.socket.write('GET /livez HTTP/1.1\r\nConnection: close\r\n\r\n')
-  await without.closed
-  assert.match(without.received(), /^HTTP\/1\.1 400 [^]*"code":"malformed-request"/)
-  const old = await rawConnection(t, port)
-  old.socket.write('GET /livez HTTP/1.0\r\n\r\n')
-  await old.closed
-  assert.match(old.received(), /^HTTP\/1\.1 200 /)
+  const without = await answerTo(t, port, 'GET /livez HTTP/1.1\r\nConnection: close\r\n\r\n')
+  assert.match(without, /^HTTP\/1\.1 400 [^]*"code":"malformed-request"/)
+  const old = await answerTo(t, port, 'GET /livez HTTP/1.0\r\n\r\n')
+  assert.match(old, /^HTTP\/1\.1 200 /)
 })
 
 test('expectations other than 100-continue are ignored', async (t) => {
-  const { ports, port } = await openGateway(t)
-  ports.topics.add('t')
+  const { port } = await openWithTopic(t)
   const { socket, received, closed } = await rawConnection(t, port)
   socket.write(PRODUCE.replace('\r\n\r\n', '\r\nExpect: pizza\r\nConnection: close\r\n\r\n'))
   await closed

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 
 import { brokerId } from '../../../src/types/ids.ts'
-import { openGateway, problem } from '../support/open-gateway.ts'
+import { openWithTopic, problem } from '../support/open-gateway.ts'
 
 const READS = [
   '/v1/topics/t/partitions/0/records',
@@ -13,8 +13,7 @@ const READS = [
 ]
 
 test('redirect=true sends a reader to the leader, with the full query', async (t) => {
-  const { api, ports } = await openGateway(t)
-  const topic = ports.topics.add('t', 2)
+  const { api, ports, topic } = await openWithTopic(t, { partitions: 2 })
   ports.log.put(topic, 0, [{ value: 'a' }])
   for (const partition of [0, 1]) ports.log.leaders.set(partition, brokerId(2))
   for (const path of READS) {
@@ -27,8 +26,7 @@ test('redirect=true sends a reader to the leader, with the full query', async (t
 })
 
 test('a request without a single remote leader is served locally', async (t) => {
-  const { api, call, ports } = await openGateway(t)
-  const topic = ports.topics.add('t', 2)
+  const { api, call, ports, topic } = await openWithTopic(t, { partitions: 2 })
   ports.log.put(topic, 0, [{ value: 'a' }])
   const status = async (path: string) => (await call('GET', `${path}?redirect=true`)).status
   assert.equal(await status('/v1/topics/t/partitions/0/records'), 200, 'This broker leads.')
@@ -43,8 +41,7 @@ test('a request without a single remote leader is served locally', async (t) => 
 })
 
 test('a producer is redirected if one broker leads all its partitions', async (t) => {
-  const { call, ports } = await openGateway(t)
-  ports.topics.add('t', 2)
+  const { call, ports } = await openWithTopic(t, { partitions: 2 })
   ports.log.leaders.set(0, brokerId(2))
   const status = async (path: string, body: string, headers: Record<string, string> = {}) => {
     const response = await call('POST', path, { body: Buffer.from(body), headers })
@@ -75,8 +72,7 @@ test('a producer is redirected if one broker leads all its partitions', async (t
 })
 
 test('the offsets endpoint redirects too', async (t) => {
-  const { api, ports } = await openGateway(t)
-  ports.topics.add('t', 1)
+  const { api, ports } = await openWithTopic(t, { partitions: 1 })
   const path = '/v1/topics/t/partitions/0/offsets?at=earliest&redirect=true'
   await api.get(path).expect(200)
   ports.log.leaders.set(0, brokerId(2))

@@ -134,3 +134,21 @@ export async function rawConnection(
   await new Promise<void>((resolve) => socket.once('connect', () => resolve()))
   return { socket, received: () => text, closed }
 }
+
+/** Like `openGateway`, with the topic 't'. */
+export async function openWithTopic(
+  t: TestContext,
+  options: Partial<GatewayOptions> & { partitions?: number } = {},
+) {
+  const { partitions, ...rest } = options
+  const opened = await openGateway(t, rest)
+  return { ...opened, topic: opened.ports.topics.add('t', partitions) }
+}
+
+/** Sends raw bytes and returns everything that arrives until the connection closes. */
+export async function answerTo(t: TestContext, port: number, request: string): Promise<string> {
+  const { socket, received, closed } = await rawConnection(t, port)
+  socket.write(request)
+  await closed
+  return received()
+}

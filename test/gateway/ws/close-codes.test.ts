@@ -6,18 +6,17 @@ import { SynodError, type ErrorCode } from '../../../src/errors.ts'
 import { CLOSE_CODE } from '../../../src/gateway/ws/close-code.ts'
 import { OWN_PRODUCERS_MAX } from '../../../src/gateway/ws/session/session-produces.ts'
 import { eventually } from '../../support/eventually.ts'
+import { pluck } from '../../support/lists.ts'
+import { turns } from '../../support/virtual-clock.ts'
+import { gate } from '../fakes.ts'
 import { VirtualTimers } from '../follow/virtual-timers.ts'
-import { openSession, PLENTY, type SessionClient } from './session-client.ts'
-import { startSubscribeServer, UNFINISHED_BYTES, type SubscribeServer } from './subscribe-server.ts'
-
-const subscribe = (sid: string, topic = 't') => ({
-  type: 'subscribe',
-  id: `subscribe ${sid}`,
-  sid,
-  topic,
-  from: 'earliest',
-  credit: PLENTY,
-})
+import { openSession, subscribe, type SessionClient } from './session-client.ts'
+import {
+  startSubscribeServer,
+  startWithTopic,
+  UNFINISHED_BYTES,
+  type SubscribeServer,
+} from './subscribe-server.ts'
 
 /** Makes all further reads of these partitions fail. */
 function losePartitions(
@@ -33,7 +32,7 @@ function losePartitions(
 async function advanceUntil(timers: VirtualTimers, isDone: () => boolean, stepsMax: number): Promise<number> {
   for (let step = 1; step <= stepsMax; step++) {
     await timers.advance(1_000)
-    for (let turn = 0; turn < 20; turn++) await new Promise((resolve) => setImmediate(resolve))
+    await turns(20)
     if (isDone()) return step
   }
   return Number.POSITIVE_INFINITY
@@ -48,12 +47,11 @@ for (const [errorCode, closeCode] of [
 ] as const) {
   test(`rule 7: a simple subscription of which nothing can be read for 30 s is closed with ${closeCode} (${errorCode})`, async (t) => {
     const timers = new VirtualTimers()
-    const server = await startSubscribeServer(t, { timers })
-    const topic = server.ports.topics.add('t', 2)
+    const { server, log, topic } = await startWithTopic(t, { timers, partitions: 2 })
     const received = await server.subscribe('t/subscribe?from=earliest')
-    await eventually(() => assert.equal(server.ports.log.waitingCount, 2))
+    await eventually(() => assert.equal(log.waitingCount, 2))
     losePartitions(server, [0, 1], errorCode)
-    for (const partition of [0, 1]) server.ports.log.put(topic, partition, [{ value: 'last' }])
+    for (const partition of [0, 1]) log.put(topic, partition, [{ value: 'last' }])
     await eventually(() => assert.equal(received.frames.length, 2))
     const steps = await advanceUntil(timers, () => received.socket.readyState !== received.socket.OPEN, 60)
     assert.ok(steps >= 30 && steps <= 35, `closed after ${steps} s`)
@@ -66,14 +64,13 @@ for (const [errorCode, closeCode] of [
 
 test('rule 7: a subscriber at the tail is closed with 4102 only if no partition has a leader', async (t) => {
   const timers = new VirtualTimers()
-  const server = await startSubscribeServer(t, { timers })
-  server.ports.topics.add('t', 2)
-  for (const partition of [0, 1]) server.ports.log.leaderless.add(partition)
+  const { server, log } = await startWithTopic(t, { timers, partitions: 2 })
+  for (const partition of [0, 1]) log.leaderless.add(partition)
   const cutOff = await server.subscribe('t/subscribe?from=earliest')
   const steps = await advanceUntil(timers, () => cutOff.socket.readyState !== cutOff.socket.OPEN, 60)
   assert.ok(steps >= 30 && steps <= 35, `closed after ${steps} s`)
   assert.deepEqual(await cutOff.closed, { code: 4102, reason: 'no-leader' })
-  server.ports.log.leaderless.delete(1)
+  log.leaderless.delete(1)
   const other = await server.subscribe('t/subscribe?from=earliest')
   const isClosed = () => other.socket.readyState !== other.socket.OPEN
   assert.equal(await advanceUntil(timers, isClosed, 60), Number.POSITIVE_INFINITY)
@@ -81,16 +78,15 @@ test('rule 7: a subscriber at the tail is closed with 4102 only if no partition 
 
 test('one readable partition keeps the subscription open', async (t) => {
   const timers = new VirtualTimers()
-  const server = await startSubscribeServer(t, { timers })
-  const topic = server.ports.topics.add('t', 2)
+  const { server, log, topic } = await startWithTopic(t, { timers, partitions: 2 })
   const received = await server.subscribe('t/subscribe?from=earliest')
-  await eventually(() => assert.equal(server.ports.log.waitingCount, 2))
+  await eventually(() => assert.equal(log.waitingCount, 2))
   losePartitions(server, [0])
-  server.ports.log.put(topic, 0, [{ value: 'last' }])
+  log.put(topic, 0, [{ value: 'last' }])
   await eventually(() => assert.equal(received.frames.length, 1))
   assert.equal(await advanceUntil(timers, () => server.upgrade.count === 0, 90), Number.POSITIVE_INFINITY)
   losePartitions(server, [])
-  server.ports.log.put(topic, 0, [{ value: 'on' }])
+  log.put(topic, 0, [{ value: 'on' }])
   await eventually(async () => {
     await timers.advance(1_000)
     assert.equal(received.frames.length, 2)
@@ -102,7 +98,7 @@ test('rules 6 and 7: a session of which no subscription finds a majority is clos
   const server = await startSubscribeServer(t, { timers })
   const topics = ['t', 'u'].map((name) => server.ports.topics.add(name))
   const client = await openSession(t, server)
-  for (const [index, topic] of topics.entries()) client.send(subscribe(`${index}`, topic.name))
+  for (const [index, topic] of topics.entries()) client.send(subscribe(`${index}`, { topic: topic.name }))
   await eventually(() => assert.equal(server.ports.log.waitingCount, 2))
   const lost = new Set<string>(['t'])
   server.ports.log.beforeRead = ({ topic }) => {
@@ -144,8 +140,7 @@ async function sessions(t: TestContext, server: SubscribeServer, count: number):
 }
 
 test('rule 7: a client that exceeds the budget for partial frames is closed with 1013, and others continue', async (t) => {
-  const server = await startSubscribeServer(t, { timers: new VirtualTimers() })
-  server.ports.topics.add('t')
+  const { server } = await startWithTopic(t, { timers: new VirtualTimers() })
   const [first, second, small] = await sessions(t, server, 3)
   const sent = 200_000
   const free = 64 * 1024
@@ -163,8 +158,7 @@ test('rule 7: a client that exceeds the budget for partial frames is closed with
 })
 
 test('a complete message releases its budget, whether it was fragmented or not', async (t) => {
-  const server = await startSubscribeServer(t)
-  server.ports.topics.add('t')
+  const { server } = await startWithTopic(t)
   const [client] = await sessions(t, server, 1)
   for (let round = 0; round < 30; round++) {
     const frame = { type: 'produce', id: `${round}`, topic: 't', records: [{ text: 'x'.repeat(200_000) }] }
@@ -235,34 +229,28 @@ const produce = (id: string, epoch: number, seq: number, partition = 0) => ({
 })
 
 test('rule 7: a session whose producer was taken over is closed with 4506, once its other produces are answered', async (t) => {
-  const server = await startSubscribeServer(t)
-  const topic = server.ports.topics.add('t', 2)
+  const { server, log, topic } = await startWithTopic(t, { partitions: 2 })
   const [old, young] = await sessions(t, server, 2)
   old!.send(produce('first', 1, 0))
   await old!.next('produced')
   young!.send(produce('second', 2, 0))
   await young!.next('produced')
-  let letGo = (): void => undefined
-  const held = new Promise<void>((resolve) => (letGo = resolve))
-  server.ports.log.beforeAppend = ({ partition }) => (partition === 1 ? held : undefined)
+  const { held, release } = gate()
+  log.beforeAppend = ({ partition }) => (partition === 1 ? held : undefined)
   old!.send({ type: 'produce', id: 'slow', topic: 't', records: [{ partition: 1, text: 'slow' }] })
   old!.send(produce('third', 1, 1))
   assert.equal((await old!.next('error')).problem.code, 'producer-fenced')
   assert.equal(old!.socket.readyState, old!.socket.OPEN)
   old!.send({ type: 'produce', id: 'late', topic: 't', records: [{ partition: 0, text: 'late' }] })
-  letGo()
+  release()
   assert.equal(await old!.closed, 4506)
-  assert.deepEqual(
-    old!.of('produced').map(({ id }) => id),
-    ['first', 'slow'],
-  )
-  assert.equal(server.ports.log.partition(topic, 0).highWatermark, 2)
+  assert.deepEqual(pluck(old!.of('produced'), 'id'), ['first', 'slow'])
+  assert.equal(log.partition(topic, 0).highWatermark, 2)
   await young!.settled()
 })
 
 test('a session that began the newer epoch itself is not closed for what it sent before', async (t) => {
-  const server = await startSubscribeServer(t)
-  server.ports.topics.add('t')
+  const { server } = await startWithTopic(t)
   const [client] = await sessions(t, server, 1)
   client!.send(produce('new', 2, 0))
   client!.send(produce('late', 1, 0))
@@ -281,8 +269,7 @@ test('every code that is sent is in docs/sessions.md and in the AsyncAPI documen
 })
 
 test('a session remembers the epochs of its latest producers, as many as its bound says', async (t) => {
-  const server = await startSubscribeServer(t)
-  server.ports.topics.add('t')
+  const { server } = await startWithTopic(t)
   const [client] = await sessions(t, server, 1)
   const by = (index: number, epoch: number) => ({
     ...produce(`${index} ${epoch}`, epoch, 0),

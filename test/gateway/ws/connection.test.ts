@@ -2,9 +2,12 @@ import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { connect, type Socket } from 'node:net'
 import { test, type TestContext } from 'node:test'
-import { eventually } from '../../support/eventually.ts'
+import { eventually, within } from '../../support/eventually.ts'
+import { upTo } from '../../support/lists.ts'
+import { turns } from '../../support/virtual-clock.ts'
 import { VirtualTimers } from '../follow/virtual-timers.ts'
-import { startSubscribeServer, type SubscribeServer } from './subscribe-server.ts'
+import type { SubscribeServer } from './subscribe-server.ts'
+import { startWithTopic } from './subscribe-server.ts'
 
 /** A subscriber that speaks the protocol by hand, so that it can stop reading and never answers a ping. */
 async function rawSubscriber(t: TestContext, server: SubscribeServer, query = ''): Promise<Socket> {
@@ -29,8 +32,7 @@ const STEP_BYTES = 1.5 * 1024 * 1024
 
 test('pings every 20 s and keeps a client that responds', async (t) => {
   const timers = new VirtualTimers()
-  const server = await startSubscribeServer(t, { timers })
-  server.ports.topics.add('t')
+  const { server } = await startWithTopic(t, { timers })
   const { socket } = await server.subscribe('t/subscribe')
   let pingCount = 0
   socket.on('ping', () => pingCount++)
@@ -39,22 +41,16 @@ test('pings every 20 s and keeps a client that responds', async (t) => {
       await timers.advance(5_000)
       const expected = pingCount
       await eventually(() => assert.ok(pingCount >= expected))
-      await settle()
+      await turns(20)
     }
   }
   assert.ok(pingCount >= 8 && pingCount <= 9, `${pingCount} pings in three minutes`)
   assert.equal(server.upgrade.count, 1)
 })
 
-/** Lets what is on its way on loopback sockets arrive. */
-async function settle(): Promise<void> {
-  for (let turn = 0; turn < 20; turn++) await new Promise((resolve) => setImmediate(resolve))
-}
-
 test('ends a client from which nothing came for 40 s, pings or not', async (t) => {
   const timers = new VirtualTimers()
-  const server = await startSubscribeServer(t, { timers })
-  server.ports.topics.add('t')
+  const { server } = await startWithTopic(t, { timers })
   const socket = await rawSubscriber(t, server)
   socket.resume()
   const closed = once(socket, 'close')
@@ -68,8 +64,7 @@ test('ends a client from which nothing came for 40 s, pings or not', async (t) =
 
 test('a pause of the broker does not count against its clients', async (t) => {
   const timers = new VirtualTimers()
-  const server = await startSubscribeServer(t, { timers })
-  server.ports.topics.add('t')
+  const { server } = await startWithTopic(t, { timers })
   const socket = await rawSubscriber(t, server)
   socket.resume()
   await timers.advance(30_000)
@@ -81,28 +76,26 @@ test('a pause of the broker does not count against its clients', async (t) => {
 })
 
 test('stops reading the log for a stalled subscriber, without affecting others', async (t) => {
-  const server = await startSubscribeServer(t, { timers: new VirtualTimers() })
-  const topic = server.ports.topics.add('t')
+  const { server, log, topic } = await startWithTopic(t, { timers: new VirtualTimers() })
   await rawSubscriber(t, server)
   const quick = await server.subscribe('t/subscribe')
   const batchCount = 400
   for (let index = 0; index < batchCount; index++) {
-    server.ports.log.put(topic, 0, [{ value: KIB_64 }])
+    log.put(topic, 0, [{ value: KIB_64 }])
     if (index % 20 === 19) await eventually(() => assert.equal(quick.frames.length, index + 1))
   }
-  const furthest = (): number => Math.max(...server.ports.log.reads.map(({ fromOffset }) => fromOffset))
+  const furthest = (): number => Math.max(...log.reads.map(({ fromOffset }) => fromOffset))
   assert.equal(furthest(), batchCount)
   // The one that does not read has pulled what its socket and the kernel took, and 1 MiB: far less than the log's 25 MiB.
-  const reads = server.ports.log.reads.filter(({ fromOffset }) => fromOffset === 300)
+  const reads = log.reads.filter(({ fromOffset }) => fromOffset === 300)
   assert.equal(reads.length, 1)
   assert.equal(server.upgrade.count, 2)
 })
 
 test('never drops a slow reader as long as bytes move, and loses nothing for it', async (t) => {
   const timers = new VirtualTimers()
-  const server = await startSubscribeServer(t, { timers })
-  const topic = server.ports.topics.add('t')
-  for (let index = 0; index < 400; index++) server.ports.log.put(topic, 0, [{ value: KIB_64 }])
+  const { server, log, topic } = await startWithTopic(t, { timers })
+  for (let index = 0; index < 400; index++) log.put(topic, 0, [{ value: KIB_64 }])
   const socket = await rawSubscriber(t, server, '?from=earliest')
   const parts: Buffer[] = []
   // The kernel tells of room only when a third of its buffer is free, so each step takes more than that.
@@ -128,20 +121,16 @@ test('never drops a slow reader as long as bytes move, and loses nothing for it'
         .matchAll(/"offset":(\d+),/g),
     ].map((match) => Number(match[1]))
   await eventually(() => assert.ok(parts.reduce((sum, { length }) => sum + length, 0) >= LOG_BYTES))
-  assert.deepEqual(
-    offsets(),
-    Array.from({ length: 400 }, (_, offset) => offset),
-  )
+  assert.deepEqual(offsets(), upTo(400))
 })
 
 test('keeps a slow reader whose backlog is entirely in kernel buffers', async (t) => {
   const timers = new VirtualTimers()
-  const server = await startSubscribeServer(t, { timers })
-  const topic = server.ports.topics.add('t')
-  for (let index = 0; index < 4; index++) server.ports.log.put(topic, 0, [{ value: KIB_64 }])
+  const { server, log, topic } = await startWithTopic(t, { timers })
+  for (let index = 0; index < 4; index++) log.put(topic, 0, [{ value: KIB_64 }])
   const socket = await rawSubscriber(t, server, '?from=earliest')
   await eventually(() => assert.ok(socket.readableLength > 0))
-  await settle()
+  await turns(20)
   await timers.advance(100_000)
   assert.equal(server.upgrade.count, 1)
   await timers.advance(40_000)
@@ -150,24 +139,22 @@ test('keeps a slow reader whose backlog is entirely in kernel buffers', async (t
 
 test('closes a subscriber whose backlog does not move for two minutes', async (t) => {
   const timers = new VirtualTimers()
-  const server = await startSubscribeServer(t, { timers })
-  const topic = server.ports.topics.add('t')
-  for (let index = 0; index < 300; index++) server.ports.log.put(topic, 0, [{ value: KIB_64 }])
+  const { server, log, topic } = await startWithTopic(t, { timers })
+  for (let index = 0; index < 300; index++) log.put(topic, 0, [{ value: KIB_64 }])
   const socket = await rawSubscriber(t, server, '?from=earliest')
   await eventually(() => assert.ok(socket.readableLength > 0))
   let livedMs = 0
   for (; server.upgrade.count === 1 && livedMs < 200_000; livedMs += 5_000) {
     await timers.advance(5_000)
-    await settle()
+    await turns(20)
   }
   assert.ok(livedMs >= 120_000 && livedMs <= 140_000, `it lived for ${livedMs} ms`)
 })
 
 test('a client that pings without reading does not grow the buffer', async (t) => {
   const timers = new VirtualTimers()
-  const server = await startSubscribeServer(t, { timers })
-  const topic = server.ports.topics.add('t')
-  for (let index = 0; index < 300; index++) server.ports.log.put(topic, 0, [{ value: KIB_64 }])
+  const { server, log, topic } = await startWithTopic(t, { timers })
+  for (let index = 0; index < 300; index++) log.put(topic, 0, [{ value: KIB_64 }])
   const socket = await rawSubscriber(t, server, '?from=earliest')
   await eventually(() => assert.ok(socket.readableLength > 0))
   const masked = Buffer.concat([Buffer.from([0x89, 0x80 | 100, 0, 0, 0, 0]), Buffer.alloc(100, 'p')])
@@ -187,20 +174,18 @@ test('a client that pings without reading does not grow the buffer', async (t) =
     tail = latest.slice(-pong.length)
   })
   socket.resume()
-  await eventually(() => assert.ok(hasPong), { timeoutMs: 30_000 })
+  await within(30_000, () => assert.ok(hasPong))
   assert.ok(process.memoryUsage().external - heapBefore < 32 * 1024 * 1024)
 })
 
 test('partitions that wake together leave in one write', async (t) => {
-  const server = await startSubscribeServer(t)
-  const topic = server.ports.topics.add('t', 8)
+  const { server, log, topic } = await startWithTopic(t, { partitions: 8 })
   const received = await server.subscribe('t/subscribe')
-  await eventually(() => assert.equal(server.ports.log.waitingCount, 8))
+  await eventually(() => assert.equal(log.waitingCount, 8))
   const packets: number[] = []
   const stream = (received.socket as unknown as { _socket: Socket })._socket
   stream.on('data', (data: Buffer) => packets.push(data.length))
-  for (let partition = 0; partition < 8; partition++)
-    server.ports.log.put(topic, partition, [{ value: Buffer.from('x') }])
+  for (let partition = 0; partition < 8; partition++) log.put(topic, partition, [{ value: Buffer.from('x') }])
   await eventually(() => assert.equal(received.frames.length, 8))
   assert.equal(packets.length, 1)
 })

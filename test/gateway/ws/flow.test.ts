@@ -4,6 +4,7 @@ import fc from 'fast-check'
 import type { Chunk, TopicFollower } from '../../../src/gateway/follow/follow.ts'
 import type { WebSocketConnection } from '../../../src/gateway/ws/connection.ts'
 import { Flow } from '../../../src/gateway/ws/flow.ts'
+import { turns } from '../../support/virtual-clock.ts'
 import { countedBatch, storedRecord } from '../follow/batches.ts'
 
 /** A log's end that grows when the test says so. */
@@ -79,10 +80,6 @@ class FakeConnection {
   }
 }
 
-async function settle(): Promise<void> {
-  for (let turn = 0; turn < 3; turn++) await new Promise((resolve) => setImmediate(resolve))
-}
-
 const steps = fc.array(
   fc.oneof(
     fc.record({
@@ -127,7 +124,7 @@ test('No reachable state has lag, credit, an idle socket with room, and nothing 
           flow.grant(step)
         } else if (step.kind === 'drain') connection.drain()
         else connection.stall()
-        await settle()
+        await turns(3)
         const sentBytes = sent.reduce((sum, offset) => sum + sizes[offset]!, 0)
         assert.deepEqual(sent, [...sent.keys()], 'Each record once, in order.')
         assert.ok(sent.length <= granted.records, 'No more records than were granted.')

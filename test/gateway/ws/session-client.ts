@@ -6,7 +6,7 @@ import type { z } from '@hono/zod-openapi'
 import { SERVER_FRAMES } from '../../../src/gateway/ws/session/session-frames.ts'
 import { eventually } from '../../support/eventually.ts'
 import { asTextFrame, decodeBinary, encodeBinary } from './binary-frames.ts'
-import type { SubscribeServer } from './subscribe-server.ts'
+import { startWithTopic, type SubscribeServer, type TopicSetup } from './subscribe-server.ts'
 
 type Shapes = { [Name in keyof typeof SERVER_FRAMES]: z.infer<(typeof SERVER_FRAMES)[Name]> }
 export type AnyServerFrame = Shapes[keyof Shapes]
@@ -95,4 +95,23 @@ export async function openSession(
   return client
 }
 
+/** A server with the topic 't' and one open session. */
+export async function startWithSession(t: TestContext, setup: TopicSetup = {}) {
+  const started = await startWithTopic(t, setup)
+  return { ...started, client: await openSession(t, started.server) }
+}
+
 export const PLENTY = { records: 1_000_000, bytes: 1_000_000_000 }
+
+/** The frame that subscribes to all of the topic 't'. */
+export function subscribe(sid: string, more: Record<string, unknown> = {}) {
+  return {
+    type: 'subscribe',
+    id: `subscribe ${sid}`,
+    sid,
+    topic: 't',
+    from: 'earliest',
+    credit: PLENTY,
+    ...more,
+  }
+}

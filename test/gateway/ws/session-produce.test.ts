@@ -2,29 +2,26 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { SynodError } from '../../../src/errors.ts'
 import { eventually } from '../../support/eventually.ts'
-import { openSession } from './session-client.ts'
-import { SESSION_BUDGET_BYTES, startSubscribeServer } from './subscribe-server.ts'
+import { failWith, gate } from '../fakes.ts'
+import { openSession, startWithSession } from './session-client.ts'
+import { SESSION_BUDGET_BYTES, startSubscribeServer, startWithTopic } from './subscribe-server.ts'
 
 test('stores records, byte for byte, and answers with their receipts', async (t) => {
-  const server = await startSubscribeServer(t)
-  server.ports.topics.add('t')
-  const client = await openSession(t, server)
+  const { server, log, client } = await startWithSession(t)
   client.socket.send(
     '{"records": [{"key":"k","value": {"n": 12345678901234567890, "n" :1}},{"text":"x"}],"type":"produce","id":"p","topic":"t"}',
   )
   const { id, results } = await client.next('produced')
   assert.deepEqual([id, results.map(({ offset }) => offset)], ['p', [0, 1]])
   assert.deepEqual(
-    server.ports.log.appends[0]?.records.map(({ value }) => Buffer.from(value).toString()),
+    log.appends[0]?.records.map(({ value }) => Buffer.from(value).toString()),
     ['{"n": 12345678901234567890, "n" :1}', 'x'],
   )
   assert.equal(server.budget.takenBytes, 0)
 })
 
 test('a produce that fails is an error with its id, and the session continues', async (t) => {
-  const server = await startSubscribeServer(t)
-  server.ports.topics.add('t')
-  const client = await openSession(t, server)
+  const { client } = await startWithSession(t)
   const produce = (id: string, more: Record<string, unknown>) =>
     client.send({ type: 'produce', id, topic: 't', records: [{ text: 'x' }], ...more })
   produce('none', { topic: 'nowhere' })
@@ -47,25 +44,21 @@ test('a produce that fails is an error with its id, and the session continues', 
 })
 
 test('produces beyond the byte budget are rejected as overloaded, and the budget is released', async (t) => {
-  const server = await startSubscribeServer(t)
-  server.ports.topics.add('t')
-  let letGo: () => void = () => undefined
-  const held = new Promise<void>((resolve) => (letGo = resolve))
-  server.ports.log.beforeAppend = () => held
-  const client = await openSession(t, server)
+  const { server, log, client } = await startWithSession(t)
+  const { held, release } = gate()
+  log.beforeAppend = () => held
   const text = 'x'.repeat(SESSION_BUDGET_BYTES * 0.4)
   for (const id of ['a', 'b', 'c']) client.send({ type: 'produce', id, topic: 't', records: [{ text }] })
   const { id, problem } = await client.next('error')
   assert.deepEqual([id, problem.code, problem.retryable], ['c', 'overloaded', true])
-  letGo()
+  release()
   await eventually(() => assert.equal(client.of('produced').length, 2))
   assert.equal(server.budget.takenBytes, 0)
 })
 
 test('a batch of which some partitions failed is partial-append, with a receipt or a problem for each record', async (t) => {
-  const server = await startSubscribeServer(t)
-  server.ports.topics.add('t', 2)
-  server.ports.log.beforeAppend = ({ partition }) => {
+  const { server, log } = await startWithTopic(t, { partitions: 2 })
+  log.beforeAppend = ({ partition }) => {
     if (partition === 1)
       throw new SynodError('no-leader', 'No broker leads partition 1.', { retryAfterMs: 100 })
   }
@@ -85,17 +78,13 @@ test('a batch of which some partitions failed is partial-append, with a receipt 
 })
 
 test('a produce with an unknown outcome can be retried with its sequence number, and is stored once', async (t) => {
-  const server = await startSubscribeServer(t)
-  const topic = server.ports.topics.add('t')
-  const client = await openSession(t, server)
+  const { log, topic, client } = await startWithSession(t)
   const produce = (id: string, producer?: { id: string; epoch: number; seq: number }) =>
     client.send({ type: 'produce', id, topic: 't', records: [{ text: 'x' }], producer })
   const first = { id: 'me', epoch: 0, seq: 0 }
   produce('first', first)
   await client.next('produced')
-  server.ports.log.beforeAppend = () => {
-    throw new SynodError('outcome-unknown', 'Timed out.')
-  }
+  log.beforeAppend = failWith('outcome-unknown', 'Timed out.')
   produce('numbered', { ...first, seq: 1 })
   produce('bare')
   const numbered = await client.next('error', ({ id }) => id === 'numbered')
@@ -107,7 +96,7 @@ test('a produce with an unknown outcome can be retried with its sequence number,
       ['outcome-unknown', 'possible', false],
     ],
   )
-  server.ports.log.beforeAppend = () => undefined
+  log.beforeAppend = () => undefined
   for (const id of ['again', 'and again']) {
     produce(id, { ...first, seq: 1 })
     const { results } = await client.next('produced', (frame) => frame.id === id)
@@ -116,13 +105,11 @@ test('a produce with an unknown outcome can be retried with its sequence number,
       [[1, id !== 'again']],
     )
   }
-  assert.equal(server.ports.log.partition(topic, 0).highWatermark, 2)
+  assert.equal(log.partition(topic, 0).highWatermark, 2)
 })
 
 test('a fenced producer, or one that spans partitions, gets an error and stores nothing', async (t) => {
-  const server = await startSubscribeServer(t)
-  const topic = server.ports.topics.add('t', 2)
-  const client = await openSession(t, server)
+  const { log, topic, client } = await startWithSession(t, { partitions: 2 })
   const produce = (id: string, epoch: number, records: readonly unknown[]) =>
     client.send({ type: 'produce', id, topic: 't', records, producer: { id: 'me', epoch, seq: 0 } })
   produce('new', 2, [{ partition: 0, text: 'x' }])
@@ -139,15 +126,13 @@ test('a fenced producer, or one that spans partitions, gets an error and stores 
     }),
   )
   assert.deepEqual(
-    [0, 1].map((at) => server.ports.log.partition(topic, at).highWatermark),
+    [0, 1].map((at) => log.partition(topic, at).highWatermark),
     [1, 0],
   )
 })
 
 test('produces that a client sends without waiting are stored in their order', async (t) => {
-  const server = await startSubscribeServer(t)
-  server.ports.topics.add('t')
-  const client = await openSession(t, server)
+  const { client } = await startWithSession(t)
   for (let seq = 0; seq < 200; seq++)
     client.send({
       type: 'produce',
@@ -161,19 +146,16 @@ test('produces that a client sends without waiting are stored in their order', a
 })
 
 test('a produce of a closed session releases its budget and sends no response', async (t) => {
-  const server = await startSubscribeServer(t)
-  const topic = server.ports.topics.add('t')
-  let letGo: () => void = () => undefined
-  const held = new Promise<void>((resolve) => (letGo = resolve))
-  server.ports.log.beforeAppend = () => held
-  const client = await openSession(t, server)
+  const { server, log, topic, client } = await startWithSession(t)
+  const { held, release } = gate()
+  log.beforeAppend = () => held
   client.send({ type: 'produce', id: 'p', topic: 't', records: [{ text: 'x' }] })
   await eventually(() => assert.ok(server.budget.takenBytes > 0))
   client.socket.terminate()
   await eventually(() => assert.equal(server.upgrade.count, 0))
-  letGo()
+  release()
   await eventually(() => assert.equal(server.budget.takenBytes, 0))
-  assert.equal(server.ports.log.partition(topic, 0).highWatermark, 1)
+  assert.equal(log.partition(topic, 0).highWatermark, 1)
   assert.deepEqual(server.errors, [])
 })
 

@@ -5,7 +5,7 @@ import { runInThisContext } from 'node:vm'
 import { WebSocket } from 'ws'
 import { eventually } from '../../support/eventually.ts'
 import { PLENTY } from './session-client.ts'
-import { startSubscribeServer } from './subscribe-server.ts'
+import { startWithTopic } from './subscribe-server.ts'
 
 interface Snippet {
   readonly socket: WebSocket
@@ -13,8 +13,7 @@ interface Snippet {
 }
 
 test('the code of docs/sessions.md speaks the binary form', async (t) => {
-  const server = await startSubscribeServer(t)
-  server.ports.topics.add('t')
+  const { server } = await startWithTopic(t)
   const text = readFileSync(new URL('../../../../docs/sessions.md', import.meta.url), 'utf8')
   const [, code = ''] = /```js\n([\s\S]*?)```/.exec(text) ?? []
   const local = code.replace('localhost:8080', `127.0.0.1:${server.port}`)

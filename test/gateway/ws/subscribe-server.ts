@@ -8,26 +8,13 @@ import { type SubscribeDependencies, UpgradeHandler } from '../../../src/gateway
 import { Admission, ByteBudget } from '../../../src/gateway/server/byte-budget.ts'
 import type { GatewayContext } from '../../../src/gateway/server/context.ts'
 import { StickyPartitioner, TopicCreator } from '../../../src/gateway/records/topic-lookup.ts'
-import { DEFAULT_GATEWAY_OPTIONS } from '../../../src/gateway/options.ts'
-import { fakePorts, type FakePorts } from '../fakes.ts'
+import { fakeContext, fakePorts } from '../fakes.ts'
 
 export const SESSION_FRAME_BYTES = 256 * 1024
 export const SESSION_BUDGET_BYTES = 512 * 1024
 export const UNFINISHED_BYTES = 256 * 1024
 
-export interface SubscribeServer {
-  readonly budget: ByteBudget
-  /** What unfinished messages hold. */
-  readonly unfinished: ByteBudget
-  readonly ports: FakePorts
-  readonly upgrade: UpgradeHandler
-  readonly port: number
-  readonly errors: unknown[]
-  /** Bytes that wait in this process for the clients' sockets, of the one with the most. */
-  waitingBytes(): number
-  /** Opens a subscription; resolves when it is open. */
-  subscribe(pathAndQuery: string, headers?: Record<string, string>): Promise<Received>
-}
+export type SubscribeServer = Awaited<ReturnType<typeof startSubscribeServer>>
 
 /** What a client got so far. */
 export interface Received {
@@ -37,30 +24,17 @@ export interface Received {
   readonly closed: Promise<{ readonly code: number; readonly reason: string }>
 }
 
+type Setup = Partial<SubscribeDependencies & { subscribersMax: number }>
+
 /** A bare server on a free port that only takes subscriptions. Closed after the test. */
-export async function startSubscribeServer(
-  t: TestContext,
-  { subscribersMax = 1_000, ...more }: Partial<SubscribeDependencies & { subscribersMax: number }> = {},
-): Promise<SubscribeServer> {
+export async function startSubscribeServer(t: TestContext, { subscribersMax = 1_000, ...more }: Setup = {}) {
   const ports = fakePorts()
   const errors: unknown[] = []
   let requestCount = 0
-  const log = {
-    info: () => undefined,
-    warn: () => undefined,
-    error: (fields: unknown) => void errors.push(fields),
-  }
+  const context = fakeContext(ports, errors)
   const gateway: GatewayContext = {
-    ports,
-    options: {
-      ...DEFAULT_GATEWAY_OPTIONS,
-      version: '0.0.0',
-      metrics: () => Promise.resolve(''),
-      log,
-      subscribersMax,
-      sessionFrameBytesMax: SESSION_FRAME_BYTES,
-    },
-    closing: new AbortController().signal,
+    ...context,
+    options: { ...context.options, subscribersMax, sessionFrameBytesMax: SESSION_FRAME_BYTES },
     responses: new ByteBudget(1024 * 1024),
     ingests: new ByteBudget(1024 * 1024),
   }
@@ -105,8 +79,9 @@ export async function startSubscribeServer(
     upgrade,
     port,
     errors,
+    /** The largest number of bytes buffered for one client. */
     waitingBytes: () => Math.max(0, ...[...sockets].map((socket) => socket.writableLength)),
-    async subscribe(pathAndQuery, headers = {}) {
+    async subscribe(pathAndQuery: string, headers: Record<string, string> = {}) {
       const socket = new WebSocket(`ws://127.0.0.1:${port}/v1/topics/${pathAndQuery}`, { headers })
       t.after(() => socket.terminate())
       const received = receive(socket)
@@ -114,6 +89,14 @@ export async function startSubscribeServer(
       return received
     },
   }
+}
+
+export type TopicSetup = Setup & { readonly partitions?: number }
+
+/** Like `startSubscribeServer`, with the topic 't'. */
+export async function startWithTopic(t: TestContext, { partitions, ...more }: TopicSetup = {}) {
+  const server = await startSubscribeServer(t, more)
+  return { server, log: server.ports.log, topic: server.ports.topics.add('t', partitions) }
 }
 
 function receive(socket: WebSocket): Received {

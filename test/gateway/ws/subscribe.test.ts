@@ -7,9 +7,11 @@ import { WebSocket } from 'ws'
 import { SynodError } from '../../../src/errors.ts'
 import { brokerId } from '../../../src/types/ids.ts'
 import { eventually } from '../../support/eventually.ts'
+import { pluck } from '../../support/lists.ts'
+import { failWith } from '../fakes.ts'
 import { countedBatch, storedRecord } from '../follow/batches.ts'
 import { VirtualTimers } from '../follow/virtual-timers.ts'
-import { refusal, startSubscribeServer, type Received } from './subscribe-server.ts'
+import { refusal, startSubscribeServer, startWithTopic, type Received } from './subscribe-server.ts'
 
 const text = (value: string) => [{ value: Buffer.from(value) }]
 
@@ -37,20 +39,14 @@ test('sends one JSON record per text frame, and names the broker in the 101 resp
     ],
   )
   assert.ok(received.frames.every(({ binary }) => !binary))
-  await eventually(() =>
-    assert.deepEqual(
-      later.records().map(({ offset }) => offset),
-      [1],
-    ),
-  )
+  await eventually(() => assert.deepEqual(pluck(later.records(), 'offset'), [1]))
 })
 
 test('latest means the moment before the socket is open', async (t) => {
-  const server = await startSubscribeServer(t)
-  const topic = server.ports.topics.add('t')
+  const { server, log, topic } = await startWithTopic(t)
   for (let round = 0; round < 20; round++) {
     const received = await server.subscribe('t/subscribe')
-    const offset = server.ports.log.put(topic, 0, text(`after ${round}`))
+    const offset = log.put(topic, 0, text(`after ${round}`))
     await eventually(() => assert.equal(received.frames.length, 1))
     assert.equal(received.records()[0]?.offset, offset)
     received.socket.terminate()
@@ -58,10 +54,9 @@ test('latest means the moment before the socket is open', async (t) => {
 })
 
 test('arrays and values come as asked for', async (t) => {
-  const server = await startSubscribeServer(t)
-  const topic = server.ports.topics.add('t')
-  for (let index = 0; index < 7; index++) server.ports.log.put(topic, 0, text(`v${index}`))
-  server.ports.log.put(topic, 0, [{ form: 'bytes', value: Buffer.from([1, 2, 3]) }])
+  const { server, log, topic } = await startWithTopic(t)
+  for (let index = 0; index < 7; index++) log.put(topic, 0, text(`v${index}`))
+  log.put(topic, 0, [{ form: 'bytes', value: Buffer.from([1, 2, 3]) }])
   const arrays = await server.subscribe('t/subscribe?from=earliest&batch=5')
   await eventually(() =>
     assert.equal(arrays.frames.flatMap(({ text: frame }) => JSON.parse(frame) as unknown[]).length, 8),
@@ -79,12 +74,10 @@ test('arrays and values come as asked for', async (t) => {
 })
 
 test('a reader that resumes at partition@offset gets every record once, whatever broke in between', async (t) => {
-  const server = await startSubscribeServer(t)
-  const topic = server.ports.topics.add('t', 3)
+  const { server, log, topic } = await startWithTopic(t, { partitions: 3 })
   let produced = 0
   const produce = (count: number): void => {
-    for (let index = 0; index < count; index++)
-      server.ports.log.put(topic, produced++ % 3, text(`${produced}`))
+    for (let index = 0; index < count; index++) log.put(topic, produced++ % 3, text(`${produced}`))
   }
   const next = new Map<number, number>()
   let seen = 0
@@ -108,22 +101,20 @@ test('a reader that resumes at partition@offset gets every record once, whatever
 })
 
 test('partition= reads only that one', async (t) => {
-  const server = await startSubscribeServer(t)
-  const topic = server.ports.topics.add('t', 3)
-  for (const partition of [0, 1, 2]) server.ports.log.put(topic, partition, text('x'))
+  const { server, log, topic } = await startWithTopic(t, { partitions: 3 })
+  for (const partition of [0, 1, 2]) log.put(topic, partition, text('x'))
   const received = await server.subscribe('t/subscribe?from=0&partition=1')
-  server.ports.log.put(topic, 2, text('y'))
-  server.ports.log.put(topic, 1, text('y'))
+  log.put(topic, 2, text('y'))
+  log.put(topic, 1, text('y'))
   await eventually(() => assert.equal(received.frames.length, 2))
   assertGapless(received, { 1: 0 })
 })
 
 test('100 subscribers cost one encoding of each batch', async (t) => {
-  const server = await startSubscribeServer(t)
-  const topic = server.ports.topics.add('t')
+  const { server, log, topic } = await startWithTopic(t)
   const all = await Promise.all(Array.from({ length: 100 }, () => server.subscribe('t/subscribe')))
-  await eventually(() => assert.equal(server.ports.log.waitingCount, 100))
-  const state = server.ports.log.partition(topic, 0)
+  await eventually(() => assert.equal(log.waitingCount, 100))
+  const state = log.partition(topic, 0)
   const batches = [0, 1, 2].map((offset) => countedBatch([storedRecord(offset)]))
   state.batches.push(...batches)
   state.highWatermark = 3
@@ -171,8 +162,7 @@ test('rejects at the handshake, as the problem that HTTP would give', async (t) 
 })
 
 test('a handshake other than WebSocket version 13 gets 426 or 400', async (t) => {
-  const server = await startSubscribeServer(t)
-  server.ports.topics.add('t')
+  const { server } = await startWithTopic(t)
   const head = 'GET /v1/topics/t/subscribe HTTP/1.1\r\nHost: x\r\nConnection: Upgrade\r\n'
   const key = 'Sec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\n'
   const cases: readonly (readonly [string, number])[] = [
@@ -194,8 +184,7 @@ test('a handshake other than WebSocket version 13 gets 426 or 400', async (t) =>
 })
 
 test('takes no more subscribers than its bound, and takes one again when one has left', async (t) => {
-  const server = await startSubscribeServer(t, { subscribersMax: 2 })
-  server.ports.topics.add('t')
+  const { server } = await startWithTopic(t, { subscribersMax: 2 })
   const first = await server.subscribe('t/subscribe')
   await server.subscribe('t/subscribe')
   assert.equal(server.upgrade.count, 2)
@@ -210,10 +199,9 @@ test('takes no more subscribers than its bound, and takes one again when one has
 
 test('gives up a handshake that the log keeps waiting', async (t) => {
   const timers = new VirtualTimers()
-  const server = await startSubscribeServer(t, { timers })
-  server.ports.topics.add('t')
+  const { server, log } = await startWithTopic(t, { timers })
   const answers: (() => void)[] = []
-  server.ports.log.beforeRead = () => new Promise((resolve) => answers.push(resolve))
+  log.beforeRead = () => new Promise((resolve) => answers.push(resolve))
   const answer = refusal(`ws://127.0.0.1:${server.port}/v1/topics/t/subscribe?from=0`)
   await eventually(() => assert.equal(answers.length, 1))
   await timers.advance(5_000)
@@ -224,16 +212,13 @@ test('gives up a handshake that the log keeps waiting', async (t) => {
 
 test('waits a moment for a leader at the handshake, then says that there is none', async (t) => {
   const timers = new VirtualTimers()
-  const server = await startSubscribeServer(t, { timers })
-  server.ports.topics.add('t')
-  server.ports.log.beforeRead = () => {
-    throw new SynodError('no-leader', 'no leader')
-  }
+  const { server, log } = await startWithTopic(t, { timers })
+  log.beforeRead = failWith('no-leader', 'no leader')
   const answer = refusal(`ws://127.0.0.1:${server.port}/v1/topics/t/subscribe?from=0`)
-  await eventually(() => assert.equal(server.ports.log.reads.length, 1))
+  await eventually(() => assert.equal(log.reads.length, 1))
   await timers.advance(1_500)
   assert.equal((await answer).status, 503)
-  assert.ok(server.ports.log.reads.length > 2)
+  assert.ok(log.reads.length > 2)
 })
 
 test('reports why a subscription ended, and whether to reconnect, by frame and close code', async (t) => {
@@ -243,14 +228,13 @@ test('reports why a subscription ended, and whether to reconnect, by frame and c
     [new SynodError('draining', 'Going.'), 1012],
     [new Error('secret'), 4100],
   ] as const) {
-    const server = await startSubscribeServer(t)
-    const topic = server.ports.topics.add('t')
+    const { server, log, topic } = await startWithTopic(t)
     const received = await server.subscribe('t/subscribe?from=earliest')
-    await eventually(() => assert.equal(server.ports.log.waitingCount, 1))
-    server.ports.log.beforeRead = () => {
+    await eventually(() => assert.equal(log.waitingCount, 1))
+    log.beforeRead = () => {
       throw error
     }
-    server.ports.log.put(topic, 0, text('last'))
+    log.put(topic, 0, text('last'))
     const closed = await received.closed
     assert.equal(closed.code, code)
     assert.equal(received.frames.length, 2)
@@ -263,26 +247,24 @@ test('reports why a subscription ended, and whether to reconnect, by frame and c
 })
 
 test('a lost leader is invisible to a subscriber', async (t) => {
-  const server = await startSubscribeServer(t)
-  const topic = server.ports.topics.add('t')
+  const { server, log, topic } = await startWithTopic(t)
   const received = await server.subscribe('t/subscribe')
   let failures = 2
-  server.ports.log.beforeRead = () => {
+  log.beforeRead = () => {
     if (failures-- > 0) throw new SynodError('no-leader', 'electing')
   }
-  for (let index = 0; index < 10; index++) server.ports.log.put(topic, 0, text('x'))
+  for (let index = 0; index < 10; index++) log.put(topic, 0, text('x'))
   await eventually(() => assert.equal(received.frames.length, 10))
   assertGapless(received, { 0: 0 })
 })
 
 test('at shutdown, closes all subscribers with 1012 and rejects new ones', async (t) => {
-  const server = await startSubscribeServer(t)
-  server.ports.topics.add('t')
+  const { server, log } = await startWithTopic(t)
   const all = await Promise.all([1, 2, 3].map(() => server.subscribe('t/subscribe')))
   await server.upgrade.closeAll()
   for (const { closed } of all) assert.equal((await closed).code, 1012)
   assert.equal(server.upgrade.count, 0)
-  assert.equal(server.ports.log.waitingCount, 0)
+  assert.equal(log.waitingCount, 0)
   assert.equal(
     (await refusal(`ws://127.0.0.1:${server.port}/v1/topics/t/subscribe`)).problem['code'],
     'draining',
@@ -290,15 +272,14 @@ test('at shutdown, closes all subscribers with 1012 and rejects new ones', async
 })
 
 test('ignores a subscriber’s messages, but not protocol violations', async (t) => {
-  const server = await startSubscribeServer(t)
-  const topic = server.ports.topics.add('t')
+  const { server, log, topic } = await startWithTopic(t)
   const received = await server.subscribe('t/subscribe')
   received.socket.send('hello?')
   received.socket.send(Buffer.alloc(60_000))
   received.socket.ping('are you there')
   const [pong] = (await once(received.socket, 'pong')) as [Buffer]
   assert.equal(pong.toString(), 'are you there')
-  server.ports.log.put(topic, 0, text('x'))
+  log.put(topic, 0, text('x'))
   await eventually(() => assert.equal(received.frames.length, 1))
   received.socket.send(Buffer.alloc(65 * 1024))
   assert.equal((await received.closed).code, 1009)
@@ -306,12 +287,11 @@ test('ignores a subscriber’s messages, but not protocol violations', async (t)
 })
 
 test('redirects the handshake to the leader on request', async (t) => {
-  const server = await startSubscribeServer(t)
-  server.ports.topics.add('t')
+  const { server, log } = await startWithTopic(t)
   const query = 't/subscribe?from=earliest&redirect=true'
   const here = await server.subscribe(query)
   here.socket.terminate()
-  server.ports.log.leaders.set(0, brokerId(2))
+  log.leaders.set(0, brokerId(2))
   const socket = new WebSocket(`ws://127.0.0.1:${server.port}/v1/topics/${query}`)
   socket.on('error', () => undefined)
   const [, response] = (await once(socket, 'unexpected-response')) as [unknown, IncomingMessage]

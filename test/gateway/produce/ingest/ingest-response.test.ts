@@ -4,14 +4,13 @@ import { setTimeout as delay } from 'node:timers/promises'
 
 import { SynodError } from '../../../../src/errors.ts'
 import { eventually } from '../../../support/eventually.ts'
-import { openGateway, rawConnection } from '../../support/open-gateway.ts'
+import { openWithTopic, rawConnection } from '../../support/open-gateway.ts'
 
 const HEAD = 'POST /v1/topics/t/ingest HTTP/1.1\r\nHost: localhost\r\nTransfer-Encoding: chunked\r\n'
 const RECORD = 'd\r\n{"text":"a"}\n\r\n'
 
 test('100 Continue is sent alone, and the headers with the first receipt', async (t) => {
-  const { port, ports, call } = await openGateway(t, { ingestSilenceMs: 600_000 })
-  ports.topics.add('t')
+  const { port, call } = await openWithTopic(t, { ingestSilenceMs: 600_000 })
   const { socket, received } = await rawConnection(t, port)
   socket.write(`${HEAD}Expect: 100-continue\r\n\r\n`)
   await eventually(() => assert.notEqual(received(), ''))
@@ -22,8 +21,7 @@ test('100 Continue is sent alone, and the headers with the first receipt', async
 })
 
 test('a client that waits for the head gets it after a silence', async (t) => {
-  const { port, ports } = await openGateway(t)
-  ports.topics.add('t')
+  const { port } = await openWithTopic(t)
   for (const expect of ['', 'Expect: 100-continue\r\n']) {
     const { socket, received } = await rawConnection(t, port)
     socket.write(`${HEAD}${expect}\r\n`)
@@ -33,8 +31,7 @@ test('a client that waits for the head gets it after a silence', async (t) => {
 
 test('a slow append is not silence: its failure decides the status', async (t) => {
   const ingestSilenceMs = 50
-  const { port, ports } = await openGateway(t, { ingestSilenceMs })
-  ports.topics.add('t')
+  const { port, ports } = await openWithTopic(t, { ingestSilenceMs })
   ports.log.beforeAppend = async () => {
     await delay(2 * ingestSilenceMs)
     throw new SynodError('disk-full', 'Full.')
@@ -47,8 +44,7 @@ test('a slow append is not silence: its failure decides the status', async (t) =
 const PROXIED = `${HEAD}X-Forwarded-Host: log.example\r\n`
 
 test('behind a half-duplex proxy, receipts wait for the end of the upload', async (t) => {
-  const { port, ports, gateway, call } = await openGateway(t)
-  ports.topics.add('t')
+  const { port, ports, gateway, call } = await openWithTopic(t)
   const { socket, received } = await rawConnection(t, port)
   socket.write(`${PROXIED}\r\n${RECORD}`)
   await eventually(() => assert.equal(ports.log.appends.length, 1))
@@ -63,8 +59,7 @@ test('behind a half-duplex proxy, receipts wait for the end of the upload', asyn
 })
 
 test('held receipts are bounded, and the problem says what was stored', async (t) => {
-  const { port, ports, gateway } = await openGateway(t, { ingestBytesMax: 1_000 })
-  ports.topics.add('t')
+  const { port, ports, gateway } = await openWithTopic(t, { ingestBytesMax: 1_000 })
   const { socket, received } = await rawConnection(t, port)
   socket.write(`${PROXIED}\r\n${RECORD.repeat(10)}`)
   await eventually(() => assert.match(received(), /^HTTP\/1.1 413 [^]*receipts=false[^]*"accepted":\d+\}/))

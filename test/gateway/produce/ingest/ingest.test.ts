@@ -3,7 +3,9 @@ import { test } from 'node:test'
 
 import { SynodError } from '../../../../src/errors.ts'
 import { eventually } from '../../../support/eventually.ts'
-import { openGateway } from '../../support/open-gateway.ts'
+import { pluck, upTo } from '../../../support/lists.ts'
+import { gate } from '../../fakes.ts'
+import { openGateway, openWithTopic } from '../../support/open-gateway.ts'
 import { openIngest, type IngestLine } from '../../support/open-ingest.ts'
 
 /** How long the broker keeps reading the body of a rejected request. */
@@ -24,8 +26,7 @@ const problemOf = (answer: readonly IngestLine[]) => {
 }
 
 test('each line has its receipt while the body continues, and the last line counts them', async (t) => {
-  const { url, ports } = await openGateway(t, QUICK)
-  ports.topics.add('t')
+  const { url } = await openWithTopic(t, QUICK)
   const ingest = await openIngest(t, `${url}/v1/topics/t/ingest`)
   assert.equal(ingest.response.statusCode, 200)
   assert.equal(ingest.response.headers['content-type'], 'application/x-ndjson')
@@ -39,10 +40,8 @@ test('each line has its receipt while the body continues, and the last line coun
 })
 
 test('receipts are in line order, whichever partition is faster', async (t) => {
-  const { url, ports } = await openGateway(t, QUICK)
-  ports.topics.add('t', 2)
-  let release = (): void => undefined
-  const held = new Promise<void>((resolve) => (release = resolve))
+  const { url, ports } = await openWithTopic(t, { ...QUICK, partitions: 2 })
+  const { held, release } = gate()
   ports.log.beforeAppend = ({ partition }) => (partition === 1 ? held : undefined)
   const ingest = await openIngest(t, `${url}/v1/topics/t/ingest`)
   ingest.send([0, 1, 0].map((partition) => line({ partition, text: 'a' })).join(''))
@@ -62,10 +61,8 @@ test('receipts are in line order, whichever partition is faster', async (t) => {
 })
 
 test('lines that arrive while a group is in flight are the next group, of at most 1,000', async (t) => {
-  const { url, ports } = await openGateway(t, QUICK)
-  ports.topics.add('t')
-  let release = (): void => undefined
-  const held = new Promise<void>((resolve) => (release = resolve))
+  const { url, ports } = await openWithTopic(t, QUICK)
+  const { held, release } = gate()
   ports.log.beforeAppend = () => held
   const ingest = await openIngest(t, `${url}/v1/topics/t/ingest`)
   ingest.send(lines(1))
@@ -75,18 +72,14 @@ test('lines that arrive while a group is in flight are the next group, of at mos
   release()
   const answer = await ingest.all
   assert.deepEqual(answer.at(-1), { end: true, accepted: 2_501 })
-  assert.deepEqual(
-    answer.slice(0, -1).map(({ offset }) => offset),
-    Array.from({ length: 2_501 }, (_, index) => index),
-  )
+  assert.deepEqual(pluck(answer.slice(0, -1), 'offset'), upTo(2_501))
   assert.equal(ports.log.appends[0]?.records.length, 1)
   for (const { records } of ports.log.appends) assert.ok(records.length <= 1_000)
   assert.ok(ports.log.appends.length <= 10, 'Lines share slots.')
 })
 
 test('a record has all that a record of a batch has: key, headers, time, form, tombstone', async (t) => {
-  const { url, ports } = await openGateway(t, QUICK)
-  ports.topics.add('t')
+  const { url, ports } = await openWithTopic(t, QUICK)
   const value = '{ "big": 12345678901234567890, "b":1.10 }'
   const ingest = await openIngest(t, `${url}/v1/topics/t/ingest`)
   ingest.send(`{"key":"k","value":${value},"headers":{"Trace":"abc"},"timestamp":"2026-01-31T12:00:00Z"}\r\n`)
@@ -94,10 +87,7 @@ test('a record has all that a record of a batch has: key, headers, time, form, t
   ingest.end()
   assert.deepEqual((await ingest.all).at(-1), { end: true, accepted: 4 })
   const drafts = ports.log.appends.flatMap(({ records }) => records)
-  assert.deepEqual(
-    drafts.map(({ form }) => form),
-    ['json', 'bytes', 'tombstone', 'text'],
-  )
+  assert.deepEqual(pluck(drafts, 'form'), ['json', 'bytes', 'tombstone', 'text'])
   assert.equal(Buffer.from(drafts[0]!.value).toString(), value)
   assert.deepEqual(drafts[0]!.headers, [['Trace', 'abc']])
   assert.equal(drafts[0]!.timestampMs, Date.parse('2026-01-31T12:00:00Z'))
@@ -127,8 +117,7 @@ test('a bad line ends the ingest with its number, after the receipts of the line
 })
 
 test('an error before the first line gets an ordinary error response', async (t) => {
-  const { refused, ports } = await openGateway(t, QUICK)
-  ports.topics.add('t')
+  const { refused, ports } = await openWithTopic(t, QUICK)
   const path = '/v1/topics/t/ingest'
   await refused('topic-not-found', 'POST', '/v1/topics/u/ingest', { body: Buffer.from(lines(1)) })
   const type = { headers: { 'Content-Type': 'text/csv' }, body: lines(1) }
@@ -142,8 +131,7 @@ test('an error before the first line gets an ordinary error response', async (t)
 })
 
 test('every group carries acks and the next Producer-Seq', async (t) => {
-  const { url, ports } = await openGateway(t, QUICK)
-  ports.topics.add('t', 5)
+  const { url, ports } = await openWithTopic(t, { ...QUICK, partitions: 5 })
   const ingest = await openIngest(t, `${url}/v1/topics/t/ingest?acks=all`, { headers: producer(0) })
   for (let count = 1; count <= 3; count++) {
     ingest.send(lines(2))
@@ -163,8 +151,7 @@ test('every group carries acks and the next Producer-Seq', async (t) => {
 })
 
 test('lines without a key stay in their partition when the topic gets more of them meanwhile', async (t) => {
-  const { url, ports } = await openGateway(t, QUICK)
-  ports.topics.add('t', 1)
+  const { url, ports } = await openWithTopic(t, { ...QUICK, partitions: 1 })
   const ingest = await openIngest(t, `${url}/v1/topics/t/ingest`, { headers: producer(0) })
   for (let count = 1; count <= 3; count++) {
     ingest.send(line({ text: `${count}` }))
@@ -172,15 +159,11 @@ test('lines without a key stay in their partition when the topic gets more of th
     await ports.topics.alter('t', { config: {}, partitions: 4 }, undefined)
   }
   ingest.end()
-  assert.deepEqual(
-    (await ingest.all).map(({ partition }) => partition),
-    [0, 0, 0, undefined],
-  )
+  assert.deepEqual(pluck(await ingest.all, 'partition'), [0, 0, 0, undefined])
 })
 
 test('a producer that sends again from anywhere stores nothing twice, however lines were grouped before', async (t) => {
-  const { url, ports } = await openGateway(t, QUICK)
-  const topic = ports.topics.add('t')
+  const { url, ports, topic } = await openWithTopic(t, QUICK)
   const run = async (text: string, seq: number) => {
     const ingest = await openIngest(t, `${url}/v1/topics/t/ingest`, { headers: producer(seq) })
     ingest.send(text)
@@ -191,18 +174,14 @@ test('a producer that sends again from anywhere stores nothing twice, however li
   const again = await run(lines(8), 0)
   assert.deepEqual(again.at(-1), { end: true, accepted: 8 })
   const later = await run(lines(7, 3), 3)
-  assert.deepEqual(
-    later.slice(0, -1).map(({ duplicate }) => duplicate),
-    [true, true, true, true, true, false, false],
-  )
+  assert.deepEqual(pluck(later.slice(0, -1), 'duplicate'), [true, true, true, true, true, false, false])
   assert.equal(ports.log.partition(topic, 0).highWatermark, 10)
   const gap = problemOf(await run(lines(1), 12))
   assert.deepEqual([gap.code, gap['expectedSeq'], gap.line], ['sequence-gap', 10, 1])
 })
 
 test('Expected-Offset applies to the first line and advances', async (t) => {
-  const { url, ports } = await openGateway(t, QUICK)
-  const topic = ports.topics.add('t')
+  const { url, ports, topic } = await openWithTopic(t, QUICK)
   ports.log.put(topic, 0, [{ value: 'a' }])
   const late = await openIngest(t, `${url}/v1/topics/t/ingest`, { headers: { 'Expected-Offset': '0' } })
   late.send(lines(1))
@@ -217,8 +196,7 @@ test('Expected-Offset applies to the first line and advances', async (t) => {
 })
 
 test('transient errors are retried, and unknown outcomes only with a producer id', async (t) => {
-  const { url, ports } = await openGateway(t, QUICK)
-  ports.topics.add('t')
+  const { url, ports } = await openWithTopic(t, QUICK)
   const failures = ['no-leader', 'outcome-unknown', 'not-enough-in-sync', 'overloaded'] as const
   let left = [...failures]
   ports.log.beforeAppend = () => {
@@ -237,8 +215,7 @@ test('transient errors are retried, and unknown outcomes only with a producer id
 })
 
 test('a final rejection does not hide that an earlier attempt may have stored the line', async (t) => {
-  const { url, ports } = await openGateway(t, { ...QUICK, produceTimeoutMs: 1 })
-  ports.topics.add('t')
+  const { url, ports } = await openWithTopic(t, { ...QUICK, produceTimeoutMs: 1 })
   const left = ['outcome-unknown', 'producer-fenced'] as const
   let at = 0
   ports.log.beforeAppend = () => {
@@ -251,10 +228,8 @@ test('a final rejection does not hide that an earlier attempt may have stored th
 })
 
 test('if lines after a failed one are stored, the problem lists the result of each', async (t) => {
-  const { url, ports } = await openGateway(t, QUICK)
-  ports.topics.add('t', 2)
-  let release = (): void => undefined
-  const held = new Promise<void>((resolve) => (release = resolve))
+  const { url, ports } = await openWithTopic(t, { ...QUICK, partitions: 2 })
+  const { held, release } = gate()
   ports.log.beforeAppend = async ({ partition }) => {
     if (partition === 1) return
     await held
@@ -274,8 +249,7 @@ test('if lines after a failed one are stored, the problem lists the result of ea
 })
 
 test('a topic that is closed or deleted meanwhile takes no further line', async (t) => {
-  const { url, ports } = await openGateway(t, QUICK)
-  ports.topics.add('t')
+  const { url, ports } = await openWithTopic(t, QUICK)
   const ingest = await openIngest(t, `${url}/v1/topics/t/ingest`)
   ingest.send(lines(1))
   await eventually(() => assert.equal(ingest.lines.length, 1))
@@ -286,10 +260,8 @@ test('a topic that is closed or deleted meanwhile takes no further line', async 
 })
 
 test('at shutdown, lines in flight are acknowledged and the rest fail with draining', async (t) => {
-  const { gateway, url, ports } = await openGateway(t, QUICK)
-  ports.topics.add('t')
-  let release = (): void => undefined
-  const held = new Promise<void>((resolve) => (release = resolve))
+  const { gateway, url, ports } = await openWithTopic(t, QUICK)
+  const { held, release } = gate()
   ports.log.beforeAppend = () => held
   const ingest = await openIngest(t, `${url}/v1/topics/t/ingest`)
   ingest.send(lines(1))
@@ -306,8 +278,7 @@ test('at shutdown, lines in flight are acknowledged and the rest fail with drain
 })
 
 test('a client that goes away in the middle costs nothing, and what was sent to the log stays there', async (t) => {
-  const { gateway, url, ports, logged } = await openGateway(t, QUICK)
-  const topic = ports.topics.add('t')
+  const { gateway, url, ports, logged, topic } = await openWithTopic(t, QUICK)
   const ingest = await openIngest(t, `${url}/v1/topics/t/ingest`)
   ingest.send(lines(3))
   await eventually(() => assert.equal(ingest.lines.length, 3))

@@ -5,7 +5,8 @@ import { SynodError } from '../../../../src/errors.ts'
 import type { Topic } from '../../../../src/types/topic.ts'
 import { eventually } from '../../../support/eventually.ts'
 import type { FakePorts } from '../../fakes.ts'
-import { openGateway } from '../../support/open-gateway.ts'
+import { failWith } from '../../fakes.ts'
+import { openWithTopic } from '../../support/open-gateway.ts'
 import { openIngest, type IngestLine } from '../../support/open-ingest.ts'
 
 const QUICK = { lingerMs: 20 }
@@ -43,8 +44,7 @@ const places = (answer: readonly IngestLine[]) =>
   answer.slice(0, -1).map(({ partition, offset }) => `${partition}@${offset}`)
 
 test('a repeated keyed ingest stores nothing and returns the same offsets, however it is chunked', async (t) => {
-  const { url, ports } = await openGateway(t, QUICK)
-  const topic = ports.topics.add('t', 3)
+  const { url, ports, topic } = await openWithTopic(t, { ...QUICK, partitions: 3 })
   const lines = Array.from({ length: 60 }, (_, index) =>
     line(
       index % 4 === 0
@@ -78,8 +78,7 @@ test('a repeated keyed ingest stores nothing and returns the same offsets, howev
 })
 
 test('a longer body continues where the shorter one ended, and a shorter one is answered as far as it goes', async (t) => {
-  const { url, ports } = await openGateway(t, QUICK)
-  const topic = ports.topics.add('t')
+  const { url, ports, topic } = await openWithTopic(t, QUICK)
   await ingest(t, url, [text(3), text(3, 3)])
   const longer = await ingest(t, url, [text(10)])
   assert.deepEqual(
@@ -100,8 +99,7 @@ for (const [what, other] of [
   ['time', { text: '2', timestamp: '2026-01-31T12:00:00.000Z' }],
 ] as const) {
   test(`a changed line ends a keyed ingest, and nothing is stored (${what})`, async (t) => {
-    const { url, ports } = await openGateway(t, QUICK)
-    const topic = ports.topics.add('t')
+    const { url, ports, topic } = await openWithTopic(t, QUICK)
     await ingest(t, url, [text(2), text(2, 2)])
     const changed = [...text(2), line(other), ...text(4, 3)]
     const answer = await ingest(t, url, [changed])
@@ -115,8 +113,7 @@ for (const [what, other] of [
 }
 
 test('trimmed lines are acknowledged without an offset', async (t) => {
-  const { url, ports } = await openGateway(t, QUICK)
-  const topic = ports.topics.add('t')
+  const { url, ports, topic } = await openWithTopic(t, QUICK)
   await ingest(t, url, [text(2), text(2, 2), text(2, 4)])
   ports.log.trim(topic, 0, 4)
   const answer = await ingest(t, url, [text(7)])
@@ -135,8 +132,7 @@ test('trimmed lines are acknowledged without an offset', async (t) => {
 })
 
 test('an ingest whose key was forgotten in the middle continues, unless a line of it may be stored already', async (t) => {
-  const { url, ports } = await openGateway(t, QUICK)
-  const topic = ports.topics.add('t')
+  const { url, ports, topic } = await openWithTopic(t, QUICK)
   const forget = () => ports.log.partition(topic, 0).producers.clear()
   const open = await openIngest(t, `${url}/v1/topics/t/ingest`, { headers: KEY })
   open.send(text(3).join(''))
@@ -155,8 +151,7 @@ test('an ingest whose key was forgotten in the middle continues, unless a line o
 })
 
 test('two ingests with one key at the same time store each line once', async (t) => {
-  const { url, ports } = await openGateway(t, QUICK)
-  const topic = ports.topics.add('t')
+  const { url, ports, topic } = await openWithTopic(t, QUICK)
   const opens = await Promise.all(
     [1, 2].map(() => openIngest(t, `${url}/v1/topics/t/ingest`, { headers: KEY })),
   )
@@ -178,12 +173,9 @@ test('two ingests with one key at the same time store each line once', async (t)
 })
 
 test('a duplicate whose offset cannot be read is not reported as missing', async (t) => {
-  const { url, ports } = await openGateway(t, { ...QUICK, produceTimeoutMs: 50 })
-  ports.topics.add('t')
+  const { url, ports } = await openWithTopic(t, { ...QUICK, produceTimeoutMs: 50 })
   await ingest(t, url, [text(3), text(3, 3)])
-  ports.log.beforeRead = () => {
-    throw new SynodError('no-quorum', 'Too few replicas answer.')
-  }
+  ports.log.beforeRead = failWith('no-quorum', 'Too few replicas answer.')
   const again = await ingest(t, url, [text(6)])
   const { problem } = again.at(-1)!
   assert.equal(problem?.sideEffects, 'possible')

@@ -3,6 +3,7 @@ import { test } from 'node:test'
 import fc from 'fast-check'
 
 import { LineSplitter } from '../../../../src/gateway/produce/ingest/line-splitter.ts'
+import { pluck } from '../../../support/lists.ts'
 
 function split(chunks: readonly string[], lineBytesMax = 1_000) {
   const splitter = new LineSplitter(lineBytesMax)
@@ -22,12 +23,9 @@ test('lines do not depend on chunk boundaries', () => {
       const lines = split(chunks)
       const expected = body.split('\n')
       if (expected.at(-1) === '') expected.pop()
+      assert.deepEqual(pluck(lines, 'text'), expected)
       assert.deepEqual(
-        lines.map(({ text }) => text),
-        expected,
-      )
-      assert.deepEqual(
-        lines.map(({ number }) => number),
+        pluck(lines, 'number'),
         expected.map((_, index) => index + 1),
       )
       const byteCount = lines.reduce((sum, line) => sum + line.byteCount, 0)

@@ -5,23 +5,15 @@ import { SynodError } from '../../../../src/errors.ts'
 import { BINARY_CODEC } from '../../../../src/gateway/ws/session/session-binary.ts'
 import type { RecordForm } from '../../../../src/types/record.ts'
 import { eventually } from '../../../support/eventually.ts'
+import { pluck } from '../../../support/lists.ts'
 import { countedBatch, storedRecord } from '../../follow/batches.ts'
 import { asTextFrame, decodeBinary, encodeBinary } from '../binary-frames.ts'
 import { producedRecords } from '../produced-records.ts'
-import { openSession, parseServerFrame, PLENTY } from '../session-client.ts'
-import { SESSION_FRAME_BYTES, startSubscribeServer } from '../subscribe-server.ts'
+import { openSession, parseServerFrame, subscribe } from '../session-client.ts'
+import { SESSION_FRAME_BYTES, startWithTopic } from '../subscribe-server.ts'
 
 const PROTOCOLS = ['synod.v1.bin']
 const HEAD = { topicName: 't', sid: 'a "sid"', epoch: 3, cursor: 'c' }
-const subscribe = (sid: string, more: Record<string, unknown> = {}) => ({
-  type: 'subscribe',
-  id: `subscribe ${sid}`,
-  sid,
-  topic: 't',
-  from: 'earliest',
-  credit: PLENTY,
-  ...more,
-})
 
 /** The payload of one frame of the server, whole and unmasked. */
 function payloadOf(pieces: readonly Buffer[]): Buffer {
@@ -160,8 +152,7 @@ test('values that do not fit their header are rejected with a pointer, before an
 })
 
 test('bytes come back as they were stored, with no base64 on their way, whatever their form', async (t) => {
-  const server = await startSubscribeServer(t)
-  server.ports.topics.add('t')
+  const { server } = await startWithTopic(t)
   const client = await openSession(t, server, PROTOCOLS)
   assert.equal(client.socket.protocol, 'synod.v1.bin')
   const messages: Buffer[] = []
@@ -180,10 +171,7 @@ test('bytes come back as they were stored, with no base64 on their way, whatever
   ]
   client.send({ type: 'produce', id: 'p', topic: 't', records }, values)
   const { results } = await client.next('produced')
-  assert.deepEqual(
-    results.map(({ offset }) => offset),
-    [0, 1, 2, 3, 4],
-  )
+  assert.deepEqual(pluck(results, 'offset'), [0, 1, 2, 3, 4])
   client.send(subscribe('a'))
   await eventually(() => assert.deepEqual(client.offsets('a'), [0, 1, 2, 3, 4]))
   const sent = messages.map(decodeBinary).filter(({ frame }) => frame['type'] === 'records')
@@ -203,10 +191,9 @@ test('bytes come back as they were stored, with no base64 on their way, whatever
 })
 
 test('a record above the copy limit is written in pieces and arrives whole', async (t) => {
-  const server = await startSubscribeServer(t)
-  const topic = server.ports.topics.add('t')
+  const { server, log, topic } = await startWithTopic(t)
   const value = Buffer.alloc(300_000, 'xyz')
-  server.ports.log.put(topic, 0, [{ form: 'bytes', value }, { value: 'y' }])
+  log.put(topic, 0, [{ form: 'bytes', value }, { value: 'y' }])
   const client = await openSession(t, server, PROTOCOLS)
   client.send(subscribe('a', { credit: { records: 2, bytes: 10 } }))
   await eventually(() => assert.deepEqual(client.offsets('a'), [0]))
@@ -214,10 +201,9 @@ test('a record above the copy limit is written in pieces and arrives whole', asy
 })
 
 test('rule 2 holds in the binary form: credit counts keys and values, not headers', async (t) => {
-  const server = await startSubscribeServer(t)
-  const topic = server.ports.topics.add('t')
+  const { server, log, topic } = await startWithTopic(t)
   for (let index = 0; index < 10; index++)
-    server.ports.log.put(topic, 0, [{ key: 'k', value: Buffer.alloc(9), form: 'bytes' }])
+    log.put(topic, 0, [{ key: 'k', value: Buffer.alloc(9), form: 'bytes' }])
   const client = await openSession(t, server, PROTOCOLS)
   client.send(subscribe('a', { credit: { records: 100, bytes: 30 } }))
   await eventually(() => assert.deepEqual(client.offsets('a'), [0, 1, 2]))
@@ -227,8 +213,7 @@ test('rule 2 holds in the binary form: credit counts keys and values, not header
 })
 
 test('rule 7: an invalid binary frame gets an error and close code 4500', async (t) => {
-  const server = await startSubscribeServer(t)
-  server.ports.topics.add('t')
+  const { server } = await startWithTopic(t)
   const long = Buffer.alloc(8)
   long.writeUInt32BE(0xffffffff)
   const wrong: readonly [string | Buffer, string][] = [
@@ -249,8 +234,7 @@ test('rule 7: an invalid binary frame gets an error and close code 4500', async 
 })
 
 test('rule 8: every kind of frame is the same in both forms but for the values', async (t) => {
-  const server = await startSubscribeServer(t)
-  server.ports.topics.add('t')
+  const { server } = await startWithTopic(t)
   const client = await openSession(t, server, PROTOCOLS)
   const { limits } = await client.next('welcome')
   assert.equal(limits.frameBytes, SESSION_FRAME_BYTES)

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict'
 import type { Socket } from 'node:net'
 import { test } from 'node:test'
 import type { WebSocket } from 'ws'
-import { openSession, PLENTY } from '../session-client.ts'
-import { startSubscribeServer } from '../subscribe-server.ts'
+import { openSession, PLENTY, startWithSession } from '../session-client.ts'
+import { startSubscribeServer, startWithTopic } from '../subscribe-server.ts'
 
 test('a ping is answered with a pong of the same id, in both forms, after what was asked before it', async (t) => {
   const server = await startSubscribeServer(t)
@@ -26,16 +26,14 @@ test('a ping is answered with a pong of the same id, in both forms, after what w
 })
 
 test('after unsubscribe comes end, and no frame of the subscription follows', async (t) => {
-  const server = await startSubscribeServer(t)
-  const topic = server.ports.topics.add('t')
-  const client = await openSession(t, server)
+  const { log, topic, client } = await startWithSession(t)
   for (const sid of ['leaves', 'stays'])
     client.send({ type: 'subscribe', id: sid, sid, topic: 't', from: 'earliest', credit: PLENTY })
   await client.next('subscribed', ({ sid }) => sid === 'stays')
   client.send({ type: 'unsubscribe', id: 'u', sid: 'leaves' })
   await client.next('end', ({ sid }) => sid === 'leaves')
   const before = client.frames.length
-  server.ports.log.put(topic, 0, [{ value: 'x' }])
+  log.put(topic, 0, [{ value: 'x' }])
   await client.next('records')
   await client.settled()
   assert.deepEqual(
@@ -45,8 +43,7 @@ test('after unsubscribe comes end, and no frame of the subscription follows', as
 })
 
 test('rule 7: protocol violations close with 1002 and invalid UTF-8 with 1007, on both endpoints', async (t) => {
-  const server = await startSubscribeServer(t)
-  server.ports.topics.add('t')
+  const { server } = await startWithTopic(t)
   const reserved = Buffer.from([0xf1, 0x80, 0, 0, 0, 0])
   for (const path of ['/v1/ws', '/v1/topics/t/subscribe']) {
     const broken = await openSession(t, server, [], path)

@@ -5,27 +5,15 @@ import fc from 'fast-check'
 import { SynodError } from '../../../../src/errors.ts'
 import { decodeCursor } from '../../../../src/gateway/follow/cursor.ts'
 import { SUBSCRIPTIONS_MAX } from '../../../../src/gateway/ws/session/session.ts'
-import { eventually } from '../../../support/eventually.ts'
+import { eventually, within } from '../../../support/eventually.ts'
+import { pluck, upTo } from '../../../support/lists.ts'
 import { VirtualTimers } from '../../follow/virtual-timers.ts'
-import { openSession, PLENTY } from '../session-client.ts'
-import { refusal, SESSION_FRAME_BYTES, startSubscribeServer } from '../subscribe-server.ts'
-
-const upTo = (count: number): number[] => [...Array(count).keys()]
-const subscribe = (sid: string, more: Record<string, unknown> = {}) => ({
-  type: 'subscribe',
-  id: `subscribe ${sid}`,
-  sid,
-  topic: 't',
-  from: 'earliest',
-  credit: PLENTY,
-  ...more,
-})
+import { openSession, startWithSession, subscribe } from '../session-client.ts'
+import { refusal, SESSION_FRAME_BYTES, startSubscribeServer, startWithTopic } from '../subscribe-server.ts'
 
 test('rule 1: subscribed comes before any record, with the start positions, fixed', async (t) => {
-  const server = await startSubscribeServer(t)
-  const topic = server.ports.topics.add('t', 3)
-  server.ports.log.put(topic, 1, [{ value: 'a' }, { value: 'b' }])
-  const client = await openSession(t, server)
+  const { log, topic, client } = await startWithSession(t, { partitions: 3 })
+  log.put(topic, 1, [{ value: 'a' }, { value: 'b' }])
   client.send(subscribe('a', { from: 'latest' }))
   const { positions, epoch, cursor, id } = await client.next('subscribed')
   assert.deepEqual(positions, [
@@ -35,21 +23,15 @@ test('rule 1: subscribed comes before any record, with the start positions, fixe
   ])
   assert.deepEqual([epoch, id], [0, 'subscribe a'])
   assert.deepEqual([...decodeCursor(cursor).positions.values()], [0, 2, 0])
-  server.ports.log.put(topic, 1, [{ value: 'c' }])
+  log.put(topic, 1, [{ value: 'c' }])
   await client.next('records')
-  assert.deepEqual(
-    client.frames.map(({ type }) => type),
-    ['welcome', 'subscribed', 'records'],
-  )
+  assert.deepEqual(pluck(client.frames, 'type'), ['welcome', 'subscribed', 'records'])
   assert.deepEqual(client.offsets('a', 1), [2])
 })
 
 test('rule 2: no more records than the credit, and a grant resumes delivery', async (t) => {
-  const server = await startSubscribeServer(t)
-  const topic = server.ports.topics.add('t')
-  for (let index = 0; index < 20; index++)
-    server.ports.log.put(topic, 0, [{ value: `${index}` }, { value: 'x' }])
-  const client = await openSession(t, server)
+  const { log, topic, client } = await startWithSession(t)
+  for (let index = 0; index < 20; index++) log.put(topic, 0, [{ value: `${index}` }, { value: 'x' }])
   client.send(subscribe('a', { credit: { records: 3, bytes: 1_000 } }))
   await eventually(() => assert.deepEqual(client.offsets('a'), upTo(3)))
   await client.settled()
@@ -60,11 +42,9 @@ test('rule 2: no more records than the credit, and a grant resumes delivery', as
 })
 
 test('rule 2: no more bytes than the credit, except one record larger than it when nothing is in flight', async (t) => {
-  const server = await startSubscribeServer(t)
-  const topic = server.ports.topics.add('t')
-  server.ports.log.put(topic, 0, [{ value: 'x'.repeat(60) }, { value: 'x'.repeat(60), key: 'key' }])
-  server.ports.log.put(topic, 0, [{ value: 'x'.repeat(500) }, { value: 'y' }])
-  const client = await openSession(t, server)
+  const { log, topic, client } = await startWithSession(t)
+  log.put(topic, 0, [{ value: 'x'.repeat(60) }, { value: 'x'.repeat(60), key: 'key' }])
+  log.put(topic, 0, [{ value: 'x'.repeat(500) }, { value: 'y' }])
   client.send(subscribe('a', { credit: { records: 10, bytes: 123 } }))
   await eventually(() => assert.deepEqual(client.offsets('a'), [0, 1]))
   await client.settled()
@@ -125,10 +105,8 @@ test('rules 2 and 3 hold for any records and grants, and a subscriber with credi
 })
 
 test('rule 3: partitions share a subscription without gap or repetition, a frame holds one partition', async (t) => {
-  const server = await startSubscribeServer(t)
-  const topic = server.ports.topics.add('t', 4)
-  for (let index = 0; index < 40; index++) server.ports.log.put(topic, index % 4, [{ value: `${index}` }])
-  const client = await openSession(t, server)
+  const { log, topic, client } = await startWithSession(t, { partitions: 4 })
+  for (let index = 0; index < 40; index++) log.put(topic, index % 4, [{ value: `${index}` }])
   client.send(subscribe('a', { credit: { records: 7, bytes: 1_000 } }))
   for (let index = 0; index < 11; index++) client.send({ type: 'credit', sid: 'a', records: 3, bytes: 1_000 })
   await eventually(() => {
@@ -139,10 +117,8 @@ test('rule 3: partitions share a subscription without gap or repetition, a frame
 })
 
 test('rule 3: after a subscribe with a cursor the first record is exactly the next one', async (t) => {
-  const server = await startSubscribeServer(t)
-  const topic = server.ports.topics.add('t', 2)
-  for (let index = 0; index < 20; index++) server.ports.log.put(topic, index % 2, [{ value: `${index}` }])
-  const client = await openSession(t, server)
+  const { log, topic, client } = await startWithSession(t, { partitions: 2 })
+  for (let index = 0; index < 20; index++) log.put(topic, index % 2, [{ value: `${index}` }])
   client.send(subscribe('a', { credit: { records: 7, bytes: 1_000 } }))
   await eventually(() => assert.equal(client.offsets('a', 0).length + client.offsets('a', 1).length, 7))
   const cursor = client.of('records').at(-1)?.cursor
@@ -154,15 +130,13 @@ test('rule 3: after a subscribe with a cursor the first record is exactly the ne
 })
 
 test('rule 3: a cursor whose next records are trimmed is answered with a reset that says how many are lost', async (t) => {
-  const server = await startSubscribeServer(t)
-  const topic = server.ports.topics.add('t')
-  for (let index = 0; index < 10; index++) server.ports.log.put(topic, 0, [{ value: `${index}` }])
-  const client = await openSession(t, server)
+  const { log, topic, client } = await startWithSession(t)
+  for (let index = 0; index < 10; index++) log.put(topic, 0, [{ value: `${index}` }])
   client.send(subscribe('a', { credit: { records: 2, bytes: 1_000 } }))
   const { cursor } = await client.next('records')
   client.send({ type: 'unsubscribe', id: 'u', sid: 'a' })
   await client.next('end')
-  server.ports.log.trim(topic, 0, 6)
+  log.trim(topic, 0, 6)
   client.send(subscribe('b', { from: undefined, cursor }))
   const reset = await client.next('reset')
   assert.deepEqual(
@@ -175,13 +149,11 @@ test('rule 3: a cursor whose next records are trimmed is answered with a reset t
 })
 
 test('rule 3: trimming past a slow subscriber causes a reset in a new epoch', async (t) => {
-  const server = await startSubscribeServer(t)
-  const topic = server.ports.topics.add('t')
-  for (let index = 0; index < 10; index++) server.ports.log.put(topic, 0, [{ value: 'x'.repeat(100_000) }])
-  const client = await openSession(t, server)
+  const { log, topic, client } = await startWithSession(t)
+  for (let index = 0; index < 10; index++) log.put(topic, 0, [{ value: 'x'.repeat(100_000) }])
   client.send(subscribe('a', { credit: { records: 1, bytes: 10_000_000 } }))
   await eventually(() => assert.deepEqual(client.offsets('a'), [0]))
-  server.ports.log.trim(topic, 0, 7)
+  log.trim(topic, 0, 7)
   client.send({ type: 'credit', sid: 'a', records: 100, bytes: 10_000_000 })
   const reset = await client.next('reset')
   assert.equal(reset.epoch, 1)
@@ -216,16 +188,14 @@ test('rule 3: a reset in one partition does not wait for another one that has no
 
 test('rule 3: records of a partition that was added and trimmed before it was noticed are a reset, too', async (t) => {
   const timers = new VirtualTimers()
-  const server = await startSubscribeServer(t, { timers })
-  const topic = server.ports.topics.add('t')
-  const client = await openSession(t, server)
+  const { server, log, topic, client } = await startWithSession(t, { timers })
   client.send(subscribe('a'))
-  await eventually(() => assert.equal(server.ports.log.waitingCount, 1))
+  await eventually(() => assert.equal(log.waitingCount, 1))
   const grown = await server.ports.topics.alter('t', { config: {}, partitions: 2 }, undefined)
-  for (let index = 0; index < 5; index++) server.ports.log.put(grown, 1, [{ value: 'x' }])
-  server.ports.log.trim(grown, 1, 3)
+  for (let index = 0; index < 5; index++) log.put(grown, 1, [{ value: 'x' }])
+  log.trim(grown, 1, 3)
   await timers.advance(20_000)
-  server.ports.log.put(topic, 0, [{ value: 'x' }])
+  log.put(topic, 0, [{ value: 'x' }])
   const reset = await client.next('reset')
   assert.deepEqual([reset.lost, reset.resumeFrom[1]], [3, { partition: 1, nextOffset: 3 }])
   await eventually(() => assert.deepEqual(client.offsets('a', 1), [3, 4]))
@@ -233,10 +203,8 @@ test('rule 3: records of a partition that was added and trimmed before it was no
 })
 
 test('seek continues at another position in a new epoch, with the credit that is left', async (t) => {
-  const server = await startSubscribeServer(t)
-  const topic = server.ports.topics.add('t')
-  for (let index = 0; index < 10; index++) server.ports.log.put(topic, 0, [{ value: 'x' }])
-  const client = await openSession(t, server)
+  const { log, topic, client } = await startWithSession(t)
+  for (let index = 0; index < 10; index++) log.put(topic, 0, [{ value: 'x' }])
   client.send(subscribe('a', { credit: { records: 12, bytes: 1_000 } }))
   await eventually(() => assert.deepEqual(client.offsets('a'), upTo(10)))
   client.send({ type: 'seek', id: 's', sid: 'a', from: '5' })
@@ -252,33 +220,28 @@ test('seek continues at another position in a new epoch, with the credit that is
 })
 
 test('rule 4: a session that does not read is not dropped, and the log is not read for it meanwhile', async (t) => {
-  const server = await startSubscribeServer(t, { timers: new VirtualTimers() })
-  const topic = server.ports.topics.add('t')
-  const client = await openSession(t, server)
+  const { server, log, topic, client } = await startWithSession(t, { timers: new VirtualTimers() })
   client.send(subscribe('a'))
   await client.next('subscribed')
   client.socket.pause()
-  for (let index = 0; index < 400; index++)
-    server.ports.log.put(topic, 0, [{ value: Buffer.alloc(64 * 1024, 'x') }])
+  for (let index = 0; index < 400; index++) log.put(topic, 0, [{ value: Buffer.alloc(64 * 1024, 'x') }])
   let readCount = -1
   await eventually(() => {
     const before = readCount
-    readCount = server.ports.log.reads.length
+    readCount = log.reads.length
     assert.equal(readCount, before)
   })
-  const furthest = Math.max(...server.ports.log.reads.map(({ fromOffset }) => fromOffset))
+  const furthest = Math.max(...log.reads.map(({ fromOffset }) => fromOffset))
   assert.ok(furthest < 300, `It was read up to ${furthest}.`)
   assert.equal(server.upgrade.count, 1)
   client.socket.resume()
-  await eventually(() => assert.deepEqual(client.offsets('a'), upTo(400)), { timeoutMs: 20_000 })
+  await within(20_000, () => assert.deepEqual(client.offsets('a'), upTo(400)))
 })
 
 test('rule 5: a heartbeat reports the lag and credit of each subscription', async (t) => {
   const timers = new VirtualTimers()
-  const server = await startSubscribeServer(t, { timers })
-  const topic = server.ports.topics.add('t')
-  for (let index = 0; index < 5; index++) server.ports.log.put(topic, 0, [{ value: 'xy' }])
-  const client = await openSession(t, server)
+  const { log, topic, client } = await startWithSession(t, { timers })
+  for (let index = 0; index < 5; index++) log.put(topic, 0, [{ value: 'xy' }])
   const { heartbeatMs } = await client.next('welcome')
   client.send(subscribe('a', { credit: { records: 2, bytes: 100 } }))
   await eventually(() => assert.deepEqual(client.offsets('a'), [0, 1]))
@@ -288,29 +251,26 @@ test('rule 5: a heartbeat reports the lag and credit of each subscription', asyn
 })
 
 test('rule 6: an error with a sid ends that subscription only', async (t) => {
-  const server = await startSubscribeServer(t)
-  const topic = server.ports.topics.add('t')
+  const { server, log, topic, client } = await startWithSession(t)
   server.ports.topics.add('u')
-  const client = await openSession(t, server)
   client.send(subscribe('a'))
   client.send(subscribe('b', { topic: 'u' }))
   client.send(subscribe('c', { topic: 'nowhere' }))
   const missing = await client.next('error')
   assert.deepEqual([missing.sid, missing.id, missing.problem.code], ['c', 'subscribe c', 'topic-not-found'])
-  server.ports.log.beforeRead = (request) => {
+  log.beforeRead = (request) => {
     if (request.topic.name === 'u') throw new SynodError('topic-deleted', "Topic 'u' was deleted.")
   }
   client.send(subscribe('d', { topic: 'u', from: '0' }))
   await client.next('error', ({ sid }) => sid === 'd')
-  server.ports.log.put(topic, 0, [{ value: 'x' }])
+  log.put(topic, 0, [{ value: 'x' }])
   await eventually(() => assert.deepEqual(client.offsets('a'), [0]))
   client.send(subscribe('c'))
   await eventually(() => assert.deepEqual(client.offsets('c'), [0]))
 })
 
 test('rule 7: an invalid frame gets an error and close code 4500', async (t) => {
-  const server = await startSubscribeServer(t)
-  server.ports.topics.add('t')
+  const { server } = await startWithTopic(t)
   const wrong: readonly [string | Buffer, string][] = [
     ['{', 'malformed-json'],
     ['[]', 'invalid-field'],
@@ -329,8 +289,7 @@ test('rule 7: an invalid frame gets an error and close code 4500', async (t) => 
 })
 
 test('rule 7: one subscription too many closes with 4505, a frame too large with 1009', async (t) => {
-  const server = await startSubscribeServer(t)
-  server.ports.topics.add('t')
+  const { server } = await startWithTopic(t)
   const greedy = await openSession(t, server)
   for (let index = 0; index < SUBSCRIPTIONS_MAX; index++) greedy.send(subscribe(`${index}`))
   await eventually(() => assert.equal(greedy.of('subscribed').length, SUBSCRIPTIONS_MAX))
@@ -345,14 +304,12 @@ test('rule 7: one subscription too many closes with 4505, a frame too large with
 
 test('rule 7: a broker that stops sends goaway first, then closes with 1001', async (t) => {
   const timers = new VirtualTimers()
-  const server = await startSubscribeServer(t, { timers })
-  const topic = server.ports.topics.add('t')
-  const client = await openSession(t, server)
+  const { server, log, topic, client } = await startWithSession(t, { timers })
   client.send(subscribe('a'))
   await client.next('subscribed')
   const closing = server.upgrade.closeAll()
   const { closeInMs } = await client.next('goaway')
-  server.ports.log.put(topic, 0, [{ value: 'x' }])
+  log.put(topic, 0, [{ value: 'x' }])
   await eventually(() => assert.deepEqual(client.offsets('a'), [0], 'records come until it closes'))
   await timers.advance(closeInMs)
   assert.equal(await client.closed, 1001)
@@ -360,9 +317,7 @@ test('rule 7: a broker that stops sends goaway first, then closes with 1001', as
 })
 
 test('a duplicate sid, an unknown sid and late credit are handled differently', async (t) => {
-  const server = await startSubscribeServer(t)
-  server.ports.topics.add('t')
-  const client = await openSession(t, server)
+  const { client } = await startWithSession(t)
   client.send(subscribe('a'))
   client.send({ ...subscribe('a'), id: 'twice' })
   client.send({ type: 'unsubscribe', id: 'u', sid: 'unknown' })
