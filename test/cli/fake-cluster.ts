@@ -1,7 +1,7 @@
-import { once } from 'node:events'
-import { createServer, type IncomingMessage, type ServerResponse } from 'node:http'
-import type { AddressInfo } from 'node:net'
+import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { TestContext } from 'node:test'
+import { buffer } from 'node:stream/consumers'
+import { startHttpServer } from '../support/http-server.ts'
 
 export interface SeenRequest {
   readonly method: string
@@ -25,32 +25,21 @@ export type Answer = (request: SeenRequest, response: ServerResponse) => void
 export async function startFakeCluster(t: TestContext, answer: Answer): Promise<FakeCluster> {
   const requests: SeenRequest[] = []
   const handle = async (request: IncomingMessage, response: ServerResponse): Promise<void> => {
-    const chunks: Buffer[] = []
-    for await (const chunk of request) chunks.push(chunk as Buffer)
-    const seen = {
-      method: request.method ?? '',
-      url: request.url ?? '',
-      headers: request.headers,
-      body: Buffer.concat(chunks).toString(),
-    }
+    const { method = '', url = '', headers } = request
+    const seen = { method, url, headers, body: (await buffer(request)).toString() }
     requests.push(seen)
     answer(seen, response)
   }
-  const server = createServer((request, response) => void handle(request, response))
-  server.listen(0, '127.0.0.1')
-  await once(server, 'listening')
-  t.after(() => {
-    server.closeAllConnections()
-    server.close()
-  })
-  return {
-    url: `http://127.0.0.1:${(server.address() as AddressInfo).port}`,
-    requests,
-    breakConnections: () => server.closeAllConnections(),
-  }
+  const { server, url } = await startHttpServer(t, (request, response) => void handle(request, response))
+  return { url, requests, breakConnections: () => server.closeAllConnections() }
 }
 
 export function sendJson(response: ServerResponse, status: number, body: unknown): void {
   const type = status >= 400 ? 'application/problem+json' : 'application/json'
   response.writeHead(status, { 'content-type': type }).end(JSON.stringify(body))
+}
+
+/** Gives every request the same JSON response. */
+export function always(status: number, body: unknown): Answer {
+  return (_, response) => sendJson(response, status, body)
 }

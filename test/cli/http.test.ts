@@ -2,7 +2,8 @@ import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { CommandError, EXIT } from '../../src/cli/exit-codes.ts'
 import { call, callJson, NoResponseError, ProblemError } from '../../src/cli/http.ts'
-import { sendJson, startFakeCluster } from './fake-cluster.ts'
+import { pluck } from '../support/lists.ts'
+import { always, sendJson, startFakeCluster } from './fake-cluster.ts'
 
 async function failure(promise: Promise<unknown>): Promise<CommandError> {
   return promise.then(
@@ -32,9 +33,7 @@ describe('call', () => {
   })
 
   test('uses another exit code for a retryable problem', async (t) => {
-    const { url } = await startFakeCluster(t, (_, response) =>
-      sendJson(response, 503, { detail: 'x', retryable: true }),
-    )
+    const { url } = await startFakeCluster(t, always(503, { detail: 'x', retryable: true }))
     assert.equal((await failure(call(url, 'v1/cluster'))).exitCode, EXIT.tryAgain)
   })
 
@@ -65,11 +64,13 @@ describe('call', () => {
   })
 
   test('keeps a path in the base URL, with or without a slash at its end', async (t) => {
-    const cluster = await startFakeCluster(t, (_, response) => sendJson(response, 200, {}))
+    const cluster = await startFakeCluster(t, always(200, {}))
     for (const end of ['', '/', '/synod', '/synod//']) await callJson(`${cluster.url}${end}`, 'v1/cluster')
-    assert.deepEqual(
-      cluster.requests.map(({ url }) => url),
-      ['/v1/cluster', '/v1/cluster', '/synod/v1/cluster', '/synod/v1/cluster'],
-    )
+    assert.deepEqual(pluck(cluster.requests, 'url'), [
+      '/v1/cluster',
+      '/v1/cluster',
+      '/synod/v1/cluster',
+      '/synod/v1/cluster',
+    ])
   })
 })

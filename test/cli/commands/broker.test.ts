@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import * as broker from '../../../src/cli/commands/broker.ts'
-import { sendJson, startFakeCluster } from '../fake-cluster.ts'
+import { always, sendJson, startFakeCluster } from '../fake-cluster.ts'
 import { runCommand } from '../run-command.ts'
 
 const OPERATION = {
@@ -26,9 +26,7 @@ test('synod broker list shows the load of each broker', async (t) => {
     diskFreeBytes: 2048,
     lag: { slots: 12, ms: 40 },
   }
-  const { url } = await startFakeCluster(t, (_request, response) =>
-    sendJson(response, 200, { items: [item] }),
-  )
+  const { url } = await startFakeCluster(t, always(200, { items: [item] }))
   const { lines } = await runCommand(broker, 'broker', 'list', '--url', url)
   assert.match(lines[0] ?? '', /4 +http:\/\/127\.0\.0\.1:8083 +alive +draining +rack-2 +1 +7 +2\.0 KiB +12/)
   const json = await runCommand(broker, 'broker', 'list', '--json', '--url', url)
@@ -36,9 +34,7 @@ test('synod broker list shows the load of each broker', async (t) => {
 })
 
 test('synod broker drain starts an operation and says how to follow it', async (t) => {
-  const { url, requests } = await startFakeCluster(t, (_request, response) =>
-    sendJson(response, 202, OPERATION),
-  )
+  const { url, requests } = await startFakeCluster(t, always(202, OPERATION))
   const { lines, notes } = await runCommand(broker, 'broker', 'drain', '4', '--url', url)
   assert.deepEqual(lines, ['op3 (drain-broker, broker 4) is running, 1 of 6 steps'])
   assert.deepEqual(notes, ['Follow it with: synod operation wait op3'])
@@ -67,9 +63,7 @@ test('synod broker remove --force --wait waits until the broker is gone', async 
 })
 
 test('synod broker remove --wait polls other brokers if the one at --url is removed', async (t) => {
-  const other = await startFakeCluster(t, (_request, response) =>
-    sendJson(response, 200, { ...OPERATION, state: 'done', stepsDone: 6 }),
-  )
+  const other = await startFakeCluster(t, always(200, { ...OPERATION, state: 'done', stepsDone: 6 }))
   const { url } = await startFakeCluster(t, (request, response) => {
     if (request.method === 'DELETE') return sendJson(response, 202, OPERATION)
     if (request.url === '/v1/brokers') return sendJson(response, 200, { items: [{ url }, other] })

@@ -1,12 +1,11 @@
 import assert from 'node:assert/strict'
-import { once } from 'node:events'
-import { createServer } from 'node:http'
-import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import { describe, test } from 'node:test'
 import type { Finding } from '../../../src/cli/doctor/finding.ts'
 import { EXIT } from '../../../src/cli/exit-codes.ts'
 import { startDev } from '../../support/dev-cluster.ts'
+import { startHttpServer } from '../../support/http-server.ts'
+import { pluck } from '../../support/lists.ts'
 import { tempDir } from '../../support/temp-dir.ts'
 import { runSynod, type Run } from '../run-synod.ts'
 
@@ -14,18 +13,15 @@ function findingsOf({ out }: Run): readonly Finding[] {
   return JSON.parse(out) as readonly Finding[]
 }
 
+function settingsOf(folder: string, port: string | number): string[] {
+  return ['--data-folder', folder, '--public-port', String(port), '--internal-port', '0']
+}
+
 describe('synod doctor', () => {
   test('accepts a healthy cluster and the port of its own broker', async (t) => {
     const cluster = await startDev(t, { brokers: 1 })
     const { url } = cluster.broker('1')
-    const settings = [
-      '--data-folder',
-      cluster.folder,
-      '--public-port',
-      new URL(url).port,
-      '--internal-port',
-      '0',
-    ]
+    const settings = settingsOf(cluster.folder, new URL(url).port)
     const run = await runSynod(['doctor', '--url', url, '--json', ...settings])
     assert.deepEqual(
       findingsOf(run).filter(({ level, about }) => level === 'problem' && about !== 'disk'),
@@ -41,18 +37,8 @@ describe('synod doctor', () => {
   })
 
   test('exits with 1 for a taken port and an unreachable --url', async (t) => {
-    const server = createServer((_, response) => void response.end('not Synod')).listen(0, '127.0.0.1')
-    await once(server, 'listening')
-    t.after(() => server.close())
-    const port = String((server.address() as AddressInfo).port)
-    const settings = [
-      '--data-folder',
-      join(tempDir(t), 'data'),
-      '--public-port',
-      port,
-      '--internal-port',
-      '0',
-    ]
+    const { port } = await startHttpServer(t, (_, response) => void response.end('not Synod'))
+    const settings = settingsOf(join(tempDir(t), 'data'), port)
     const { code, out, err } = await runSynod(['doctor', '--url', 'http://127.0.0.1:2', ...settings])
     assert.equal(code, EXIT.refused)
     assert.match(
@@ -67,9 +53,10 @@ describe('synod doctor', () => {
     const run = await runSynod(['doctor', '--json', '--heartbeat-ms', '1'], { SYNOD_DATA_FODLER: 'x' })
     assert.equal(run.code, EXIT.refused)
     assert.deepEqual(
-      findingsOf(run)
-        .filter(({ about }) => about === 'settings')
-        .map(({ sentence }) => sentence),
+      pluck(
+        findingsOf(run).filter(({ about }) => about === 'settings'),
+        'sentence',
+      ),
       [
         'The environment variable SYNOD_DATA_FODLER is not known (did you mean SYNOD_DATA_FOLDER?).',
         'The setting heartbeatMs is 1 but must be at least 10.',

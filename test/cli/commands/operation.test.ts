@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import * as operation from '../../../src/cli/commands/operation.ts'
 import { EXIT } from '../../../src/cli/exit-codes.ts'
-import { sendJson, startFakeCluster } from '../fake-cluster.ts'
+import { always, sendJson, startFakeCluster } from '../fake-cluster.ts'
 import { runCommand } from '../run-command.ts'
 
 const MOVE = {
@@ -18,15 +18,13 @@ const MOVE = {
 }
 
 test('synod operation list shows each with its subject and steps', async (t) => {
-  const { url } = await startFakeCluster(t, (_request, response) =>
-    sendJson(response, 200, { items: [MOVE] }),
-  )
+  const { url } = await startFakeCluster(t, always(200, { items: [MOVE] }))
   const { lines } = await runCommand(operation, 'operation', 'list', '--url', url)
   assert.match(lines[0] ?? '', /op7 +move-replicas +partition 3 of orders to 4, 1 +running +1\/2/)
 })
 
 test('synod operation list says when there are none', async (t) => {
-  const { url } = await startFakeCluster(t, (_request, response) => sendJson(response, 200, { items: [] }))
+  const { url } = await startFakeCluster(t, always(200, { items: [] }))
   const { lines } = await runCommand(operation, 'operation', 'list', '--url', url)
   assert.deepEqual(lines, ['There are no operations.'])
 })
@@ -38,11 +36,7 @@ test('synod operation wait ends with an error when the operation failed', async 
     sendJson(response, 200, ++lookCount === 1 ? MOVE : { ...MOVE, state: 'failed', problem: 'No.' })
   })
   const run = runCommand(operation, 'operation', 'wait', 'op7', '--url', url)
-  await assert.rejects(run, (error: Error & { exitCode?: number }) => {
-    assert.match(error.message, /is failed, 1 of 2 steps: No\./)
-    assert.equal(error.exitCode, EXIT.refused)
-    return true
-  })
+  await assert.rejects(run, { message: /is failed, 1 of 2 steps: No\./, exitCode: EXIT.refused })
 })
 
 test('synod operation wait reports once why an operation is blocked', async (t) => {
@@ -59,9 +53,7 @@ test('synod operation wait reports once why an operation is blocked', async (t) 
 })
 
 test('synod operation cancel shows the resulting state', async (t) => {
-  const { url, requests } = await startFakeCluster(t, (_request, response) =>
-    sendJson(response, 200, { ...MOVE, state: 'cancelled' }),
-  )
+  const { url, requests } = await startFakeCluster(t, always(200, { ...MOVE, state: 'cancelled' }))
   const { lines } = await runCommand(operation, 'operation', 'cancel', 'op7', '--json', '--url', url)
   assert.equal((JSON.parse(lines[0] ?? '') as { state: string }).state, 'cancelled')
   assert.equal(`${requests[0]?.method} ${requests[0]?.url}`, 'POST /v1/operations/op7/cancel')

@@ -6,7 +6,8 @@ import * as command from '../../../src/cli/commands/produce.ts'
 import type { ProduceOptions } from '../../../src/cli/commands/produce.ts'
 import { CommandError, EXIT } from '../../../src/cli/exit-codes.ts'
 import { JSON_DEPTH_MAX } from '../../../src/gateway/records/json-slices.ts'
-import { sendJson, startFakeCluster, type SeenRequest } from '../fake-cluster.ts'
+import { errorOf } from '../../support/errors.ts'
+import { sendJson, startFakeCluster, type Answer } from '../fake-cluster.ts'
 import { collectOutput, runCommand } from '../run-command.ts'
 
 const DEFAULTS = { batch: 1_000, retrySeconds: 30 }
@@ -23,18 +24,17 @@ async function produce(text: string, options: Partial<ProduceOptions> & { url: s
 }
 
 /** Gives dense offsets in partition 0. */
-function storing(): (request: SeenRequest) => { results: { partition: number; offset: number }[] } {
+function storing(): Answer {
   let next = 0
-  return (request) => {
+  return (request, response) => {
     const { records } = JSON.parse(request.body) as { records: unknown[] }
-    return { results: records.map(() => ({ partition: 0, offset: next++ })) }
+    sendJson(response, 201, { results: records.map(() => ({ partition: 0, offset: next++ })) })
   }
 }
 
 describe('synod produce', () => {
   test('stores JSON lines byte for byte as values and others as text', async (t) => {
-    const store = storing()
-    const cluster = await startFakeCluster(t, (request, response) => sendJson(response, 201, store(request)))
+    const cluster = await startFakeCluster(t, storing())
     const lines = await produce('{"id": 12345678901234567890}\nhello "you"\n', { url: cluster.url, key: 'k' })
     assert.equal(
       cluster.requests[0]?.body,
@@ -64,8 +64,7 @@ describe('synod produce', () => {
   })
 
   test('stores JSON as text that nests deeper than a batch may', async (t) => {
-    const store = storing()
-    const cluster = await startFakeCluster(t, (request, response) => sendJson(response, 201, store(request)))
+    const cluster = await startFakeCluster(t, storing())
     const nested = (depth: number): string => `${'['.repeat(depth)}"]]{{"${']'.repeat(depth)}`
     await produce(`${nested(JSON_DEPTH_MAX)}\n${nested(JSON_DEPTH_MAX + 1)}\n`, { url: cluster.url })
     const { records } = JSON.parse(cluster.requests[0]?.body ?? '') as { records: object[] }
@@ -73,15 +72,13 @@ describe('synod produce', () => {
   })
 
   test('stores everything as text when asked, and in the partition asked for', async (t) => {
-    const store = storing()
-    const cluster = await startFakeCluster(t, (request, response) => sendJson(response, 201, store(request)))
+    const cluster = await startFakeCluster(t, storing())
     await produce('42\n', { url: cluster.url, text: true, partition: 3 })
     assert.equal(cluster.requests[0]?.body, '{"records":[{"text":"42","partition":3}]}')
   })
 
   test('sends groups of at most --batch lines in order', async (t) => {
-    const store = storing()
-    const cluster = await startFakeCluster(t, (request, response) => sendJson(response, 201, store(request)))
+    const cluster = await startFakeCluster(t, storing())
     const lines = await produce('a\nb\nc\nd\ne\n', { url: cluster.url, batch: 2, json: true })
     const sent = cluster.requests.map(({ body }) =>
       (JSON.parse(body) as { records: { text: string }[] }).records.map(({ text }) => text),
@@ -95,8 +92,7 @@ describe('synod produce', () => {
   })
 
   test('takes keys from a field and names the line that has none', async (t) => {
-    const store = storing()
-    const cluster = await startFakeCluster(t, (request, response) => sendJson(response, 201, store(request)))
+    const cluster = await startFakeCluster(t, storing())
     const input = '{"id":7}\n{"id":"x"}\n{"other":1}\n'
     await assert.rejects(
       produce(input, { url: cluster.url, keyField: 'id', batch: 2 }),
@@ -120,7 +116,7 @@ describe('synod produce', () => {
       else if (tries === 2) response.destroy()
       else if (tries === 3)
         sendJson(response, 504, { code: 'outcome-unknown', retryable: false, sideEffects: 'possible' })
-      else sendJson(response, 201, store(request))
+      else store(request, response)
     })
     await produce('a\n', { url: cluster.url })
     const keys = new Set(cluster.requests.map(({ headers }) => headers['idempotency-key']))
@@ -132,8 +128,7 @@ describe('synod produce', () => {
   test('gives up after --retry-seconds, and at once when trying again cannot help', async (t) => {
     let problem = { code: 'no-quorum', detail: 'There is no quorum.', retryable: true, sideEffects: 'none' }
     const cluster = await startFakeCluster(t, (_, response) => sendJson(response, 503, problem))
-    const ends = (exitCode: number) => (error: unknown) =>
-      error instanceof CommandError && error.exitCode === exitCode
+    const ends = (exitCode: number) => errorOf(CommandError, { exitCode })
     await assert.rejects(produce('a\n', { url: cluster.url, retrySeconds: 0 }), ends(EXIT.tryAgain))
     problem = { code: 'topic-closed', detail: 'The topic is closed.', retryable: false, sideEffects: 'none' }
     await assert.rejects(produce('a\n', { url: cluster.url }), ends(EXIT.refused))

@@ -3,6 +3,7 @@ import type { ServerResponse } from 'node:http'
 import { describe, test, type TestContext } from 'node:test'
 import { tail, type TailOptions } from '../../../src/cli/commands/tail.ts'
 import { CommandError, EXIT } from '../../../src/cli/exit-codes.ts'
+import { errorOf } from '../../support/errors.ts'
 import { eventually } from '../../support/eventually.ts'
 import { sendJson, startFakeCluster, type Answer, type FakeCluster } from '../fake-cluster.ts'
 import { collectOutput, type Collected } from '../run-command.ts'
@@ -124,10 +125,7 @@ describe('synod tail', () => {
       response.end(`${JSON.stringify({ problem: problems.shift() })}\n`)
     })
     const { ended, notes } = follow(t, cluster, { from: 'earliest', json: true })
-    await assert.rejects(
-      ended,
-      (error) => error instanceof CommandError && error.message === 'The topic is gone.',
-    )
+    await assert.rejects(ended, errorOf(CommandError, { message: 'The topic is gone.' }))
     assert.deepEqual(notes, ['There is no leader. Retrying.'])
   })
 
@@ -135,7 +133,7 @@ describe('synod tail', () => {
     const { output } = collectOutput()
     await assert.rejects(
       tail('orders', { url: 'http://127.0.0.1:2', follow: true, from: 'earliest' }, output, undefined),
-      (error) => error instanceof CommandError && error.exitCode === EXIT.unavailable,
+      errorOf(CommandError, { exitCode: EXIT.unavailable }),
     )
   })
 })

@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import { describe, test, type TestContext } from 'node:test'
 import { exportTopic, type ExportOptions } from '../../../src/cli/commands/topic-export.ts'
 import { CommandError, EXIT } from '../../../src/cli/exit-codes.ts'
+import { errorOf } from '../../support/errors.ts'
 import { tempDir } from '../../support/temp-dir.ts'
 import { sendJson, startFakeCluster, type FakeCluster } from '../fake-cluster.ts'
 import { collectOutput } from '../run-command.ts'
@@ -94,8 +95,7 @@ describe('synod topic export', () => {
     assert.equal(existsSync(`${file}.progress`), false)
     await assert.rejects(
       run(cluster, { output: file }),
-      (error) =>
-        error instanceof CommandError && error.exitCode === EXIT.usage && /resume/.test(error.hint ?? ''),
+      errorOf(CommandError, { exitCode: EXIT.usage, hint: /resume/ }),
     )
     assert.deepEqual(await run(cluster, { output: file, resume: true }), [
       `Nothing to do: ${file} is complete.`,

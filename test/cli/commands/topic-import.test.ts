@@ -5,6 +5,7 @@ import { describe, test, type TestContext } from 'node:test'
 import { importRecords, placementOf, type ImportOptions } from '../../../src/cli/commands/topic-import.ts'
 import * as topicCommand from '../../../src/cli/commands/topic.ts'
 import { CommandError } from '../../../src/cli/exit-codes.ts'
+import { errorOf } from '../../support/errors.ts'
 import { sendJson, startFakeCluster, type FakeCluster } from '../fake-cluster.ts'
 import { tempDir } from '../../support/temp-dir.ts'
 import { collectOutput, runCommand } from '../run-command.ts'
@@ -118,10 +119,7 @@ describe('synod topic import', () => {
     const lines = Array.from({ length: 3_000 }, (_, index) => `{"key":"k${index}","partition":${index % 3}}`)
     writeFileSync(file, [...lines.filter((_, index) => index % 3 < 2), ...lines].join('\n'))
     const args = ['topic', 'import', 'orders', file, '--url', cluster.url]
-    await assert.rejects(
-      runCommand(topicCommand, ...args),
-      (error) => error instanceof CommandError && /--repartition/.test(error.hint ?? ''),
-    )
+    await assert.rejects(runCommand(topicCommand, ...args), errorOf(CommandError, { hint: /--repartition/ }))
     assert.ok(cluster.requests.every(({ method }) => method === 'GET'))
     assert.deepEqual((await runCommand(topicCommand, ...args, '--repartition')).lines, [
       'Stored 5,000 records in orders.',
@@ -146,11 +144,11 @@ describe('synod topic import', () => {
     assert.deepEqual(await run(await startTopic(t, 1, [503]), '{"text":"a"}'), ['Stored 1 record in orders.'])
     await assert.rejects(
       run(await startTopic(t, 1, [422]), '\n{"text":"a"}\n{"text":"b"}'),
-      (error) => error instanceof CommandError && error.message === 'No. (lines between 2 and 3)',
+      errorOf(CommandError, { message: 'No. (lines between 2 and 3)' }),
     )
     await assert.rejects(
       run(await startTopic(t, 1, [503]), '{"text":"a"}', { retrySeconds: 0 }),
-      (error) => error instanceof CommandError && error.hint === 'Again.',
+      errorOf(CommandError, { hint: 'Again.' }),
     )
   })
 })

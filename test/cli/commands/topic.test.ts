@@ -3,7 +3,8 @@ import { describe, test } from 'node:test'
 import { CommanderError } from 'commander'
 import * as topic from '../../../src/cli/commands/topic.ts'
 import { CommandError, EXIT } from '../../../src/cli/exit-codes.ts'
-import { sendJson, startFakeCluster } from '../fake-cluster.ts'
+import { errorOf } from '../../support/errors.ts'
+import { always, sendJson, startFakeCluster } from '../fake-cluster.ts'
 import { runCommand } from '../run-command.ts'
 
 const ORDERS = {
@@ -53,17 +54,9 @@ describe('synod topic', () => {
   })
 
   test('sends only the given options when creating a topic', async (t) => {
-    const cluster = await startFakeCluster(t, (_, response) => sendJson(response, 201, ORDERS))
-    const args = [
-      '--partitions',
-      '2',
-      '--config',
-      'retentionMs=60000',
-      '--config',
-      'closed=false',
-      '--url',
-      cluster.url,
-    ]
+    const cluster = await startFakeCluster(t, always(201, ORDERS))
+    const settings = ['--config', 'retentionMs=60000', '--config', 'closed=false']
+    const args = ['--partitions', '2', ...settings, '--url', cluster.url]
     const { lines } = await runCommand(topic, 'topic', 'create', 'orders', ...args)
     assert.deepEqual(lines, ['Created orders with 2 partitions.'])
     assert.equal(cluster.requests[0]?.method, 'PUT')
@@ -74,13 +67,13 @@ describe('synod topic', () => {
   })
 
   test('reports that a topic already exists', async (t) => {
-    const cluster = await startFakeCluster(t, (_, response) => sendJson(response, 200, ORDERS))
+    const cluster = await startFakeCluster(t, always(200, ORDERS))
     const { lines } = await runCommand(topic, 'topic', 'create', 'orders', '--url', cluster.url)
     assert.deepEqual(lines, ['orders already exists with 2 partitions.'])
   })
 
   test('shows the partitions, unknown parts as a question mark', async (t) => {
-    const cluster = await startFakeCluster(t, (_, response) => sendJson(response, 200, ORDERS))
+    const cluster = await startFakeCluster(t, always(200, ORDERS))
     const text = (await runCommand(topic, 'topic', 'show', 'orders', '--url', cluster.url)).lines.join('\n')
     assert.match(text, /0 +2 +1,2,3 +1,2 +0 +42 +2\.0 KiB/)
     assert.match(text, /1 +none +1,2,3 +\? +\? +\? +\?/)
@@ -89,7 +82,7 @@ describe('synod topic', () => {
 
   test('trims a partition and says where it begins', async (t) => {
     const answer = { topic: 'orders', partition: 1, logStart: 40 }
-    const cluster = await startFakeCluster(t, (_, response) => sendJson(response, 200, answer))
+    const cluster = await startFakeCluster(t, always(200, answer))
     const args = ['topic', 'trim', 'orders', '--partition', '1', '--before', '42', '--url', cluster.url]
     assert.deepEqual((await runCommand(topic, ...args)).lines, ['Partition 1 of orders begins at offset 40.'])
     assert.equal(cluster.requests[0]?.url, '/v1/topics/orders/partitions/1/trim')
@@ -106,7 +99,7 @@ describe('synod topic', () => {
     const cluster = await startFakeCluster(t, (_, response) => void response.writeHead(204).end())
     await assert.rejects(
       runCommand(topic, 'topic', 'delete', 'orders', '--url', cluster.url),
-      (error) => error instanceof CommandError && error.exitCode === EXIT.usage,
+      errorOf(CommandError, { exitCode: EXIT.usage }),
     )
     assert.equal(cluster.requests.length, 0)
     const { lines } = await runCommand(topic, 'topic', 'delete', 'a/b', '--yes', '--url', cluster.url)

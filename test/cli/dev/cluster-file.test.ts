@@ -10,6 +10,7 @@ import {
   type DevClusterFile,
 } from '../../../src/cli/dev/cluster-file.ts'
 import { CommandError, EXIT } from '../../../src/cli/exit-codes.ts'
+import { errorOf } from '../../support/errors.ts'
 import { tempDir } from '../../support/temp-dir.ts'
 
 function example(): DevClusterFile {
@@ -59,10 +60,7 @@ describe('the cluster file', () => {
       writeFileSync(clusterFilePath(folder), text)
       assert.throws(
         () => readClusterFile(folder),
-        (error) =>
-          error instanceof CommandError &&
-          error.exitCode === EXIT.dataFolder &&
-          error.message.includes('cluster.json'),
+        errorOf(CommandError, { exitCode: EXIT.dataFolder, message: /cluster\.json/ }),
       )
     }
   })

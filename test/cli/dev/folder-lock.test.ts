@@ -6,6 +6,7 @@ import { join } from 'node:path'
 import { describe, test } from 'node:test'
 import { lockFolder } from '../../../src/cli/dev/folder-lock.ts'
 import { CommandError, EXIT } from '../../../src/cli/exit-codes.ts'
+import { errorOf } from '../../support/errors.ts'
 import { tempDir } from '../../support/temp-dir.ts'
 
 const MODULE = new URL('../../../src/cli/dev/folder-lock.js', import.meta.url).href
@@ -16,10 +17,7 @@ describe('lockFolder', () => {
     const lock = await lockFolder(folder)
     await assert.rejects(
       lockFolder(folder),
-      (error) =>
-        error instanceof CommandError &&
-        error.exitCode === EXIT.dataFolder &&
-        error.message.startsWith('Another synod dev is using'),
+      errorOf(CommandError, { exitCode: EXIT.dataFolder, message: /^Another synod dev is using/ }),
     )
     await lock.release()
     await (await lockFolder(folder)).release()

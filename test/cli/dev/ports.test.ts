@@ -3,6 +3,7 @@ import { once } from 'node:events'
 import { createServer, type AddressInfo } from 'node:net'
 import { describe, test } from 'node:test'
 import { freePorts, isPortFree } from '../../../src/cli/dev/ports.ts'
+import { upTo } from '../../support/lists.ts'
 
 describe('freePorts', () => {
   test('returns distinct free ports below the ephemeral range', async () => {
@@ -15,7 +16,7 @@ describe('freePorts', () => {
   })
 
   test('skips excluded ports and fails if none is left', async () => {
-    const all = new Set(Array.from({ length: 65_536 }, (_, port) => port))
+    const all = new Set(upTo(65_536))
     await assert.rejects(freePorts(1, '127.0.0.1', all), /No free port/)
   })
 })

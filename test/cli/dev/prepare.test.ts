@@ -8,6 +8,8 @@ import { readClusterFile } from '../../../src/cli/dev/cluster-file.ts'
 import { freePorts } from '../../../src/cli/dev/ports.ts'
 import { forgetBroker, prepareCluster } from '../../../src/cli/dev/prepare.ts'
 import { CommandError, EXIT } from '../../../src/cli/exit-codes.ts'
+import { errorOf } from '../../support/errors.ts'
+import { pluck } from '../../support/lists.ts'
 import { tempDir } from '../../support/temp-dir.ts'
 
 const HOST = '127.0.0.1'
@@ -34,10 +36,7 @@ describe('prepareCluster', () => {
   test('makes a cluster at the first start and finds the same one later', async (t) => {
     const folder = tempDir(t)
     const first = await prepareCluster(folder, { port: 0, host: HOST })
-    assert.deepEqual(
-      first.cluster.brokers.map(({ id }) => id),
-      [1, 2, 3],
-    )
+    assert.deepEqual(pluck(first.cluster.brokers, 'id'), [1, 2, 3])
     assert.deepEqual(readClusterFile(folder), first.cluster)
     const second = await prepareCluster(folder, { host: HOST })
     assert.deepEqual(second, first)
@@ -62,18 +61,12 @@ describe('prepareCluster', () => {
       return { folder, cluster, grown: await prepareCluster(folder, { brokers: 5, host: HOST }) }
     })
     assert.deepEqual(grown.cluster.brokers.slice(0, 3), cluster.brokers)
-    assert.deepEqual(
-      grown.cluster.brokers.map(({ id }) => id),
-      [1, 2, 3, 4, 5],
-    )
+    assert.deepEqual(pluck(grown.cluster.brokers, 'id'), [1, 2, 3, 4, 5])
     assert.equal(new Set(grown.cluster.brokers.flatMap((broker) => Object.values(broker))).size, 15)
     for (const id of [4, 5]) mkdirSync(join(folder, `broker-${id}`))
     forgetBroker(folder, '5')
     const again = await unlessTaken(() => prepareCluster(folder, { brokers: 5, host: HOST }))
-    assert.deepEqual(
-      again.cluster.brokers.map(({ id }) => id),
-      [1, 2, 3, 4, 6],
-    )
+    assert.deepEqual(pluck(again.cluster.brokers, 'id'), [1, 2, 3, 4, 6])
   })
 
   test('explains how to shrink a cluster', async (t) => {
@@ -81,17 +74,16 @@ describe('prepareCluster', () => {
     await prepareCluster(folder, { brokers: 3, port: 0, host: HOST })
     await assert.rejects(
       prepareCluster(folder, { brokers: 2, host: HOST }),
-      (error) =>
-        error instanceof CommandError &&
-        error.exitCode === EXIT.usage &&
-        /has 3 brokers, not 2/.test(error.message) &&
-        /synod broker remove/.test(error.hint ?? ''),
+      errorOf(CommandError, {
+        exitCode: EXIT.usage,
+        message: /has 3 brokers, not 2/,
+        hint: /synod broker remove/,
+      }),
     )
   })
 
   test('rejects an invalid broker count or port range', async (t) => {
-    const isUsage = (error: unknown): boolean =>
-      error instanceof CommandError && error.exitCode === EXIT.usage
+    const isUsage = errorOf(CommandError, { exitCode: EXIT.usage })
     await assert.rejects(prepareCluster(tempDir(t), { brokers: 0, host: HOST }), isUsage)
     await assert.rejects(prepareCluster(tempDir(t), { brokers: 8, host: HOST }), isUsage)
     await assert.rejects(prepareCluster(tempDir(t), { port: 65_534, host: HOST }), isUsage)
@@ -102,11 +94,11 @@ describe('prepareCluster', () => {
     await take(t, port)
     await assert.rejects(
       prepareCluster(tempDir(t), { brokers: 1, port, host: HOST }),
-      (error) =>
-        error instanceof CommandError &&
-        error.exitCode === EXIT.unavailable &&
-        error.message === `Port ${port} on ${HOST} is taken by another process.` &&
-        /--port 0/.test(error.hint ?? ''),
+      errorOf(CommandError, {
+        exitCode: EXIT.unavailable,
+        message: `Port ${port} on ${HOST} is taken by another process.`,
+        hint: /--port 0/,
+      }),
     )
   })
 

@@ -12,7 +12,9 @@ import {
   type SupervisorOptions,
 } from '../../../src/cli/dev/supervisor.ts'
 import { CommandError } from '../../../src/cli/exit-codes.ts'
+import { errorOf } from '../../support/errors.ts'
 import { eventually } from '../../support/eventually.ts'
+import { pluck } from '../../support/lists.ts'
 import { tempDir } from '../../support/temp-dir.ts'
 import { fakeBroker } from './fake-broker.ts'
 
@@ -59,10 +61,7 @@ describe('Supervisor', () => {
     assert.equal(started.length, 2)
     assert.ok(started.every(isRunning))
     assert.equal(supervisor.running[0]?.url, 'http://127.0.0.1:1')
-    assert.deepEqual(
-      events.map(({ kind }) => kind),
-      ['ready', 'ready'],
-    )
+    assert.deepEqual(pluck(events, 'kind'), ['ready', 'ready'])
     await supervisor.stop()
     assert.ok(!started.some(isRunning))
     assert.deepEqual(supervisor.running, [])
@@ -86,10 +85,7 @@ describe('Supervisor', () => {
     await supervisor.start()
     process.kill(pids(supervisor)[0] ?? 0, 'SIGKILL')
     await eventually(() => assert.equal(events.length, 3))
-    assert.deepEqual(
-      supervisor.running.map(({ id }) => id),
-      ['2'],
-    )
+    assert.deepEqual(pluck(supervisor.running, 'id'), ['2'])
     await supervisor.stop()
   })
 
@@ -106,11 +102,7 @@ describe('Supervisor', () => {
     const { supervisor } = supervise(t, [fakeBroker(tempDir(t), '1'), fakeBroker(tempDir(t), '2', 'fails')])
     await assert.rejects(
       supervisor.start(),
-      (error) =>
-        error instanceof CommandError &&
-        error.exitCode === 69 &&
-        error.message === 'Broker 2: The port is taken.' &&
-        error.hint === 'Take another.',
+      errorOf(CommandError, { exitCode: 69, message: 'Broker 2: The port is taken.', hint: 'Take another.' }),
     )
     await supervisor.stop()
     assert.deepEqual(supervisor.running, [])
@@ -168,10 +160,7 @@ describe('Supervisor', () => {
     })
     await supervisor.start()
     await eventually(() => assert.equal(events.at(-1)?.kind, 'removed'))
-    assert.deepEqual(
-      events.map(({ kind }) => kind),
-      ['ready', 'removed'],
-    )
+    assert.deepEqual(pluck(events, 'kind'), ['ready', 'removed'])
   })
 
   test('neither fails nor restarts if a broker was removed while it was down', async (t) => {
@@ -179,10 +168,7 @@ describe('Supervisor', () => {
       restartDelayMs: 1,
     })
     await supervisor.start()
-    assert.deepEqual(
-      events.map(({ kind }) => kind),
-      ['removed'],
-    )
+    assert.deepEqual(pluck(events, 'kind'), ['removed'])
     assert.deepEqual(supervisor.running, [])
   })
 })

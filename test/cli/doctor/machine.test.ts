@@ -11,6 +11,7 @@ import {
   checkPort,
   checkFreeSpace,
 } from '../../../src/cli/doctor/machine.ts'
+import { pluck } from '../../support/lists.ts'
 import { tempDir } from '../../support/temp-dir.ts'
 
 const GIB = 1024 ** 3
@@ -34,10 +35,7 @@ describe('doctor on this machine', () => {
       writeFileSync(join(folder, name, 'store.json'), '{}')
     }
     writeFileSync(join(folder, 'broker-2', 'outsider.json'), '{}')
-    assert.deepEqual(
-      (await checkFolder(folder)).map(({ level }) => level),
-      ['ok', 'warning'],
-    )
+    assert.deepEqual(pluck(await checkFolder(folder), 'level'), ['ok', 'warning'])
   })
 
   test('detects an incomplete or damaged store', async (t) => {
