@@ -40,6 +40,33 @@ export function acceptAfter(previous: number, ballot: Ballot, entries: readonly 
   return { kind: 'accept', ballot, previous: slot(previous), entries, commit: slot(commit) }
 }
 
+/** An AcceptSync with the entries of `log` above `base`. */
+export function syncAfter(base: number, ballot: Ballot, log: readonly Entry[], commit: number): Message {
+  const chainAtBase = log[base - 1]?.chain ?? 0
+  return {
+    kind: 'acceptSync',
+    ballot,
+    base: slot(base),
+    chainAtBase,
+    entries: log.slice(base),
+    commit: slot(commit),
+  }
+}
+
+export function chunkFrom(from: number, entries: readonly Entry[], commit: number) {
+  return { kind: 'syncChunk', fromSlot: slot(from), entries, commit: slot(commit) } as const
+}
+
+export function pullFrom(from: number): Message {
+  return { kind: 'syncRequest', fromSlot: slot(from), resetSlot: slot(0), part: 0 }
+}
+
+/** The voting promise of a replica whose log is chosen up to its last slot. */
+export function promiseOf(ballot: Ballot, accepted: Ballot, last: number) {
+  const log = { accepted, lastSlot: slot(last), commit: slot(last), base: slot(last), suffix: [] }
+  return { kind: 'promise', ballot, ...log, nonVoting: false, tooFar: false } as const
+}
+
 export function kinds(messages: readonly Message[]): string[] {
   return messages.map((message) => message.kind)
 }

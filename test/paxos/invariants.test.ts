@@ -9,6 +9,7 @@ import { DEFAULT_TUNING } from '../../src/paxos/options.ts'
 import { Rules } from '../../src/paxos/rules.ts'
 import { initialState, type Entry } from '../../src/paxos/state.ts'
 import { slot } from '../../src/types/ids.ts'
+import { chunkFrom } from './fixtures.ts'
 import { ballot, LoneReplica, logOf } from './lone-replica.ts'
 import { configurationOf, replicaOf } from './virtual-cluster.ts'
 
@@ -17,7 +18,7 @@ const B = ballot(2, 3)
 const LOG = logOf(['a', A], ['b', A], ['c', A])
 
 function chunkOf(entries: readonly Entry[]): SyncChunk {
-  return { kind: 'syncChunk', fromSlot: slot(1), entries, commit: slot(entries.length) }
+  return chunkFrom(1, entries, entries.length)
 }
 
 class ForgetsTail extends Rules {

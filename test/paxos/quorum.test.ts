@@ -1,10 +1,11 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { majority } from '../../src/types/majority.ts'
+import { upTo } from '../support/lists.ts'
 
 /** Every subset of 1..voters with `size` members, as bit sets. */
 function subsets(voters: number, size: number): number[] {
-  const all = Array.from({ length: 2 ** voters }, (_, set) => set)
+  const all = upTo(2 ** voters)
   return all.filter((set) => set.toString(2).replaceAll('0', '').length === size)
 }
 

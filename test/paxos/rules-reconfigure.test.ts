@@ -10,7 +10,7 @@ import { Rules } from '../../src/paxos/rules.ts'
 import { ENTRY_KIND, type Entry, type RecoveredState } from '../../src/paxos/state.ts'
 import { encodeStopSign } from '../../src/paxos/membership/stop-sign.ts'
 import { brokerId, slot, type Slot } from '../../src/types/ids.ts'
-import { clusterWithValue, viewOf } from './fixtures.ts'
+import { chunkFrom, clusterWithValue, pullFrom, viewOf } from './fixtures.ts'
 import { ballot, LoneReplica, logOf } from './lone-replica.ts'
 import { configurationOf, replicaOf, VirtualCluster, type VirtualClusterOptions } from './virtual-cluster.ts'
 
@@ -430,7 +430,7 @@ test('a replacement store learns, then takes over the vote', () => {
   cluster.step(1, {
     kind: 'message',
     from: brokerId(2),
-    message: { kind: 'syncRequest', fromSlot: slot(2), resetSlot: slot(0), part: 0 },
+    message: pullFrom(2),
   })
   const rows = cluster.paxos(1).progress({ nowMs: cluster.nowMs, random: 0 })
   assert.deepEqual(
@@ -453,7 +453,7 @@ test('a message with a malformed stop-sign is ignored', () => {
     const facts = { slot: slot(1), origin: A, kind: ENTRY_KIND.STOPSIGN, recordCount: 0, crc: crc32(wrong) }
     const entry: Entry = chainEntry(0, facts, wrong, crc32)
     const replica = new LoneReplica({})
-    const chunk = { kind: 'syncChunk', fromSlot: slot(1), entries: [entry], commit: slot(1) } as const
+    const chunk = chunkFrom(1, [entry], 1)
     assert.deepEqual(replica.receive(1, chunk), [])
     assert.equal(replica.paxos.commit, 0)
   }

@@ -7,7 +7,8 @@ import type { Effect } from '../../src/paxos/effects.ts'
 import type { Message } from '../../src/paxos/messages.ts'
 import type { DamagedEntry, Entry } from '../../src/paxos/state.ts'
 import { brokerId, slot } from '../../src/types/ids.ts'
-import { acceptAfter, kinds, only, viewOf } from './fixtures.ts'
+import { pluck } from '../support/lists.ts'
+import { acceptAfter, chunkFrom, kinds, only, promiseOf, pullFrom, syncAfter, viewOf } from './fixtures.ts'
 import { ballot, damagedIn, LoneReplica, logOf } from './lone-replica.ts'
 import { configurationOf } from './virtual-cluster.ts'
 
@@ -84,15 +85,7 @@ test('a damaged uncommitted slot is never acknowledged: the leader is asked to r
 
 test('an AcceptSync of the accepted ballot repairs the entries it covers, and Accepted waits for the repair', () => {
   const replica = abstainer()
-  const chainAtBase = LOG[0]?.chain ?? 0
-  const message: Message = {
-    kind: 'acceptSync',
-    ballot: A,
-    base: slot(1),
-    chainAtBase,
-    entries: LOG.slice(1),
-    commit: slot(4),
-  }
+  const message = syncAfter(1, A, LOG, 4)
   const accepted = only(replica.receive(1, message), 'accepted')
   assert.deepEqual(replica.written, [{ kind: 'repair', entry: LOG[2] }])
   assert.equal(accepted.lastSlot, 4)
@@ -104,16 +97,7 @@ test('an AcceptSync of the accepted ballot repairs the entries it covers, and Ac
 test('AcceptSync of a higher ballot replaces what is damaged', () => {
   const replica = abstainer()
   replica.receive(3, prepare)
-  const [, ...entries] = logOf(['a', A], ['b', A], ['x', B])
-  const chainAtBase = LOG[0]?.chain ?? 0
-  const message: Message = {
-    kind: 'acceptSync',
-    ballot: B,
-    base: slot(1),
-    chainAtBase,
-    entries,
-    commit: slot(1),
-  }
+  const message = syncAfter(1, B, logOf(['a', A], ['b', A], ['x', B]), 1)
   assert.equal(only(replica.receive(3, message), 'accepted').lastSlot, 3)
   assert.equal(replica.paxos.damagedCount, 0)
 })
@@ -121,16 +105,7 @@ test('AcceptSync of a higher ballot replaces what is damaged', () => {
 test('AcceptSync of a higher ballot that begins above the damage is adopted and not acknowledged', () => {
   const replica = abstainer()
   replica.receive(3, prepare)
-  const [, , , ...entries] = [...LOG.slice(0, 3), ...logOf(['a', A], ['b', A], ['c', A], ['x', B]).slice(3)]
-  const chainAtBase = LOG[2]?.chain ?? 0
-  const message: Message = {
-    kind: 'acceptSync',
-    ballot: B,
-    base: slot(3),
-    chainAtBase,
-    entries,
-    commit: slot(1),
-  }
+  const message = syncAfter(3, B, logOf(['a', A], ['b', A], ['c', A], ['x', B]), 1)
   assert.ok(only(replica.receive(3, message), 'promise').nonVoting)
   assert.deepEqual(replica.paxos.acceptedBallot, B)
   assert.equal(replica.paxos.damagedCount, 1)
@@ -139,21 +114,15 @@ test('AcceptSync of a higher ballot that begins above the damage is adopted and 
 test('the commit index stops below a damaged slot and continues after the repair', () => {
   const replica = abstainer()
   replica.receive(1, { kind: 'learn', ballot: A, commit: slot(4) })
-  assert.deepEqual(
-    replica.applied.map((entry) => entry.slot),
-    [2],
-  )
+  assert.deepEqual(pluck(replica.applied, 'slot'), [2])
   assert.equal(replica.paxos.commit, 2)
   replica.receive(3, { kind: 'repairResponse', entry: LOG[2] as Entry })
-  assert.deepEqual(
-    replica.applied.map((entry) => entry.slot),
-    [3, 4],
-  )
+  assert.deepEqual(pluck(replica.applied, 'slot'), [3, 4])
 })
 
 test('a chunk repairs the entries it covers without rewriting intact ones', () => {
   const replica = abstainer()
-  replica.receive(3, { kind: 'syncChunk', fromSlot: slot(2), entries: LOG.slice(1, 3), commit: slot(4) })
+  replica.receive(3, chunkFrom(2, LOG.slice(1, 3), 4))
   assert.deepEqual(replica.written, [{ kind: 'repair', entry: LOG[2] }])
   assert.equal(replica.paxos.commit, 3)
   assert.equal(replica.paxos.lastSlot, 4)
@@ -162,7 +131,7 @@ test('a chunk repairs the entries it covers without rewriting intact ones', () =
 test('a chunk that differs from what is damaged replaces it', () => {
   const replica = abstainer()
   const entries = logOf(['a', A], ['b', A], ['x', B]).slice(1)
-  replica.receive(3, { kind: 'syncChunk', fromSlot: slot(2), entries, commit: slot(3) })
+  replica.receive(3, chunkFrom(2, entries, 3))
   assert.deepEqual([replica.paxos.commit, replica.paxos.lastSlot, replica.paxos.damagedCount], [3, 3, 0])
   assert.equal(
     replica.written.some((write) => write.kind === 'repair'),
@@ -287,29 +256,23 @@ test('a state record that the journal has lost is written again', () => {
 test('a pull that starts at a damaged slot gets no response', () => {
   const replica = repairer()
   damaged(replica, damagedIn(LOG, 2))
-  replica.receive(3, { kind: 'syncRequest', fromSlot: slot(2), resetSlot: slot(0), part: 0 })
+  replica.receive(3, pullFrom(2))
   assert.deepEqual(replica.effects, [])
 })
 
-/** The leader of three voters, with four chosen slots that are no longer in memory. */
-function leader(): LoneReplica {
+/** A candidate among three voters, with four chosen slots that are no longer in memory. */
+function candidate(): LoneReplica {
   const replica = repairer(3, 1)
   seeAll(replica)
   tick(replica, 2_000)
   replica.receive(2, { kind: 'preVoteGranted', configNumber: 1, attempt: 1, commit: slot(4) })
   replica.step({ kind: 'persisted', id: replica.persistId })
-  const { promised } = replica.paxos
-  replica.receive(2, {
-    kind: 'promise',
-    ballot: promised,
-    accepted: A,
-    lastSlot: slot(4),
-    commit: slot(4),
-    base: slot(4),
-    suffix: [],
-    nonVoting: false,
-    tooFar: false,
-  })
+  return replica
+}
+
+function leader(): LoneReplica {
+  const replica = candidate()
+  replica.receive(2, promiseOf(replica.paxos.promised, A, 4))
   assert.equal(replica.paxos.role, 'leader')
   return replica
 }
@@ -348,20 +311,8 @@ test('a sole voter leads with a damaged chosen entry, but not with a damaged unc
 })
 
 test('a candidate repeats its Prepare after a non-voting promise', () => {
-  const replica = repairer(3, 1)
-  seeAll(replica)
-  tick(replica, 2_000)
-  replica.receive(2, { kind: 'preVoteGranted', configNumber: 1, attempt: 1, commit: slot(4) })
-  replica.step({ kind: 'persisted', id: replica.persistId })
-  const { promised } = replica.paxos
-  const answer = {
-    kind: 'promise',
-    ballot: promised,
-    accepted: A,
-    lastSlot: slot(4),
-    commit: slot(4),
-  } as const
-  replica.receive(2, { ...answer, base: slot(4), suffix: [], nonVoting: true, tooFar: false })
+  const replica = candidate()
+  replica.receive(2, { ...promiseOf(replica.paxos.promised, A, 4), nonVoting: true })
   assert.equal(replica.paxos.role, 'candidate')
   tick(replica, RETRANSMIT_MS)
   assert.ok(kinds(replica.sentTo(2)).includes('prepare'))
@@ -395,10 +346,7 @@ test('a checkpoint above a damaged slot clears the damage, and the commit index 
   replica.receive(3, resetAfter(LOG, 3))
   assert.equal(replica.paxos.damagedCount, 0)
   assert.equal(replica.paxos.commit, 4)
-  assert.deepEqual(
-    replica.applied.map((entry) => entry.slot),
-    [4],
-  )
+  assert.deepEqual(pluck(replica.applied, 'slot'), [4])
 })
 
 test('a tail that stays above a checkpoint keeps its damaged slot, which is not written again', () => {
@@ -417,7 +365,7 @@ test('damage at a slot with a pending write is ignored until that write is durab
   const state = { promised: A, acceptedBallot: A }
   const replica = new LoneReplica({ state, log: old, commit: 1, tuning: { tailBytesMax: 0 } })
   replica.receive(3, { kind: 'syncRequired', ballot: ballot(2, 3), commit: slot(2) })
-  replica.receive(3, { kind: 'syncChunk', fromSlot: slot(2), entries: chosen.slice(1), commit: slot(2) })
+  replica.receive(3, chunkFrom(2, chosen.slice(1), 2))
   const { persistId } = replica
   assert.equal(replica.paxos.commit, 2)
   replica.step({ kind: 'damaged', entries: [damagedIn(old, 2)], isStateLost: false })

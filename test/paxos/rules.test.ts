@@ -3,7 +3,8 @@ import { test } from 'node:test'
 import { NO_BALLOT } from '../../src/paxos/ballot.ts'
 import type { Message } from '../../src/paxos/messages.ts'
 import { slot } from '../../src/types/ids.ts'
-import { acceptAfter, only, viewOf } from './fixtures.ts'
+import { pluck } from '../support/lists.ts'
+import { acceptAfter, chunkFrom, only, promiseOf, pullFrom, syncAfter, viewOf } from './fixtures.ts'
 import { ballot, LoneReplica, logOf } from './lone-replica.ts'
 
 const A = ballot(1, 1)
@@ -95,17 +96,7 @@ test('P2c: the log of the highest accepted ballot is adopted, not the longest', 
   const other = logOf(['a', A], ['b', B])
   const replica = new LoneReplica({ self: 1, state: { promised: B, acceptedBallot: A }, log: own, commit: 1 })
   campaignByPreVote(replica)
-  const promise: Message = {
-    kind: 'promise',
-    ballot: replica.paxos.promised,
-    accepted: B,
-    lastSlot: slot(2),
-    commit: slot(1),
-    base: slot(1),
-    suffix: other.slice(1),
-    nonVoting: false,
-    tooFar: false,
-  }
+  const promise = { ...promiseOf(replica.paxos.promised, B, 1), lastSlot: slot(2), suffix: other.slice(1) }
   replica.step({ kind: 'persisted', id: 1 })
   replica.receive(3, promise)
   assert.equal(replica.paxos.role, 'leader')
@@ -122,17 +113,7 @@ test('promise: a candidate leads only when its own promise is durable too', () =
   const replica = new LoneReplica({ self: 1, state: { promised: A } })
   campaignByPreVote(replica)
   const { promised } = replica.paxos
-  const promise: Message = {
-    kind: 'promise',
-    ballot: promised,
-    accepted: NO_BALLOT,
-    lastSlot: slot(0),
-    commit: slot(0),
-    base: slot(0),
-    suffix: [],
-    nonVoting: false,
-    tooFar: false,
-  }
+  const promise = promiseOf(promised, NO_BALLOT, 0)
   replica.receive(2, promise)
   assert.equal(replica.paxos.role, 'candidate')
   replica.step({ kind: 'persisted', id: 1 })
@@ -143,17 +124,7 @@ test('promise: a candidate that is too far behind pulls when the others have not
   const replica = new LoneReplica({ self: 1, state: { promised: A } })
   campaignByPreVote(replica)
   replica.step({ kind: 'persisted', id: 1 })
-  const promise: Message = {
-    kind: 'promise',
-    ballot: replica.paxos.promised,
-    accepted: A,
-    lastSlot: slot(2),
-    commit: slot(2),
-    base: slot(0),
-    suffix: [],
-    nonVoting: true,
-    tooFar: true,
-  }
+  const promise = { ...promiseOf(replica.paxos.promised, A, 2), base: slot(0), nonVoting: true, tooFar: true }
   assert.deepEqual(replica.receive(3, promise), [], 'Broker 2 may still make the majority.')
   assert.equal(replica.paxos.role, 'candidate')
   replica.nowMs = replica.paxos.deadlineMs ?? Infinity
@@ -240,21 +211,11 @@ test('synchronize: an AcceptSync replaces what is not chosen, as one write with 
     commit: 1,
   })
   const log = logOf(['a', A], ['b', B])
-  const answers = replica.receive(3, {
-    kind: 'acceptSync',
-    ballot: B,
-    base: slot(1),
-    chainAtBase: log[0]?.chain ?? 0,
-    entries: log.slice(1),
-    commit: slot(1),
-  })
+  const answers = replica.receive(3, syncAfter(1, B, log, 1))
   assert.equal(only(answers, 'accepted').lastSlot, 2)
   assert.equal(replica.paxos.lastSlot, 2)
   assert.deepEqual(replica.paxos.acceptedBallot, B)
-  assert.deepEqual(
-    replica.written.map((write) => write.kind),
-    ['state', 'entry'],
-  )
+  assert.deepEqual(pluck(replica.written, 'kind'), ['state', 'entry'])
   assert.equal(replica.effects.filter((effect) => effect.kind === 'persist').length, 1)
 })
 
@@ -264,22 +225,10 @@ test('synchronize: an AcceptSync that contradicts a chosen slot is dropped', () 
     log: logOf(['a', A], ['w', A]),
     commit: 0,
   })
-  replica.receive(1, {
-    kind: 'syncChunk',
-    fromSlot: slot(1),
-    entries: logOf(['a', A], ['w', A]),
-    commit: slot(2),
-  })
+  replica.receive(1, chunkFrom(1, logOf(['a', A], ['w', A]), 2))
   assert.equal(replica.paxos.commit, 2)
   const log = logOf(['a', A], ['v', B], ['u', B])
-  const answers = replica.receive(3, {
-    kind: 'acceptSync',
-    ballot: B,
-    base: slot(0),
-    chainAtBase: 0,
-    entries: log,
-    commit: slot(0),
-  })
+  const answers = replica.receive(3, syncAfter(0, B, log, 0))
   assert.deepEqual(answers, [])
   assert.deepEqual(replica.paxos.acceptedBallot, A)
 })
@@ -287,14 +236,7 @@ test('synchronize: an AcceptSync that contradicts a chosen slot is dropped', () 
 test('synchronize: an AcceptSync that does not fit above commit is answered by a non-voting promise', () => {
   const replica = new LoneReplica({ state: { promised: B, acceptedBallot: A }, log: logOf(['a', A]) })
   const log = logOf(['z', A], ['b', B])
-  const message: Message = {
-    kind: 'acceptSync',
-    ballot: B,
-    base: slot(1),
-    chainAtBase: log[0]?.chain ?? 0,
-    entries: log.slice(1),
-    commit: slot(0),
-  }
+  const message = syncAfter(1, B, log, 0)
   const promise = only(replica.receive(3, message), 'promise')
   assert.ok(promise.nonVoting)
   assert.equal(promise.commit, 0)
@@ -303,15 +245,8 @@ test('synchronize: an AcceptSync that does not fit above commit is answered by a
 test('synchronize: a shorter AcceptSync keeps what is chosen here', () => {
   const log = logOf(['a', A], ['b', A], ['c', A])
   const replica = new LoneReplica({ state: { promised: B, acceptedBallot: A }, log, commit: 0 })
-  replica.receive(1, { kind: 'syncChunk', fromSlot: slot(1), entries: log.slice(0, 2), commit: slot(2) })
-  const answers = replica.receive(3, {
-    kind: 'acceptSync',
-    ballot: B,
-    base: slot(0),
-    chainAtBase: 0,
-    entries: log.slice(0, 1),
-    commit: slot(1),
-  })
+  replica.receive(1, chunkFrom(1, log.slice(0, 2), 2))
+  const answers = replica.receive(3, syncAfter(0, B, log.slice(0, 1), 1))
   assert.equal(only(answers, 'accepted').lastSlot, 1)
   assert.equal(replica.paxos.lastSlot, 2)
   assert.equal(replica.paxos.commit, 2)
@@ -320,7 +255,7 @@ test('synchronize: a shorter AcceptSync keeps what is chosen here', () => {
 test('synchronize: a chunk is learned without raising the accepted ballot, and is not acknowledged', () => {
   const replica = new LoneReplica({})
   const entries = logOf(['a', A], ['b', B])
-  assert.deepEqual(replica.receive(1, { kind: 'syncChunk', fromSlot: slot(1), entries, commit: slot(2) }), [])
+  assert.deepEqual(replica.receive(1, chunkFrom(1, entries, 2)), [])
   assert.deepEqual(replica.applied, entries)
   assert.deepEqual(replica.paxos.acceptedBallot, NO_BALLOT)
 })
@@ -328,7 +263,7 @@ test('synchronize: a chunk is learned without raising the accepted ballot, and i
 test('I5: a chunk keeps the tail above it while the chains agree', () => {
   const log = logOf(['a', A], ['b', A], ['c', A])
   const replica = new LoneReplica({ state: { promised: A, acceptedBallot: A }, log })
-  replica.receive(3, { kind: 'syncChunk', fromSlot: slot(1), entries: log.slice(0, 2), commit: slot(2) })
+  replica.receive(3, chunkFrom(1, log.slice(0, 2), 2))
   assert.equal(replica.paxos.commit, 2)
   assert.equal(replica.paxos.lastSlot, 3)
   assert.deepEqual(replica.written, [])
@@ -338,7 +273,7 @@ test('I5: a chunk that differs drops the tail above it', () => {
   const log = logOf(['a', A], ['b', A], ['c', A])
   const replica = new LoneReplica({ state: { promised: B, acceptedBallot: A }, log })
   const entries = logOf(['a', A], ['z', B])
-  replica.receive(3, { kind: 'syncChunk', fromSlot: slot(1), entries, commit: slot(2) })
+  replica.receive(3, chunkFrom(1, entries, 2))
   assert.equal(replica.paxos.lastSlot, 2)
   assert.equal(replica.paxos.commit, 2)
 })
@@ -346,19 +281,16 @@ test('I5: a chunk that differs drops the tail above it', () => {
 test('synchronize: a chunk that leaves a gap is asked for again', () => {
   const replica = new LoneReplica({})
   const entries = logOf(['a', A], ['b', A]).slice(1)
-  const answers = replica.receive(1, { kind: 'syncChunk', fromSlot: slot(2), entries, commit: slot(2) })
+  const answers = replica.receive(1, chunkFrom(2, entries, 2))
   assert.equal(only(answers, 'syncRequest').fromSlot, 1)
 })
 
 test('synchronize: only chosen entries are served, and an empty chunk reports the commit index', () => {
   const log = logOf(['a', A], ['b', A])
   const replica = new LoneReplica({ state: { promised: A, acceptedBallot: A }, log, commit: 1 })
-  replica.receive(3, { kind: 'syncRequest', fromSlot: slot(1), resetSlot: slot(0), part: 0 })
+  replica.receive(3, pullFrom(1))
   assert.deepEqual(replica.effects, [{ kind: 'serve', to: 3, fromSlot: 1, commit: 1, after: 0 }])
-  const chunk = only(
-    replica.receive(3, { kind: 'syncRequest', fromSlot: slot(2), resetSlot: slot(0), part: 0 }),
-    'syncChunk',
-  )
+  const chunk = only(replica.receive(3, pullFrom(2)), 'syncChunk')
   assert.deepEqual([chunk.entries, chunk.commit], [[], 1])
 })
 
@@ -372,7 +304,7 @@ test('MaxLag: after SyncRequired a follower pulls, and requests a Prepare when i
   assert.equal(replica.paxos.status, 'syncing')
   const entries = logOf(['a', A], ['b', A], ['c', A])
   const chunk = (from: number, to: number): Message => {
-    return { kind: 'syncChunk', fromSlot: slot(from), entries: entries.slice(from - 1, to), commit: slot(3) }
+    return chunkFrom(from, entries.slice(from - 1, to), 3)
   }
   assert.equal(only(replica.receive(1, chunk(1, 2)), 'syncRequest').fromSlot, 3)
   assert.equal(replica.paxos.status, 'syncing')

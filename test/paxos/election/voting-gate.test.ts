@@ -5,7 +5,7 @@ import type { PeerView } from '../../../src/paxos/link-view.ts'
 import type { Message } from '../../../src/paxos/messages.ts'
 import { mayVote } from '../../../src/paxos/may-vote.ts'
 import { brokerId, slot, storeId, type StoreId } from '../../../src/types/ids.ts'
-import { viewOf } from '../fixtures.ts'
+import { chunkFrom, pullFrom, viewOf } from '../fixtures.ts'
 import { ballot, logOf, LoneReplica } from '../lone-replica.ts'
 import { configurationOf } from '../virtual-cluster.ts'
 
@@ -33,7 +33,7 @@ const REQUESTS: readonly Message[] = [
   { kind: 'learn', ballot: ballot(9, 1), commit: slot(0) },
   { kind: 'readProbe', ballot: ballot(9, 1), readId: 1 },
   { kind: 'transferNow', ballot: ballot(9, 1), lastSlot: slot(0), transferId: 1 },
-  { kind: 'syncChunk', fromSlot: slot(1), entries: logOf(['a', ballot(1, 1)]), commit: slot(1) },
+  chunkFrom(1, logOf(['a', ballot(1, 1)]), 1),
 ]
 
 test('a replica votes once half of the other voters have confirmed its store, so one dead broker does not block it', () => {
@@ -68,7 +68,7 @@ test('an unconfirmed replica does not vote, write or campaign', () => {
 test('an unconfirmed replica still serves chosen entries', () => {
   const replica = new LoneReplica({ self: 2, log: logOf(['a', ballot(1, 1)]), commit: 1 })
   setStatus(replica, [])
-  replica.receive(1, { kind: 'syncRequest', fromSlot: slot(1), resetSlot: slot(0), part: 0 })
+  replica.receive(1, pullFrom(1))
   assert.equal(replica.effects[0]?.kind, 'serve')
 })
 

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { DEFAULT_TUNING } from '../../../src/paxos/options.ts'
 import { brokerId, slot } from '../../../src/types/ids.ts'
-import { viewOf } from '../fixtures.ts'
+import { chunkFrom, viewOf } from '../fixtures.ts'
 import { ballot, LoneReplica, logOf } from '../lone-replica.ts'
 import { VirtualCluster } from '../virtual-cluster.ts'
 
@@ -23,7 +23,7 @@ test('an idle replica pulls after a commit hint', () => {
   assert.deepEqual(hint(replica, 3, 2), [{ kind: 'syncRequest', fromSlot: 2, resetSlot: 0, part: 0 }])
   // Only one request is in flight, and known entries are not requested.
   assert.deepEqual(hint(replica, 1, 2), [])
-  replica.receive(3, { kind: 'syncChunk', fromSlot: slot(2), entries: LOG.slice(1), commit: slot(2) })
+  replica.receive(3, chunkFrom(2, LOG.slice(1), 2))
   assert.equal(replica.paxos.commit, 2)
   assert.deepEqual(hint(replica, 3, 2), [])
 })
@@ -58,7 +58,7 @@ test('a replica whose known voters are all gone pulls from the sender of a hint'
   replica.nowMs += DEFAULT_TUNING.retransmitMs
   replica.step({ kind: 'tick' })
   assert.deepEqual(hint(replica, 4, 2), [{ kind: 'syncRequest', fromSlot: 2, resetSlot: 0, part: 0 }])
-  replica.receive(4, { kind: 'syncChunk', fromSlot: slot(2), entries: LOG.slice(1), commit: slot(2) })
+  replica.receive(4, chunkFrom(2, LOG.slice(1), 2))
   assert.equal(replica.paxos.commit, 2)
 })
 

@@ -18,11 +18,11 @@ function acceptsTo(cluster: VirtualCluster, id: number): number {
 }
 
 test('a replica that does not lead rejects proposals', () => {
-  assert.deepEqual(refusals(electedCluster({ size: 3 }).propose(2, 'a')), ['not-leader'])
+  assert.deepEqual(refusals(electedCluster().propose(2, 'a')), ['not-leader'])
 })
 
 test('all proposals of one event are one persist and one Accept for each follower', () => {
-  const cluster = electedCluster({ size: 3 })
+  const cluster = electedCluster()
   const effects = cluster.propose(1, 'a', 'b', 'c')
   assert.deepEqual(appendedSlots(effects), [1, 2, 3])
   assert.equal(effects.filter((effect) => effect.kind === 'persist').length, 1)
@@ -40,7 +40,7 @@ test('a lone voter chooses what is on its disk, and not before', () => {
 })
 
 test('proposals are appended up to uncommittedSlotsMax, and the rest is rejected', () => {
-  const cluster = electedCluster({ size: 3, tuning: { uncommittedSlotsMax: 2 } })
+  const cluster = electedCluster({ tuning: { uncommittedSlotsMax: 2 } })
   const effects = cluster.propose(1, 'a', 'b', 'c')
   assert.deepEqual(appendedSlots(effects), [1, 2])
   assert.deepEqual(refusals(effects), ['full'])
@@ -49,13 +49,13 @@ test('proposals are appended up to uncommittedSlotsMax, and the rest is rejected
 })
 
 test('proposals beyond uncommittedBytesMax are rejected, but a single one always fits', () => {
-  const cluster = electedCluster({ size: 3, tuning: { uncommittedBytesMax: 10 } })
+  const cluster = electedCluster({ tuning: { uncommittedBytesMax: 10 } })
   assert.deepEqual(appendedSlots(cluster.propose(1, 'longer than ten bytes')), [1])
   assert.deepEqual(refusals(cluster.propose(1, 'b')), ['full'])
 })
 
 test('with a full window new entries wait, and go as one Accept when there is room', () => {
-  const cluster = electedCluster({ size: 3, tuning: { windowMessagesMax: 2 } })
+  const cluster = electedCluster({ tuning: { windowMessagesMax: 2 } })
   for (const text of ['a', 'b', 'c', 'd']) cluster.propose(1, text)
   assert.equal(acceptsTo(cluster, 2), 2)
   cluster.stabilize()
@@ -64,13 +64,13 @@ test('with a full window new entries wait, and go as one Accept when there is ro
 })
 
 test('a window is also bounded by bytes', () => {
-  const cluster = electedCluster({ size: 3, tuning: { windowBytesMax: 100 } })
+  const cluster = electedCluster({ tuning: { windowBytesMax: 100 } })
   for (const text of ['a', 'b', 'c']) cluster.propose(1, text)
   assert.equal(acceptsTo(cluster, 2), 1)
 })
 
 test('a proposal is rejected when fewer voters are in sync than a majority', () => {
-  const cluster = electedCluster({ size: 3 })
+  const cluster = electedCluster()
   cluster.crash(2)
   cluster.crash(3)
   cluster.link()
@@ -78,7 +78,7 @@ test('a proposal is rejected when fewer voters are in sync than a majority', () 
 })
 
 test('minInSync asks for more than a majority', () => {
-  const cluster = electedCluster({ size: 3, tuning: { minInSync: 3 } })
+  const cluster = electedCluster({ tuning: { minInSync: 3 } })
   assert.deepEqual(refusals(cluster.propose(1, 'a')), [])
   cluster.stabilize()
   cluster.crash(3)
@@ -87,7 +87,7 @@ test('minInSync asks for more than a majority', () => {
 })
 
 test('MaxLag: a follower leaves the in-sync set beyond it, and rejoins only at half of it', () => {
-  const cluster = electedCluster({ size: 3, tuning: { maxLagSlots: 4, windowMessagesMax: 1 } })
+  const cluster = electedCluster({ tuning: { maxLagSlots: 4, windowMessagesMax: 1 } })
   const isThirdInSync = (): boolean | undefined =>
     cluster.paxos(1).progress({ nowMs: cluster.nowMs, random: 0 })[2]?.inSync
   assert.equal(isThirdInSync(), true)
@@ -108,7 +108,7 @@ test('MaxLag: a follower leaves the in-sync set beyond it, and rejoins only at h
 })
 
 test('MaxLag: a follower that lacks a slot for longer than maxLagMs is out of sync', () => {
-  const cluster = electedCluster({ size: 3, tuning: { maxLagMs: 200, retransmitMs: 100_000 } })
+  const cluster = electedCluster({ tuning: { maxLagMs: 200, retransmitMs: 100_000 } })
   cluster.propose(1, 'a')
   cluster.wire = cluster.wire.filter(({ to }) => to !== 3)
   cluster.stabilize()
@@ -129,7 +129,7 @@ test('MaxLag: a follower that lacks a slot for longer than maxLagMs is out of sy
 })
 
 test('the memory tail stays under its bound while a follower is behind, and is empty when the group is idle', () => {
-  const cluster = electedCluster({ size: 3, tuning: { tailBytesMax: 1000 } })
+  const cluster = electedCluster({ tuning: { tailBytesMax: 1000 } })
   cluster.crash(3)
   cluster.link()
   for (let count = 0; count < 20; count++) {
@@ -144,7 +144,7 @@ test('the memory tail stays under its bound while a follower is behind, and is e
 })
 
 test('an idle group wants no ticks', () => {
-  const cluster = electedCluster({ size: 3 })
+  const cluster = electedCluster()
   cluster.propose(1, 'a')
   cluster.run(2000)
   assert.deepEqual(
@@ -154,7 +154,7 @@ test('an idle group wants no ticks', () => {
 })
 
 test('a leader whose proposal stays undecided resigns', () => {
-  const cluster = electedCluster({ size: 3 })
+  const cluster = electedCluster()
   cluster.propose(1, 'a')
   for (let second = 0; second < 6; second++) {
     cluster.pass(1000)
@@ -164,7 +164,7 @@ test('a leader whose proposal stays undecided resigns', () => {
 })
 
 test('a leader with a stalled disk resigns at once, and another one takes over', () => {
-  const cluster = electedCluster({ size: 3 })
+  const cluster = electedCluster()
   const links = { selfStalled: true, selfDraining: false, selfFull: false, peers: new Map() }
   const effects = cluster.step(1, { kind: 'links', links })
   assert.equal(cluster.paxos(1).role, 'follower')
@@ -174,7 +174,7 @@ test('a leader with a stalled disk resigns at once, and another one takes over',
 })
 
 test('after a leader is asked to resign, another replica leads', () => {
-  const cluster = electedCluster({ size: 3 })
+  const cluster = electedCluster()
   cluster.step(1, { kind: 'resign' })
   cluster.run(2000)
   assert.equal(cluster.leader?.id, 2)

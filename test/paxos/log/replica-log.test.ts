@@ -4,6 +4,7 @@ import { crc32 } from 'node:zlib'
 import fc from 'fast-check'
 import { entryBytes, ReplicaLog } from '../../../src/paxos/log/replica-log.ts'
 import { slot } from '../../../src/types/ids.ts'
+import { pluck } from '../../support/lists.ts'
 import { ballot, logOf } from '../lone-replica.ts'
 
 const A = ballot(1, 1)
@@ -43,10 +44,7 @@ test('a chosen entry is never truncated', () => {
 
 test('commit moves forward inside the log only', () => {
   const log = logOfSize(3)
-  assert.deepEqual(
-    log.commitTo(slot(2)).map((entry) => entry.slot),
-    [1, 2],
-  )
+  assert.deepEqual(pluck(log.commitTo(slot(2)), 'slot'), [1, 2])
   assert.throws(() => log.commitTo(slot(1)), /forward/)
   assert.throws(() => log.commitTo(slot(4)), /forward/)
 })

@@ -7,8 +7,9 @@ import { DEFAULT_TUNING } from '../../../src/paxos/options.ts'
 import { ENTRY_KIND, type Checkpoint, type Entry } from '../../../src/paxos/state.ts'
 import { CHECKPOINT_PARTS_MAX, CHECKPOINTS_MAX, OPEN_MARKS_MAX } from '../../../src/paxos/trim/trim.ts'
 import { decodeTrim, encodeTrim } from '../../../src/paxos/trim/trim-body.ts'
-import { brokerId, slot } from '../../../src/types/ids.ts'
-import { acceptAfter, viewOf } from '../fixtures.ts'
+import { slot } from '../../../src/types/ids.ts'
+import { pluck } from '../../support/lists.ts'
+import { acceptAfter, chunkFrom, pullFrom, viewOf } from '../fixtures.ts'
 import { ballot, damagedIn, LoneReplica } from '../lone-replica.ts'
 import { configurationOf } from '../virtual-cluster.ts'
 
@@ -32,7 +33,7 @@ function logWithMarks(...values: readonly (string | number)[]): readonly Entry[]
 /** A follower that has learned that all of this log is chosen. */
 function followerOf(log: readonly Entry[], options: ConstructorParameters<typeof LoneReplica>[0] = {}) {
   const replica = new LoneReplica({ state: HOLDS_A, ...options })
-  replica.receive(1, { kind: 'syncChunk', fromSlot: slot(1), entries: log, commit: slot(log.length) })
+  replica.receive(1, chunkFrom(1, log, log.length))
   return replica
 }
 
@@ -182,7 +183,7 @@ test('a pull below the start of the log is answered with the next part of its ch
   assert.equal(served(3, 2), 2)
   assert.equal(served(3, 3), 0, 'There is no such part.')
   assert.equal(served(2, 1), 0, 'The parts of another checkpoint are of no use.')
-  replica.receive(3, { kind: 'syncRequest', fromSlot: slot(3), resetSlot: slot(0), part: 0 })
+  replica.receive(3, pullFrom(3))
   assert.equal(replica.effects[0]?.kind, 'serve')
 })
 
@@ -377,10 +378,7 @@ test("without a local checkpoint, the peer's is requested part by part, and the 
   assert.equal(replica.paxos.damagedCount, 1)
   replica.receive(3, reset(base, 1))
   assert.deepEqual([replica.paxos.damagedCount, replica.paxos.logStart.slot, replica.paxos.commit], [0, 3, 6])
-  assert.deepEqual(
-    replica.written.map(({ kind }) => kind),
-    ['rows', 'rows', 'state'],
-  )
+  assert.deepEqual(pluck(replica.written, 'kind'), ['rows', 'rows', 'state'])
   assert.equal(
     replica.effects.some(({ kind }) => kind === 'reset'),
     false,
@@ -397,7 +395,7 @@ test('a checkpoint below commit is not taken where it contradicts the log, or no
   // Slots in memory are compared. They start above slot 1, which is chosen and damaged.
   const rotten = new LoneReplica({ state, log, commit: 1 })
   rotten.step({ kind: 'damaged', entries: [damagedIn(log, 1)], isStateLost: false })
-  rotten.receive(3, { kind: 'syncChunk', fromSlot: slot(2), entries: log.slice(1), commit: slot(4) })
+  rotten.receive(3, chunkFrom(2, log.slice(1), 4))
   rotten.receive(3, reset({ ...checkpointOf(log, 2), chain: 7 }))
   assert.deepEqual([rotten.paxos.damagedCount, rotten.paxos.logStart.slot], [1, 1])
   rotten.receive(3, reset(checkpointOf(log, 2)))
@@ -415,7 +413,7 @@ test('RepairTrimmed is ignored if no entry is damaged', () => {
 test('a late SyncReset at or below the commit index is ignored, and newer entries are kept (mutant trusts-late-reset)', () => {
   const log = logWithMarks('a', 0, 'b', 'c')
   const replica = pulling()
-  replica.receive(1, { kind: 'syncChunk', fromSlot: slot(1), entries: log.slice(0, 3), commit: slot(3) })
+  replica.receive(1, chunkFrom(1, log.slice(0, 3), 3))
   replica.receive(1, acceptAfter(3, A, log.slice(3), 3))
   replica.receive(1, reset(checkpointOf(log, 2)))
   assert.deepEqual([replica.paxos.lastSlot, replica.paxos.logStart.slot], [4, 1])
@@ -442,11 +440,8 @@ test('a replica that installs a checkpoint applies the entries after it', () => 
   const log = logWithMarks('a', 0, 'b')
   const replica = pulling()
   replica.receive(1, reset(checkpointOf(log, 2)))
-  replica.receive(1, { kind: 'syncChunk', fromSlot: slot(3), entries: log.slice(2), commit: slot(3) })
-  assert.deepEqual(
-    replica.applied.map((entry) => entry.slot),
-    [3],
-  )
+  replica.receive(1, chunkFrom(3, log.slice(2), 3))
+  assert.deepEqual(pluck(replica.applied, 'slot'), [3])
 })
 
 test('a candidate that installs a checkpoint steps down', () => {
@@ -454,11 +449,7 @@ test('a candidate that installs a checkpoint steps down', () => {
   replica.step({ kind: 'tick' })
   assert.equal(replica.paxos.role, 'candidate')
   const configuration = configurationOf(1)
-  replica.step({
-    kind: 'message',
-    from: brokerId(2),
-    message: reset({ ...checkpointOf(logWithMarks(0), 1), configuration }),
-  })
+  replica.receive(2, reset({ ...checkpointOf(logWithMarks(0), 1), configuration }))
   assert.equal(replica.paxos.role, 'follower')
 })
 
