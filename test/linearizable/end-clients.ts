@@ -54,11 +54,8 @@ export class EndClients {
         const number = client.next({ action: 'append', outcome: 'unknown' })
         this.#unknown.push({ partition, value, client: number, callNs })
       } else if (answer.status === 201) {
-        const observation = {
-          action: 'append',
-          outcome: 'done',
-          offset: Number(answer.body['offset']),
-        } as const
+        const offset = Number(answer.body['offset'])
+        const observation = { action: 'append', outcome: 'done', offset } as const
         this.#history.add(objectOf(partition), client.next(observation), callNs, observation)
       }
       await client.rest()
@@ -73,11 +70,8 @@ export class EndClients {
       const path = `/v1/topics/${topic}/partitions/${partition}/offsets?linearizable=true`
       const answer = await ask(random.pick(urls) + path, {})
       if (answer !== 'unknown' && answer.status === 200) {
-        const observation = {
-          action: 'end',
-          outcome: 'found',
-          offset: Number(answer.body['latest']),
-        } as const
+        const offset = Number(answer.body['latest'])
+        const observation = { action: 'end', outcome: 'found', offset } as const
         this.#history.add(objectOf(partition), client.next(observation), callNs, observation)
       }
       await client.rest()

@@ -4,6 +4,7 @@ import { closeSync, existsSync, openSync } from 'node:fs'
 import { describe, test } from 'node:test'
 import { createLogger, type LogLevel, type Logger } from '../../src/observability/logger.ts'
 import { eventually } from '../support/eventually.ts'
+import { upTo } from '../support/lists.ts'
 
 function collect(level: LogLevel): { log: Logger; lines: () => Record<string, unknown>[] } {
   const texts: string[] = []
@@ -111,8 +112,5 @@ test('a reader of the log that is behind gets every line', async () => {
     .trimEnd()
     .split('\n')
     .map((line) => (JSON.parse(line) as { line: number }).line)
-  assert.deepEqual(
-    lines,
-    Array.from({ length: 3_000 }, (_, line) => line),
-  )
+  assert.deepEqual(lines, upTo(3_000))
 })

@@ -1,5 +1,5 @@
 import { ChaosCluster } from '../../chaos/chaos-cluster.ts'
-import { eventually } from '../../support/eventually.ts'
+import { within } from '../../support/eventually.ts'
 import { call, json, topicOf } from '../../system/api.ts'
 import type { Deeds } from './deeds.ts'
 
@@ -29,14 +29,12 @@ export class ConformanceCluster implements Deeds {
 
   async killLeader(topic: string, partition: number): Promise<void> {
     const url = this.#runningUrl()
-    const leader = await eventually(
-      async () => {
+    const leader = await within(READY_MS,       async () => {
         const found = (await topicOf(url, topic)).partitions.find((each) => each.partition === partition)?.leader
         if (found === undefined) throw new Error(`Partition ${partition} of ${topic} has no leader.`)
         return Number(found)
       },
-      { timeoutMs: READY_MS },
-    )
+)
     await this.#cluster.end(leader, 'SIGKILL')
   }
 
@@ -66,28 +64,24 @@ export class ConformanceCluster implements Deeds {
   }
 
   async #ready(): Promise<void> {
-    await eventually(
-      async () => {
+    await within(READY_MS,       async () => {
         for (const url of this.urls) {
           const { status } = await call(url, '/readyz')
           if (status !== 200) throw new Error(`${url} is not ready: ${status}.`)
         }
       },
-      { timeoutMs: READY_MS },
-    )
+)
   }
 
   /** A leader that has just lost its followers may still report outcome-unknown. Scripts need a definite rejection. */
   async #knowsThatItIsAlone(url: string): Promise<void> {
-    await eventually(
-      async () => {
+    await within(READY_MS,       async () => {
         const { body } = await call(url, '/v1/topics')
         const { items } = body as unknown as { readonly items: readonly { name: string; partitionCount: number }[] }
         for (const { name, partitionCount } of items)
           for (let partition = 0; partition < partitionCount; partition++) await refused(url, name, partition)
       },
-      { timeoutMs: READY_MS },
-    )
+)
   }
 }
 

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { pluck } from '../../support/lists.ts'
 import { CASES } from './cases.ts'
 import type { Deeds } from './deeds.ts'
 import { runScript, type ScriptRun } from './run-script.ts'
@@ -49,7 +50,7 @@ test('a script that reports every case in its order passes', async () => {
   const result = await run('pass(cases)')
   assert.deepEqual([failed(result), result.faults], [[], []])
   assert.deepEqual(
-    result.cases.map(({ name }) => name),
+    pluck(result.cases, 'name'),
     [...CASES],
   )
 })
