@@ -53,7 +53,7 @@ const REFUSALS: readonly Refusal[] = [
     BATCHES,
     jsonText('POST', '{"records":[{"text":"a","__proto__":{"key":"k"}}]}'),
   ],
-  ['__proto__ as a topic', 400, 'invalid-parameter', '/v1/topics/__proto__/records', text('x')],
+  ['a reserved topic', 400, 'invalid-parameter', '/v1/topics/_synod.x/records', text('x')],
   ['a topic outside of its folder', 400, 'invalid-parameter', '/v1/topics/..%2f..%2fetc/records', text('x')],
   ['a topic with a null byte', 400, 'invalid-parameter', '/v1/topics/a%00b/records', text('x')],
   ['a topic that is not UTF-8', 400, 'malformed-request', '/v1/topics/%ff%fe/records', text('x')],
@@ -197,7 +197,7 @@ async function assertSlowAreRefused(url: string): Promise<void> {
 }
 
 async function assertOddNames(url: string): Promise<void> {
-  for (const name of ['constructor', 'toString', 'hasOwnProperty', 'prototype']) {
+  for (const name of ['constructor', 'toString', 'hasOwnProperty', 'prototype', '__proto__']) {
     assert.equal((await call(url, `/v1/topics/${name}`)).status, 404, name)
     const batch = `{"records":[{"text":"odd","key":"__proto__","headers":{"__proto__":"a","constructor":"b"}}]}`
     assert.equal((await call(url, `/v1/topics/${name}/batches`, jsonText('POST', batch))).status, 201, name)
