@@ -4,6 +4,7 @@ import { networkInterfaces, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test, type TestContext } from 'node:test'
 import { startBroker, type RunningBroker } from '../src/broker.ts'
+import { Composition } from '../src/broker/composition.ts'
 import { freePorts } from '../src/cli/dev/ports.ts'
 import { loadConfig } from '../src/config.ts'
 import { eventually } from './support/eventually.ts'
@@ -116,12 +117,14 @@ test('a broker on an IPv6 address advertises a valid URL', { skip: !hasIpv6 }, a
 })
 
 test('a broker whose disk fails confirms nothing more and ends with the reason', async (t) => {
+  const listen = t.mock.method(Composition.prototype, 'listen')
   const { folder, start } = scene(t)
   const broker = await start(folder())
   await broker.ready
   const reason = new Error('The disk is gone.')
+  const composition = listen.mock.calls[0]!.this as Composition
   // The store reports a failed write this way.
-  ;(broker as unknown as { fail(error: Error): void }).fail(reason)
+  composition.fail(reason)
   await assert.rejects(broker.done, reason)
   const probe = await fetch(`${broker.publicUrl}/readyz`)
   assert.equal(probe.status, 503)
@@ -139,7 +142,10 @@ test('a broker that cannot start says why in one sentence and leaves nothing beh
   await assert.rejects(startBroker(configOf(home, { brokerId: '2' })), /belongs to broker 1/)
   const file = join(home, 'store.json')
   for (const path of [file, join(file, 'below')])
-    await assert.rejects(startBroker(configOf(path)), { name: 'DataFolderError', message: /cannot be made/ })
+    await assert.rejects(startBroker(configOf(path)), {
+      name: 'DataFolderError',
+      message: /cannot be created/,
+    })
   // Every failed start has released the folder.
   const again = await start(home)
   await eventually(async () => assert.equal((await fetch(`${again.publicUrl}/readyz`)).status, 200))
