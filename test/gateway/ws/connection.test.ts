@@ -6,8 +6,7 @@ import { eventually, within } from '../../support/eventually.ts'
 import { upTo } from '../../support/lists.ts'
 import { turns } from '../../support/virtual-clock.ts'
 import { VirtualTimers } from '../follow/virtual-timers.ts'
-import type { SubscribeServer } from './subscribe-server.ts'
-import { startWithTopic } from './subscribe-server.ts'
+import { startWithTopic, type SubscribeServer } from './subscribe-server.ts'
 
 /** A subscriber that speaks the protocol by hand, so that it can stop reading and never answers a ping. */
 async function rawSubscriber(t: TestContext, server: SubscribeServer, query = ''): Promise<Socket> {
