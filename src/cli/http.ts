@@ -128,4 +128,3 @@ function reasonOf(error: unknown): string {
   if (code === 'ENOTFOUND') return 'unknown host'
   return cause instanceof Error && cause.message !== '' ? cause.message : code || error.message
 }
-

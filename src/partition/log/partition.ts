@@ -49,7 +49,8 @@ export class Partition implements HostedGroup {
   readonly group: GroupId
   readonly replica: Replica<AppliedBatch>
   readonly #machine: RecordMachine
-  readonly #options: PartitionOptions
+  /** Only these are kept, because the other options would hold the recovered entries and rows in memory. */
+  readonly #shared: RecordResources & Pick<GroupStart, 'host'>
   readonly #cache: TailCacheView
   readonly #waiters = new Waiters<number>({ total: { max: READERS_MAX, error: tooManyReaders } })
   readonly #allInSyncAcks: AllInSyncAcks
@@ -61,41 +62,36 @@ export class Partition implements HostedGroup {
 
   constructor(options: PartitionOptions) {
     this.group = options.group
-    this.#options = options
-    this.#cache = options.cache.open()
-    this.#machine = new RecordMachine(options.config)
-    const { applied } = options
+    const { host, cache, ahead, time, config, applied } = options
+    this.#shared = { host, cache, ahead, time }
+    this.#cache = cache.open()
+    this.#machine = new RecordMachine(config)
     this.#machine.restore(options.rows, applied)
     this.#stampedMs = applied.lastAppendedAtMs
     this.#notifiedHighWatermark = applied.nextOffset
-    const { clock } = options.host.loop
+    const { clock } = host.loop
     this.#allInSyncAcks = new AllInSyncAcks(clock)
     this.replica = new Replica<AppliedBatch>({
       ...options,
       logBytes: applied.logBytes,
       machine: this.#machine,
-      tuning: tuningOf(options.config),
+      tuning: tuningOf(config),
       listener: {
         join: coalesceBatches,
         stamp: (body) => this.#stamp(body),
         applied: (entry, result) => this.#applied(entry, result),
         turnEnded: () => this.#turnEnded(),
-        roleChanged: () => this.#options.onLeaderChange(),
+        roleChanged: options.onLeaderChange,
         wasReset: () => this.#cache.clear(),
         dueMs: () => this.#trimming.dueMs,
       },
     })
-    this.#ownLag = new OwnLag(this.replica.paxos, clock, tuningOf(options.config))
-    const { config, time } = options
+    this.#ownLag = new OwnLag(this.replica.paxos, clock, tuningOf(config))
     this.#trimming = new Trimming({ replica: this.replica, machine: this.#machine, config, clock, time })
   }
 
   get highWatermark(): number {
     return this.#machine.nextOffset
-  }
-
-  get lastAppendedAtMs(): number {
-    return this.#machine.lastAppendedAtMs
   }
 
   /** The first readable offset. Older records may still be on disk. */
@@ -126,7 +122,7 @@ export class Partition implements HostedGroup {
     const { acks, timeoutMs } = options
     const proposal = { kind: ENTRY_KIND.DATA, recordCount: peekBatch(body).recordCount, body, timeoutMs }
     if (acks === 'majority') return outcomeOf((await this.replica.propose(proposal)).result)
-    const { clock } = this.#options.host.loop
+    const { clock } = this.#shared.host.loop
     const deadlineMs = clock.nowMs() + timeoutMs
     this.#allInSyncAcks.reserve()
     try {
@@ -146,7 +142,7 @@ export class Partition implements HostedGroup {
     const from = bounds.fromOffset
     this.#checkNotTrimmed(from)
     if (from >= this.highWatermark && bounds.waitMs > 0)
-      await this.#waiters.next(from, bounds.waitMs, this.#options.host.loop.clock, bounds.signal)
+      await this.#waiters.next(from, bounds.waitMs, this.#shared.host.loop.clock, bounds.signal)
     if (this.#stopError !== undefined) throw this.#stopError
     const batches =
       from < this.highWatermark ? await this.#unlessStopped(() => this.#readBatches(from, bounds)) : []
@@ -155,7 +151,7 @@ export class Partition implements HostedGroup {
 
   /** The first offset appended at or after the time, or the high watermark. */
   async offsetAt(timeMs: number): Promise<number> {
-    const { host, time } = this.#options
+    const { host, time } = this.#shared
     const nowMs = time.nowMs()
     const timeOf = ({ baseOffset, appendedAtMs }: OffsetMark) =>
       this.#machine.timeSteps.correctedMs(baseOffset, appendedAtMs, nowMs)
@@ -190,7 +186,7 @@ export class Partition implements HostedGroup {
    * timestamp is current: a new leader accepts proposals only after its inherited entries are chosen.
    */
   #stamp(body: Uint8Array): void {
-    const nowMs = this.#options.time.nowMs()
+    const nowMs = this.#shared.time.nowMs()
     this.#stampedMs = Math.max(
       nextAppendTime(this.#stampedMs, nowMs),
       nextAppendTime(this.#machine.lastAppendedAtMs, nowMs),
@@ -230,7 +226,7 @@ export class Partition implements HostedGroup {
 
   #applied(entry: Entry, result: AppliedBatch): void {
     if (result.kind !== 'appended') return
-    const body = this.#options.cache.bodyOf(entry.body)
+    const body = this.#shared.cache.bodyOf(entry.body)
     this.#cache.add(committedBatch(body, result.baseOffset))
   }
 
@@ -248,7 +244,7 @@ export class Partition implements HostedGroup {
     const cached = this.#cache.from(from, limits.recordsMax, limits.bytesMax)
     if (cached !== undefined) return cached
     const position = { group: this.group, offset: from }
-    return this.#options.ahead.read(position, limits, (more) => this.#readFromDisk(from, more))
+    return this.#shared.ahead.read(position, limits, (more) => this.#readFromDisk(from, more))
   }
 
   /** Reads from disk. May exceed the limits a little. */
@@ -256,7 +252,7 @@ export class Partition implements HostedGroup {
     from: number,
     { recordsMax, bytesMax }: ReadLimits,
   ): Promise<readonly CommittedBatch[]> {
-    const { store } = this.#options.host
+    const { store } = this.#shared.host
     const countMax = Math.min(MARKS_COUNT_MAX, recordsMax)
     const marks = (await store.readMarks(this.group, from, countMax)).filter(
       (mark) => mark.baseOffset < this.highWatermark,
@@ -283,7 +279,7 @@ export class Partition implements HostedGroup {
   /** Appends do not wait for a voter that has left the in-sync set. */
   #checkAllAcks(): void {
     if (!this.replica.isLeader || this.#stopError !== undefined) return this.#allInSyncAcks.giveUp()
-    const moment = this.#options.host.loop.clock.moment()
+    const moment = this.#shared.host.loop.clock.moment()
     const inSync = this.replica.paxos.progress(moment).filter((voter) => voter.inSync)
     this.#allInSyncAcks.reached(Math.min(...inSync.map((voter) => voter.acceptedSlot)))
   }

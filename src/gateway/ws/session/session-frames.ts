@@ -97,11 +97,9 @@ const seek = z
 const unsubscribe = z
   .strictObject({ type: z.literal('unsubscribe'), id, sid })
   .openapi('UnsubscribeFrame', { description: 'Ends a subscription. The response is `end`.' })
-const ping = z
-  .strictObject({ type: z.literal('ping'), id: id.optional() })
-  .openapi('PingFrame', {
-    description: 'Requests a `pong`. For browsers, which cannot send WebSocket pings.',
-  })
+const ping = z.strictObject({ type: z.literal('ping'), id: id.optional() }).openapi('PingFrame', {
+  description: 'Requests a `pong`. For browsers, which cannot send WebSocket pings.',
+})
 
 const welcome = z
   .strictObject({
@@ -176,11 +174,9 @@ const reset = z
     description:
       'The next records were trimmed. The subscription continues at the earliest remaining record.',
   })
-const end = z
-  .strictObject({ type: z.literal('end'), id, sid })
-  .openapi('EndFrame', {
-    description: 'The subscription has ended as requested. No more frames follow for it.',
-  })
+const end = z.strictObject({ type: z.literal('end'), id, sid }).openapi('EndFrame', {
+  description: 'The subscription has ended as requested. No more frames follow for it.',
+})
 const goaway = z
   .strictObject({
     type: z.literal('goaway'),
