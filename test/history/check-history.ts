@@ -203,7 +203,7 @@ export class HistoryChecker {
         if (position < end)
           this.#findings.add(
             'unseen',
-            `${reader} has read ${showPlace({ partition, offset: position })} not, of ${end} acknowledged.`,
+            `${reader} stopped before ${showPlace({ partition, offset: position })}, but ${end} records were acknowledged.`,
           )
       }
   }

@@ -82,8 +82,8 @@ export class Operator {
         throw new Error('It has just changed.')
     } catch (error) {
       this.#reason = `Broker ${id}: ${String(error)}`
-      // The next startup sets aside a store that lost writes.
-      if (existsSync(join(folder, 'outsider.json'))) cluster.askToEnd(id)
+      // The next startup sets aside a store that lost writes. A signal during that startup would prevent it every time.
+      if ((await this.#isListening(id)) && existsSync(join(folder, 'outsider.json'))) cluster.askToEnd(id)
       return
     }
     const recovery = damagedDisks.markRecovered(incident, storeId)
@@ -111,6 +111,13 @@ export class Operator {
     for (const { partition, replicas, inSync } of partitions)
       if (replicas.includes(String(id)) && inSync?.includes(String(id)) !== true)
         throw new Error(`${url} says that it is not in sync in partition ${partition}.`)
+  }
+
+  #isListening(id: number): Promise<boolean> {
+    return this.#get(this.#options.cluster.urlOf(id), '/livez').then(
+      () => true,
+      () => false,
+    )
   }
 
   async #get(url: string, path: string): Promise<Record<string, unknown>> {
