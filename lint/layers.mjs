@@ -43,6 +43,10 @@ export const LAYERS = {
   'partition/records': [...HOST, 'partition/replica'],
   controller: [...BASE, 'observability', 'partition'],
 
+  'consumer-groups/machine': ['types', 'errors.ts', 'codec/bytes.ts', 'partition/replica/state-machine.ts'],
+  'consumer-groups/coordinator': [...BASE, 'observability', 'partition', 'consumer-groups/machine'],
+  'consumer-groups': [...BASE, 'observability', 'partition', 'controller'],
+
   'gateway/ports.ts': BASE,
   'gateway/options.ts': ['observability'],
   'gateway/problem.ts': BASE,

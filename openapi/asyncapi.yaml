@@ -531,6 +531,12 @@ components:
         - replica-behind
         - replica-damaged
         - partial-append
+        - group-not-found
+        - group-config-differs
+        - member-fenced
+        - too-many-groups
+        - too-many-members
+        - invalid-delivery
       description: The machine-readable error code.
     ErrorFrame:
       type: object

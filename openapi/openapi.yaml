@@ -860,6 +860,12 @@ components:
         - replica-behind
         - replica-damaged
         - partial-append
+        - group-not-found
+        - group-config-differs
+        - member-fenced
+        - too-many-groups
+        - too-many-members
+        - invalid-delivery
       description: The machine-readable error code.
     PongFrame:
       type: object

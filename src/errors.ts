@@ -49,6 +49,12 @@ export const ERROR_CODES = [
   'replica-behind',
   'replica-damaged',
   'partial-append',
+  'group-not-found',
+  'group-config-differs',
+  'member-fenced',
+  'too-many-groups',
+  'too-many-members',
+  'invalid-delivery',
 ] as const
 
 export type ErrorCode = (typeof ERROR_CODES)[number]

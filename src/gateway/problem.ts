@@ -67,6 +67,12 @@ export const PROBLEMS = {
   'replica-behind': retryable(504, 'This replica is behind'),
   'replica-damaged': retryable(503, 'This replica is repairing corrupt entries'),
   'partial-append': uncertain(503, 'Only some partitions stored their records'),
+  'group-not-found': permanent(404, 'The consumer group does not exist'),
+  'group-config-differs': permanent(409, 'The consumer group exists with different settings'),
+  'member-fenced': permanent(409, 'Another process has taken over this member'),
+  'too-many-groups': permanent(409, 'There are too many consumer groups'),
+  'too-many-members': permanent(409, 'The consumer group has too many members'),
+  'invalid-delivery': permanent(400, 'The delivery is not valid'),
 } as const satisfies Record<ErrorCode, ProblemKind>
 
 /** A problem document (RFC 9457). Streams and WebSockets report errors with the same object. */
@@ -155,6 +161,13 @@ const HINTS: Readonly<Record<ErrorCode, string>> = {
   'partial-append':
     'Resend the records that have a problem in `results`. If the request had an Idempotency-Key, resend it ' +
     'unchanged instead.',
+  'group-not-found': 'List the groups with GET /v1/topics/{topic}/groups, or create this one with PUT.',
+  'group-config-differs':
+    'Leave out what `differences` lists, change the group with PATCH, or use another group name.',
+  'member-fenced': 'Stop this process, or give each process its own member name.',
+  'too-many-groups': 'Delete the groups that you no longer use. Readers that share no work need no group.',
+  'too-many-members': 'Run fewer members, or use a group in queue mode, which takes any number of workers.',
+  'invalid-delivery': 'Send the delivery unchanged, to the group that you fetched it from.',
 }
 
 const IDEMPOTENT_RETRY_HINT =

@@ -84,6 +84,15 @@ export const CAUSES: Readonly<Record<ErrorCode, string>> = {
   'partial-append':
     'The records went to several partitions, and only some stored their part. Each part is atomic. `results` ' +
     'has a receipt or a problem for each record, in request order.',
+  'group-not-found':
+    'The group was never created, or it was deleted. If `autoCreateGroups` is off, a group must be created before its first use.',
+  'group-config-differs': 'The request names a mode or a setting that the existing group does not have.',
+  'member-fenced':
+    'Another process joined the group under the same member name, and now owns its partitions.',
+  'too-many-groups': 'A topic has at most 1,000 groups, and a shard at most 10,000. Groups never expire.',
+  'too-many-members': 'An ordered group has at most 1,000 members.',
+  'invalid-delivery':
+    'The delivery is corrupt, belongs to another group, or does not contain a record that the request names.',
 }
 
 type Example = readonly [curlOptions: string, target: string, detail: string, facts?: ErrorFacts]
@@ -92,6 +101,8 @@ const ORDERS = '/v1/topics/orders'
 const RECORDS = `${ORDERS}/records`
 const BATCHES = `${ORDERS}/batches`
 const PAGE = `${ORDERS}/partitions/0/records`
+const GROUP = '/v1/topics/orders/groups/mailer'
+const MEMBER = '/v1/topics/orders/subscribe?group=billing&member=a'
 const PRODUCE = ['-d hello', RECORDS] as const
 const PRODUCER = "-H 'Producer-Id: p' -H 'Producer-Epoch: 1' -H 'Producer-Seq: 7' -d hello"
 
@@ -239,4 +250,15 @@ export const EXAMPLES: Readonly<Record<ErrorCode, Example>> = {
       ],
     },
   ],
+  'group-not-found': ['', GROUP, "The topic 'orders' has no group 'mailer'."],
+  'group-config-differs': [
+    `-X PUT -d '{"mode":"ordered"}'`,
+    GROUP,
+    "The group 'mailer' exists with mode: queue, not ordered.",
+    { differences: [{ field: 'mode', asked: 'ordered', actual: 'queue' }] },
+  ],
+  'member-fenced': ['', MEMBER, "Another process joined the group 'billing' as 'a'."],
+  'too-many-groups': ['-X PUT', GROUP, "The topic 'orders' already has 1000 groups."],
+  'too-many-members': ['', MEMBER, "The group 'billing' already has 1000 members."],
+  'invalid-delivery': ['-X POST', `${GROUP}/next?done=17`, "'17' is not a delivery of the group 'mailer'."],
 }

@@ -1,0 +1,194 @@
+import type { GroupConfig, GroupMode } from './group-settings.ts'
+import type {
+  GroupInfo,
+  GroupPosition,
+  GroupStatus,
+  GroupSummary,
+  ParkedRecord,
+  RecordId,
+} from './group-status.ts'
+import type { CommittedBatch, StoredRecord } from './record.ts'
+import type { Topic } from './topic.ts'
+
+export interface GroupRef {
+  readonly topic: Topic
+  readonly name: string
+  /** If given, a newer group with the same name counts as not found. */
+  readonly id?: number | undefined
+}
+
+/**
+ * The consumer groups of the cluster. Each call works at any broker and is safe to repeat. Besides the listed errors, each can
+ * fail with 'group-not-found', 'topic-deleted', 'no-leader', 'no-quorum', 'overloaded' or 'outcome-unknown'.
+ * 'group-not-found' has the fact `deleted` if the caller had already reached the group, and must not create it again.
+ */
+export interface ConsumerGroups {
+  /**
+   * `starts` apply only to a new group. Errors: 'group-config-differs' {differences}, 'invalid-config', 'too-many-groups',
+   * 'upgrade-unfinished'.
+   */
+  create(
+    group: GroupRef,
+    spec: {
+      readonly mode: GroupMode | undefined
+      readonly config: Partial<GroupConfig>
+      readonly starts: readonly GroupPosition[]
+    },
+  ): Promise<{ readonly group: GroupInfo; readonly created: boolean }>
+  find(group: GroupRef): Promise<GroupInfo | undefined>
+  describe(group: GroupRef): Promise<GroupStatus>
+  /** Sorted by topic name, then by group name. */
+  list(query: GroupQuery): Promise<readonly GroupSummary[]>
+  /** Errors: 'etag-mismatch', 'invalid-config'. */
+  alter(group: GroupRef, change: GroupChange, ifRevision: number | undefined): Promise<AlteredGroup>
+  /** Error: 'etag-mismatch'. */
+  delete(group: GroupRef, ifRevision: number | undefined): Promise<void>
+  /** Sorted by partition, then by offset. */
+  parked(
+    group: GroupRef,
+    page: { readonly after: RecordId | undefined; readonly limit: number },
+  ): Promise<readonly ParkedRecord[]>
+  /** Error: 'invalid-field' for a replay in ordered mode, which would break the order. */
+  unpark(
+    group: GroupRef,
+    records: {
+      readonly replay?: readonly RecordId[] | 'all'
+      readonly dismiss?: readonly RecordId[] | 'all'
+    },
+  ): Promise<{ readonly replayed: number; readonly dismissed: number }>
+  /** Error: 'not-found'. */
+  removeMember(group: GroupRef, member: string): Promise<void>
+
+  /** Leases records and reads them, in either mode. Errors: 'group-config-differs', 'invalid-delivery'. */
+  fetch(group: GroupRef, request: FetchRequest): Promise<Fetched>
+  /** Error: 'invalid-delivery'. */
+  settle(group: GroupRef, settlement: Settlement): Promise<Settled>
+  /** Joins an ordered group. This broker then renews the member's lease. Errors: 'too-many-members', 'group-config-differs'. */
+  join(group: GroupRef, member: string, listener: MemberListener): Promise<GroupMember>
+}
+
+export interface GroupQuery {
+  readonly topic: Topic | undefined
+  readonly prefix: string
+  readonly after: { readonly topic: string; readonly name: string } | undefined
+  readonly limit: number
+}
+
+export interface GroupChange {
+  readonly config?: Partial<GroupConfig> | undefined
+  readonly paused?: boolean | undefined
+  readonly seek?: readonly GroupPosition[] | undefined
+}
+
+export interface AlteredGroup {
+  readonly group: GroupInfo
+  /** A seek in a queue waits for the leases that are still running. It takes effect within this time. */
+  readonly withinMs: number
+}
+
+export interface FetchRequest {
+  /** The mode that the caller expects the group to have. */
+  readonly mode: GroupMode | undefined
+  readonly limit: number
+  /** Of keys and values. The first record is returned whatever its size. */
+  readonly bytesMax: number
+  readonly waitMs: number
+  /** A repeated fetch with the same key returns the same records while they are leased. */
+  readonly idempotencyKey?: string | undefined
+  /** Applied first, without waiting for new records. */
+  readonly settle?: readonly Settlement[] | undefined
+  /** Aborted when the client has gone. Records that were leased for it are then released. */
+  readonly signal: AbortSignal | undefined
+}
+
+export interface Fetched {
+  /** An opaque token of at most 200 characters that covers exactly `records`. Undefined if there are none. */
+  readonly delivery: string | undefined
+  /** What is left of the lease when the call resolves. */
+  readonly leaseMs: number
+  readonly records: readonly LeasedRecord[]
+  readonly why: 'no-records' | 'paused' | 'owned-by-members' | 'open-full' | undefined
+  /** The records of `FetchRequest.settle` that the caller no longer held. */
+  readonly lost: readonly RecordId[]
+}
+
+export interface LeasedRecord {
+  readonly partition: number
+  readonly batch: CommittedBatch
+  readonly record: StoredRecord
+  /** Starts at 1. */
+  readonly attempt: number
+  readonly source: Assignment['source']
+  /** Ordered mode only. */
+  readonly fence: number | undefined
+}
+
+export interface Failure {
+  /** The time until the next attempt. Default: the group's backoff. */
+  readonly delayMs?: number | undefined
+  readonly reason?: string | undefined
+}
+
+export interface Settlement {
+  readonly delivery: string
+  readonly done?: readonly RecordId[] | undefined
+  readonly failed?: readonly (RecordId & Failure)[] | undefined
+  /** The work never began, so it does not count as an attempt. */
+  readonly released?: readonly RecordId[] | undefined
+  /** Applies to the records that neither this nor an earlier settlement names. `abandoned` counts like an expired lease. */
+  readonly rest?: (Failure & { readonly as: 'done' | 'failed' | 'released' | 'abandoned' }) | undefined
+  /** Restarts the lease of the remaining records. */
+  readonly extend?: boolean | undefined
+}
+
+export interface Settled {
+  readonly settled: number
+  /** Records that the delivery no longer held, or whose lease could not be extended. */
+  readonly lost: readonly RecordId[]
+  /** The new lease, if it was extended. */
+  readonly leaseMs: number | undefined
+}
+
+/** A member's claim to a partition. The fence grows whenever the partition changes hands, fails or is moved by a seek. */
+export interface Claim {
+  readonly partition: number
+  readonly fence: number
+}
+
+export interface Assignment extends Claim, GroupPosition {
+  /** A valid Producer-Id for the outputs of this group and partition. Only a seek changes it. */
+  readonly source: string
+  /** The attempt of the record at `nextOffset`, from 1. */
+  readonly attempt: number
+}
+
+/** No event is reported before `GroupMember.start`, or after the member has ended. */
+export interface MemberListener {
+  /** The time since the client last gave a sign of life. The broker stops renewing at half a lease. */
+  silentMs(): number
+  /** With an unchanged fence, this cancels `revoking`. A new fence always follows `revoked`. */
+  assigned(assignments: readonly Assignment[]): void
+  /** The member must finish its records and release the partitions within `inMs`. */
+  revoking(claims: readonly Claim[], inMs: number): void
+  revoked(claims: readonly Claim[], reason: 'released' | 'lease' | 'seek' | 'failed' | 'fenced'): void
+  configured(state: { readonly paused: boolean; readonly leaseMs: number }): void
+  /** 'member-fenced', 'group-not-found' and 'topic-deleted' are final. After other errors the client can join again. */
+  ended(error: Error): void
+}
+
+export interface MemberCommit {
+  /** `logStart` is set if the reader skipped trimmed records, which then count as lost. */
+  readonly positions?: readonly (Claim & GroupPosition & { readonly logStart?: number })[]
+  /** Commits everything before the record, and restarts the partition there. */
+  readonly failed?: readonly (Claim & RecordId & Failure)[]
+  readonly release?: readonly Claim[]
+}
+
+export interface GroupMember {
+  /** Reports the current state to the listener, and from then on each change. */
+  start(): void
+  /** Commits take effect in the order of the calls. Resolves with the partitions whose fence was stale. */
+  commit(commit: MemberCommit): Promise<readonly number[]>
+  /** Finishes pending commits and stops renewing. `leave` frees the partitions at once, `detach` when the lease ends. Never rejects. */
+  end(how: 'leave' | 'detach'): Promise<void>
+}

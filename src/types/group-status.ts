@@ -1,0 +1,80 @@
+import type { GroupConfig, GroupMode } from './group-settings.ts'
+
+/** The API writes it as `0@17`. */
+export interface RecordId {
+  readonly partition: number
+  readonly offset: number
+}
+
+export interface GroupPosition {
+  readonly partition: number
+  readonly nextOffset: number
+}
+
+/** A consumer group as its shard stores it. */
+export interface GroupInfo {
+  readonly name: string
+  /** Changes if the group is deleted and created again. */
+  readonly id: number
+  readonly mode: GroupMode
+  readonly config: GroupConfig
+  readonly paused: boolean
+  /** Changes with every change by an administrator. Used as the ETag. */
+  readonly revision: number
+  readonly positions: readonly GroupPosition[]
+}
+
+export interface GroupSummary {
+  readonly name: string
+  readonly topic: string
+  readonly mode: GroupMode
+  readonly paused: boolean
+  readonly members: number
+  /** Retained records that are neither acknowledged nor parked. */
+  readonly lag: number
+  /** The age of the oldest of them, or 0. */
+  readonly lagMs: number
+  readonly parked: number
+  /** Epoch milliseconds. */
+  readonly usedAtMs: number
+}
+
+export interface GroupStatus extends Omit<GroupInfo, 'positions'>, Omit<GroupSummary, 'members'> {
+  /** Records that count towards `openMax`: leased, waiting or parked. */
+  readonly open: number
+  /** Records that were trimmed before they were acknowledged. */
+  readonly lost: number
+  /** Set while no new records are leased. Names what holds most of the open records. */
+  readonly blockedBy: 'leased' | 'waiting' | 'parked' | 'key' | 'shard' | undefined
+  readonly members: readonly MemberStatus[]
+  readonly partitions: readonly GroupPartitionStatus[]
+}
+
+export interface MemberStatus {
+  readonly member: string
+  readonly partitions: readonly number[]
+  /** The time since the coordinator last heard from the member. */
+  readonly heardMs: number
+}
+
+export interface GroupPartitionStatus extends GroupPosition {
+  /** Undefined, like `lag`, if no replica of the partition responded. */
+  readonly highWatermark: number | undefined
+  readonly lag: number | undefined
+  /** The append time of the oldest record that counts as lag, in epoch milliseconds. */
+  readonly oldestAtMs: number | undefined
+  readonly owner: string | undefined
+  readonly releaseInMs: number | undefined
+  /** Set while the record at `nextOffset` keeps failing and holds up an ordered partition. */
+  readonly stuck: { readonly attempts: number; readonly reason: string | undefined } | undefined
+  readonly leased: number
+  readonly waiting: number
+  readonly parked: number
+}
+
+export interface ParkedRecord extends RecordId {
+  readonly attempts: number
+  readonly reason: string | undefined
+  /** Epoch milliseconds. */
+  readonly parkedAtMs: number
+}
