@@ -192,9 +192,11 @@ class Broker implements RunningBroker {
   }
 
   #buildGateway(): Gateway {
-    const { autoCreateTopics, allowedOrigins, anyOriginTopics, produceTimeoutMs, memory } = this.#config
+    const { autoCreateTopics, autoCreateGroups, allowedOrigins, anyOriginTopics, produceTimeoutMs, memory } =
+      this.#config
     return new Gateway(this.#composition.ports, {
       autoCreateTopics,
+      autoCreateGroups,
       allowedOrigins,
       anyOriginTopics,
       produceTimeoutMs,

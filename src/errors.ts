@@ -1,3 +1,5 @@
+import { describeDifferences, type ConfigProblem, type Difference } from './types/settings.ts'
+
 /** All error codes. `gateway/problem.ts` maps them to HTTP, and `/problems/{code}` documents each. */
 export const ERROR_CODES = [
   'malformed-request',
@@ -89,6 +91,15 @@ export class SynodError extends Error {
     this.facts = more.facts ?? {}
     this.retryAfterMs = more.retryAfterMs
   }
+}
+
+export function configError({ field, detail, hint }: ConfigProblem): SynodError {
+  return new SynodError('invalid-config', detail, { hint, facts: { field } })
+}
+
+export function groupConfigDiffers(name: string, differences: readonly Difference[]): SynodError {
+  const detail = `Group '${name}' exists with different settings (${describeDifferences(differences)}).`
+  return new SynodError('group-config-differs', detail, { facts: { differences } })
 }
 
 /** Call this with `metadata.level` before proposing data that brokers below level `needed` cannot read. */

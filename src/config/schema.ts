@@ -60,6 +60,7 @@ export const SCHEMA = z.strictObject({
       'Machine, rack or zone of this broker. Replicas are spread across domains. Default: one per broker.',
     ),
   autoCreateTopics: z.boolean().default(false).describe('Whether producing to an unknown topic creates it.'),
+  autoCreateGroups: z.boolean().default(true).describe('Whether consuming with an unknown group creates it.'),
   allowedOrigins: z
     .array(z.string())
     .max(100)

@@ -1,8 +1,9 @@
 import { unsupportedLevel } from '../types/feature-level.ts'
 import type { BrokerId, TopicId } from '../types/ids.ts'
+import { describeDifferences } from '../types/settings.ts'
 import { TOPIC_NAME_HINT, type Topic } from '../types/topic.ts'
-import { DEFAULT_TOPIC_CONFIG } from '../types/topic-settings.ts'
-import { SynodError } from '../errors.ts'
+import { DEFAULT_TOPIC_CONFIG, topicSettings } from '../types/topic-settings.ts'
+import { configError, SynodError } from '../errors.ts'
 import { finishUpgrade } from './level-raiser.ts'
 import { PARTITIONS_PER_TOPIC_MAX, REPLICATION_FACTOR_MAX, type Command } from './metadata/commands.ts'
 import type { MetadataGroup } from './metadata/metadata-group.ts'
@@ -11,13 +12,7 @@ import { place } from './placement/placement.ts'
 import { checkAdmission } from './operations/operation-admission.ts'
 import { liveViewOf, type BrokerHealth } from './operations/operation-obstacles.ts'
 import type { ControllerAnswer, ControllerRequest } from './requests.ts'
-import {
-  configError,
-  configProblem,
-  describeDifferences,
-  isTopicName,
-  mergeConfig,
-} from './metadata/topic-config.ts'
+import { configProblem, isTopicName } from './metadata/topic-config.ts'
 
 const REPLICATION_FACTOR_DEFAULT = 3
 const COMMAND_TIMEOUT_MS = 5_000
@@ -123,7 +118,7 @@ export class Controller {
     const partitions =
       existing?.partitions.map(({ replicas }) => replicas) ??
       this.#place(request.partitions ?? 1, request.replicationFactor)
-    const config = mergeConfig(DEFAULT_TOPIC_CONFIG, request.config)
+    const config = topicSettings.merge(DEFAULT_TOPIC_CONFIG, request.config)
     const problem = configProblem(config, partitions[0]!.length)
     if (problem !== undefined) throw configError(problem)
     return {

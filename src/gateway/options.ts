@@ -12,6 +12,8 @@ const MIB = 1024 * 1024
 export const DEFAULT_GATEWAY_OPTIONS = {
   /** Producing to an unknown topic creates it with default settings. */
   autoCreateTopics: false,
+  /** Consuming with an unknown group creates it with default settings. */
+  autoCreateGroups: true,
   /** Allowed browser origins, as `https://host[:port]`. `loopback` allows all local origins. */
   allowedOrigins: [] as readonly string[],
   /** Topics that any web page may produce to and read, including pages opened from a file. */

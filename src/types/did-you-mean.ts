@@ -60,3 +60,10 @@ export function unknownNameHint(name: string, known: readonly string[]): string 
   if (suggestion !== undefined) return `Did you mean '${suggestion}'?`
   return known.length === 0 ? 'None is accepted here. Remove it.' : `Valid names: ${known.join(', ')}.`
 }
+
+/** The hint for a value of `field` that is not one of `words`. */
+export function unknownWordHint(field: string, value: string, words: readonly string[]): string {
+  const suggestion = suggestName(value, words)
+  const valid = `${field} must be one of: ${words.join(', ')}.`
+  return suggestion === undefined ? valid : `Did you mean '${suggestion}'? ${valid}`
+}

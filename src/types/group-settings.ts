@@ -1,26 +1,102 @@
+import {
+  Settings,
+  type ChangeOf,
+  type ConfigOf,
+  type ConfigProblem,
+  type Difference,
+  type Setting,
+} from './settings.ts'
+import { TOPIC_NAME } from './topic.ts'
+
 /** `ordered`: each partition has one owner at a time. `queue`: each record is leased to one worker at a time. */
 export const GROUP_MODES = ['ordered', 'queue'] as const
 export type GroupMode = (typeof GROUP_MODES)[number]
 
-export interface GroupConfig {
-  readonly leaseMs: number
-  readonly attemptsMax: number | null
-  readonly retryMs: number
-  readonly order: 'none' | 'key'
-  readonly openMax: number
-  readonly deadLetterTopic: string | null
-}
+type GroupSetting = Setting & { readonly queueDefault?: number }
+
+/**
+ * Every setting of a consumer group. The type, the API schema, the checks and the manual's table derive from it.
+ * Replicas use it while they apply commands, so a new setting, default or bound needs a new feature level.
+ */
+export const GROUP_SETTINGS = {
+  leaseMs: {
+    kind: 'number',
+    default: 30_000,
+    min: 5_000,
+    max: 43_200_000,
+    doc: 'How long a silent worker keeps its records or partitions.',
+  },
+  attemptsMax: {
+    kind: 'number',
+    default: null,
+    queueDefault: 5,
+    min: 1,
+    max: 1_000,
+    nullMeans: 'no limit',
+    doc: 'How often a record is tried before it is parked.',
+  },
+  retryMs: {
+    kind: 'number',
+    default: 1_000,
+    min: 0,
+    max: 300_000,
+    doc: 'The delay before a failed record is tried again. It doubles with each attempt, up to 5 minutes.',
+  },
+  order: {
+    kind: 'word',
+    default: 'none',
+    words: ['none', 'key'],
+    isFixed: true,
+    doc: '`key` makes a queue deliver the records of each key one at a time, in order.',
+  },
+  openMax: {
+    kind: 'number',
+    default: 10_000,
+    min: 1,
+    max: 100_000,
+    doc: 'The most records that may be leased, waiting for a retry or parked. At the limit, a queue starts no new records.',
+  },
+  deadLetterTopic: {
+    kind: 'name',
+    default: null,
+    pattern: TOPIC_NAME,
+    nullMeans: 'they stay parked',
+    doc: 'The topic to which parked records are copied before they are dismissed.',
+  },
+} as const satisfies Record<string, GroupSetting>
+
+export type GroupConfig = ConfigOf<typeof GROUP_SETTINGS>
+
+export const groupSettings = new Settings<GroupConfig, GroupSetting>('group', GROUP_SETTINGS)
 
 export function defaultGroupConfig(mode: GroupMode): GroupConfig {
-  const attemptsMax = mode === 'queue' ? 5 : null
+  return groupSettings.map(
+    (setting) => (mode === 'queue' ? setting.queueDefault : undefined) ?? setting.default,
+  )
+}
+
+/** The first problem of a complete configuration. Pass `before` to validate a change to an existing group. */
+export function groupConfigProblem(
+  mode: GroupMode,
+  config: GroupConfig,
+  before = config,
+): ConfigProblem | undefined {
+  const problem = groupSettings.boundsProblem(config) ?? groupSettings.fixedProblem(before, config)
+  if (problem !== undefined || mode === 'queue' || config.order === 'none') return problem
   return {
-    leaseMs: 30_000,
-    attemptsMax,
-    retryMs: 1_000,
-    order: 'none',
-    openMax: 10_000,
-    deadLetterTopic: null,
+    field: 'order',
+    detail: 'order is "key", but the group is not a queue.',
+    hint: 'Set the mode to "queue", or omit order: an ordered group already keeps each key in order.',
   }
+}
+
+export function groupDifferences(
+  asked: { readonly mode?: GroupMode | undefined; readonly config?: ChangeOf<GroupConfig> | undefined },
+  actual: { readonly mode: GroupMode; readonly config: GroupConfig },
+): Difference[] {
+  const differences = groupSettings.differences(asked.config ?? {}, actual.config)
+  if (asked.mode === undefined || asked.mode === actual.mode) return differences
+  return [{ field: 'mode', asked: asked.mode, actual: actual.mode }, ...differences]
 }
 
 /** Replicas enforce these bounds while they apply commands, so changing one needs a new feature level. */

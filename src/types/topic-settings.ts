@@ -1,26 +1,10 @@
 import type { FeatureLevel } from './feature-level.ts'
+import { Settings, type ConfigOf, type Setting } from './settings.ts'
 
-interface Described {
+type TopicSetting = Exclude<Setting, { kind: 'name' }> & {
   /** The feature level that introduced the setting. Below it, only the default is accepted. */
   readonly level: FeatureLevel
-  /** Shown in the API reference, the generated clients and the manual. */
-  readonly doc: string
-  /** Chosen when the topic is created, and never changed. */
-  readonly isFixed?: true
 }
-
-export type TopicSetting = Described &
-  (
-    | {
-        readonly kind: 'number'
-        readonly default: number | null
-        readonly min: number
-        readonly max: number
-        readonly nullMeans?: string
-      }
-    | { readonly kind: 'word'; readonly default: string; readonly words: readonly [string, ...string[]] }
-    | { readonly kind: 'flag'; readonly default: boolean }
-  )
 
 const MIB = 1024 * 1024
 const HOUR_MS = 3_600_000
@@ -130,32 +114,8 @@ export const TOPIC_SETTINGS = {
   closed: { kind: 'flag', level: 1, default: false, doc: 'A closed topic takes no more records.' },
 } as const satisfies Record<string, TopicSetting>
 
-export type SettingName = keyof typeof TOPIC_SETTINGS
+export type TopicConfig = ConfigOf<typeof TOPIC_SETTINGS>
 
-type ValueOf<Setting> = Setting extends { readonly words: readonly (infer Word)[] }
-  ? Word
-  : Setting extends { readonly kind: 'flag' }
-    ? boolean
-    : Setting extends { readonly nullMeans: string }
-      ? number | null
-      : number
+export const topicSettings = new Settings<TopicConfig, TopicSetting>('topic', TOPIC_SETTINGS)
 
-/** A value for every setting. */
-export type TopicConfig = { readonly [Name in SettingName]: ValueOf<(typeof TOPIC_SETTINGS)[Name]> }
-
-export const SETTING_NAMES = Object.keys(TOPIC_SETTINGS) as readonly SettingName[]
-
-/** An object with one member per setting. The caller must ensure that `derive` gives each member its type in `Result`. */
-export function mapSettings<Result extends Record<SettingName, unknown>>(
-  derive: (setting: TopicSetting, name: SettingName) => unknown,
-): Result {
-  return Object.fromEntries(SETTING_NAMES.map((name) => [name, derive(TOPIC_SETTINGS[name], name)])) as Result
-}
-
-export const DEFAULT_TOPIC_CONFIG = mapSettings<TopicConfig>((setting) => setting.default)
-
-/** The description of a setting, with what null means and whether it can be changed. */
-export function describeSetting(setting: TopicSetting): string {
-  const ofNull = 'nullMeans' in setting ? ` null: ${setting.nullMeans}.` : ''
-  return `${setting.doc}${ofNull}${setting.isFixed ? ' Cannot be changed once the topic exists.' : ''}`
-}
+export const DEFAULT_TOPIC_CONFIG = topicSettings.map<TopicConfig>((setting) => setting.default)

@@ -2,11 +2,11 @@ import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { test } from 'node:test'
 
-import { describeSetting, TOPIC_SETTINGS } from '../../src/types/topic-settings.ts'
+import { TOPIC_SETTINGS, topicSettings } from '../../src/types/topic-settings.ts'
 
 test('the manual shows every topic setting as it is defined', () => {
   const rows = Object.entries(TOPIC_SETTINGS).map(
-    ([name, setting]) => `| \`${name}\` | ${setting.default} | ${describeSetting(setting)} |\n`,
+    ([name, setting]) => `| \`${name}\` | ${setting.default} | ${topicSettings.describe(setting)} |\n`,
   )
   const table = `| topic setting | default | meaning |\n|---|---|---|\n${rows.join('')}\n`
   assert.ok(

@@ -200,6 +200,7 @@ export function testConfig(id: number, seeds: readonly number[]): BrokerConfig {
     clusterSecret: undefined,
     failureDomain: '',
     autoCreateTopics: false,
+    autoCreateGroups: true,
     allowedOrigins: [],
     anyOriginTopics: [],
     produceTimeoutMs: 10_000,

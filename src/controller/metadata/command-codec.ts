@@ -1,10 +1,10 @@
 import { Buffer } from 'node:buffer'
 import { unknownFeature, type FeatureLevel } from '../../types/feature-level.ts'
 import { invariant } from '../../types/invariant.ts'
-import { mapSettings, type TopicConfig } from '../../types/topic-settings.ts'
-import { requireLevel, SynodError } from '../../errors.ts'
+import { topicSettings, type TopicConfig } from '../../types/topic-settings.ts'
+import { configError, requireLevel, SynodError } from '../../errors.ts'
 import { COMMANDS, type Command } from './commands.ts'
-import { boundsProblem, configError, type ConfigChange } from './topic-config.ts'
+import type { ConfigChange } from './topic-config.ts'
 
 export const COMMAND_BYTES_MAX = 256 * 1024
 /** The codes that zod reports for an unknown kind, field or word. */
@@ -41,7 +41,7 @@ export function encodeProposal(command: Command, level: number): Uint8Array {
 
 /** Omits settings above `level`; decoders fill in their defaults. Error: 'upgrade-unfinished' for any other value. */
 export function settingsAt<Config extends ConfigChange>(level: number, config: Config): Config {
-  return mapSettings<TopicConfig & Config>((setting, name) => {
+  return topicSettings.map<TopicConfig & Config>((setting, name) => {
     const value = config[name]
     if (value !== undefined && value !== setting.default)
       requireLevel(level, setting.level, `The setting ${name}`)
@@ -82,7 +82,7 @@ function definitionOf(kind: string) {
 }
 
 function invalidSetting(command: Command) {
-  return 'config' in command ? boundsProblem(command.config ?? {}) : undefined
+  return 'config' in command ? topicSettings.boundsProblem(command.config ?? {}) : undefined
 }
 
 function parseJson(body: Uint8Array): { readonly kind?: unknown } | null {

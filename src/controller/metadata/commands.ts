@@ -1,13 +1,8 @@
 import { z } from 'zod'
 import type { FeatureLevel } from '../../types/feature-level.ts'
 import { brokerId, GROUP_ID_MAX, groupId, storeId } from '../../types/ids.ts'
-import {
-  DEFAULT_TOPIC_CONFIG,
-  mapSettings,
-  type SettingName,
-  type TopicConfig,
-} from '../../types/topic-settings.ts'
-import { isTopicName, mergeConfig } from './topic-config.ts'
+import { DEFAULT_TOPIC_CONFIG, topicSettings, type TopicConfig } from '../../types/topic-settings.ts'
+import { isTopicName } from './topic-config.ts'
 
 export const PARTITIONS_PER_TOPIC_MAX = 1_000
 export const PARTITIONS_PER_CLUSTER_MAX = 20_000
@@ -34,7 +29,7 @@ const partitions = z.array(replicas).min(1).max(PARTITIONS_PER_TOPIC_MAX).readon
 /** Checks only types. topic-config.ts checks the bounds, with messages for users. */
 const configChange = z
   .strictObject(
-    mapSettings<{ [Name in SettingName]: z.ZodType<TopicConfig[Name]> }>((setting) => {
+    topicSettings.map<{ [Name in keyof TopicConfig]: z.ZodType<TopicConfig[Name]> }>((setting) => {
       if (setting.kind === 'flag') return z.boolean()
       if (setting.kind === 'word') return z.enum(setting.words)
       return setting.nullMeans === undefined ? whole : whole.nullable()
@@ -100,7 +95,7 @@ export const COMMANDS = [
     createdAtMs: whole,
     partitions,
     // Complete, except for settings above the feature level at which the command was proposed.
-    config: configChange.transform((given) => mergeConfig(DEFAULT_TOPIC_CONFIG, given)),
+    config: configChange.transform((given) => topicSettings.merge(DEFAULT_TOPIC_CONFIG, given)),
     // If the topic exists, only the values that the client specified are compared.
     asked: z.strictObject({
       partitions: whole.optional(),

@@ -1,4 +1,6 @@
 import { GROUP_ID_MAX, type BrokerId } from '../../types/ids.ts'
+import type { Difference } from '../../types/settings.ts'
+import { topicSettings } from '../../types/topic-settings.ts'
 import type { BrokerInfo, Topic } from '../../types/topic.ts'
 import {
   PARTITIONS_PER_CLUSTER_MAX,
@@ -7,7 +9,6 @@ import {
   type Replicas,
 } from './commands.ts'
 import type { Problem } from './outcomes.ts'
-import { configDifferences, type Difference } from './topic-config.ts'
 
 /** Validates the replicas of new partitions. */
 export function placementProblem(
@@ -78,7 +79,7 @@ export function topicDifferences(topic: Topic, asked: CommandOf<'createTopic'>['
     },
   ]
   const differing = shape.filter((part) => part.asked !== undefined && part.asked !== part.actual)
-  return [...differing, ...configDifferences(asked.config, topic.config)]
+  return [...differing, ...topicSettings.differences(asked.config, topic.config)]
 }
 
 /** Compares the fields that a registration may change. The store is not one of them. */

@@ -1,12 +1,11 @@
 import { Buffer } from 'node:buffer'
 import { invariant } from '../../types/invariant.ts'
 import type { Member, PartitionPlacement } from '../../types/topic.ts'
-import { DEFAULT_TOPIC_CONFIG } from '../../types/topic-settings.ts'
+import { DEFAULT_TOPIC_CONFIG, topicSettings } from '../../types/topic-settings.ts'
 import type { Row } from '../../partition/replica/state-machine.ts'
 import { settingsAt } from './command-codec.ts'
 import type { FormerRequest } from './request-history.ts'
 import { operationNumber, type OperationEntry } from './operation-table.ts'
-import { mergeConfig } from './topic-config.ts'
 import { Tables, type ClusterEntry } from './tables.ts'
 import type { TopicEntry } from './topic-table.ts'
 
@@ -117,7 +116,7 @@ function withDefaults<Value>(stored: Value, defaults: Partial<Value>): Value {
 
 function readTopic({ topic, createdBy, alteredBy }: TopicEntry): TopicEntry {
   const partitions = topic.partitions.map(readPlacement)
-  const config = mergeConfig(DEFAULT_TOPIC_CONFIG, topic.config)
+  const config = topicSettings.merge(DEFAULT_TOPIC_CONFIG, topic.config)
   return { topic: { ...topic, config, partitions }, createdBy, alteredBy }
 }
 

@@ -1,9 +1,9 @@
 import type { LevelRange } from '../../types/feature-level.ts'
 import type { GroupId, TopicId } from '../../types/ids.ts'
 import type { Operation } from '../../types/operation.ts'
+import type { Difference } from '../../types/settings.ts'
 import type { Member, PartitionPlacement, Topic } from '../../types/topic.ts'
 import type { ErrorCode } from '../../errors.ts'
-import type { Difference } from './topic-config.ts'
 
 /** Why a command was rejected. */
 export interface Problem {

@@ -1,11 +1,12 @@
 import { groupId, topicId } from '../../types/ids.ts'
+import { topicSettings } from '../../types/topic-settings.ts'
 import type { PartitionPlacement, Topic } from '../../types/topic.ts'
 import type { CommandOf, Replicas } from './commands.ts'
 import { groupCountProblem, placementProblem, topicDifferences } from './metadata-checks.ts'
 import type { TopicEntry } from './topic-table.ts'
 import { refused, withoutEvents, type MetadataApplied, type MetadataEvent } from './outcomes.ts'
 import type { Tables } from './tables.ts'
-import { changeProblem, configProblem, mergeConfig, sameConfig } from './topic-config.ts'
+import { changeProblem, configProblem, sameConfig } from './topic-config.ts'
 
 export function applyTopicCommand(
   command: CommandOf<'createTopic' | 'alterTopic' | 'deleteTopic'>,
@@ -67,7 +68,7 @@ function alter(command: CommandOf<'alterTopic'>, tables: Tables): MetadataApplie
   if (ifRevision !== undefined && ifRevision !== topic.revision)
     return withoutEvents({ kind: 'etag-mismatch', topic })
   const replicationFactor = topic.partitions[0]!.replicas.length
-  const config = mergeConfig(topic.config, command.config ?? {})
+  const config = topicSettings.merge(topic.config, command.config ?? {})
   const invalid = changeProblem(topic.config, config, replicationFactor)
   if (invalid !== undefined)
     return refused({ code: 'invalid-config', detail: invalid.detail, hint: invalid.hint })

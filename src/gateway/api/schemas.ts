@@ -1,12 +1,8 @@
 import { z } from '@hono/zod-openapi'
 
 import { ERROR_CODES } from '../../errors.ts'
-import {
-  describeSetting,
-  mapSettings,
-  type SettingName,
-  type TopicConfig,
-} from '../../types/topic-settings.ts'
+import type { Setting, Settings } from '../../types/settings.ts'
+import { topicSettings } from '../../types/topic-settings.ts'
 import { TOPIC_NAME } from '../../types/topic.ts'
 import { BATCH_RECORDS_MAX } from '../records/batch-body.ts'
 
@@ -71,14 +67,22 @@ export const problemSchema = z
     description: 'An error (RFC 9457). Some codes add fields, such as `highWatermark`.',
   })
 
-const configShape = mapSettings<{ [Name in SettingName]: z.ZodType<TopicConfig[Name]> }>((setting) => {
-  const description = describeSetting(setting)
+/** One schema per setting. */
+export function settingsShape<Config extends object>(settings: Settings<Config>) {
+  return settings.map<{ [Name in keyof Config]: z.ZodType<Config[Name]> }>((setting) => {
+    const schema = valueSchema(setting, settings.describe(setting))
+    return setting.nullMeans === undefined ? schema : schema.nullable()
+  })
+}
+
+function valueSchema(setting: Setting, description: string): z.ZodType {
   if (setting.kind === 'flag') return z.boolean().openapi({ description })
   if (setting.kind === 'word') return z.enum(setting.words).openapi({ description })
-  const number = count(description, setting)
-  return setting.nullMeans === undefined ? number : number.nullable()
-})
+  if (setting.kind === 'name') return z.string().regex(setting.pattern).openapi({ description })
+  return count(description, setting)
+}
 
+const configShape = settingsShape(topicSettings)
 const topicConfigSchema = z.object(configShape).openapi('TopicConfig')
 const topicConfigChangeSchema = z.strictObject(configShape).partial().openapi('TopicConfigChange', {
   description: 'Omitted settings keep their values, or get their defaults in a new topic.',

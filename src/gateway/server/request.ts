@@ -1,7 +1,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 
 import { SynodError } from '../../errors.ts'
-import { unknownNameHint } from '../../types/did-you-mean.ts'
+import { unknownNameHint, unknownWordHint } from '../../types/did-you-mean.ts'
 import type { GatewayOptions } from '../options.ts'
 import type { ByteBudget } from './byte-budget.ts'
 
@@ -98,7 +98,7 @@ export function choice<Word extends string>(
   const word = words.find((candidate) => candidate === text)
   if (word !== undefined) return word
   throw new SynodError('invalid-parameter', `'${text}' is not a valid value for '${name}'.`, {
-    hint: `${name} must be one of: ${words.join(', ')}.`,
+    hint: unknownWordHint(name, text, words),
   })
 }
 

@@ -1,21 +1,18 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { DEFAULT_TOPIC_CONFIG, type TopicConfig } from '../../../src/types/topic-settings.ts'
-import { SynodError } from '../../../src/errors.ts'
+import { DEFAULT_TOPIC_CONFIG, topicSettings, type TopicConfig } from '../../../src/types/topic-settings.ts'
+import { configError, SynodError } from '../../../src/errors.ts'
 import {
   changeProblem,
-  configDifferences,
-  configError,
   configProblem,
   isTopicName,
-  mergeConfig,
   sameConfig,
 } from '../../../src/controller/metadata/topic-config.ts'
 
 const MiB = 1024 * 1024
 
 function problemOf(change: Partial<TopicConfig>, replicationFactor = 3): string | undefined {
-  return configProblem(mergeConfig(DEFAULT_TOPIC_CONFIG, change), replicationFactor)?.field
+  return configProblem(topicSettings.merge(DEFAULT_TOPIC_CONFIG, change), replicationFactor)?.field
 }
 
 test('the defaults are right for every number of replicas', () => {
@@ -59,7 +56,7 @@ test('minInSync lies between a majority and all replicas', () => {
 
 test('the dedup window of an existing topic cannot change', () => {
   const after = (change: Partial<TopicConfig>) =>
-    changeProblem(DEFAULT_TOPIC_CONFIG, mergeConfig(DEFAULT_TOPIC_CONFIG, change), 3)
+    changeProblem(DEFAULT_TOPIC_CONFIG, topicSettings.merge(DEFAULT_TOPIC_CONFIG, change), 3)
   assert.equal(after({ dedupWindowMs: 1_000 })?.field, 'dedupWindowMs')
   assert.equal(after({ dedupWindowCount: 9 })?.field, 'dedupWindowCount')
   assert.equal(after({ dedupWindowMs: 600_000, closed: true }), undefined)
@@ -84,7 +81,7 @@ test('a setting that is one of a few words takes no other', () => {
 
 test('a change replaces only the known settings that it specifies', () => {
   const change = { maxLagMs: 200, retentionMs: undefined, extra: 1, __proto__: { closed: true } }
-  const merged = mergeConfig(DEFAULT_TOPIC_CONFIG, change)
+  const merged = topicSettings.merge(DEFAULT_TOPIC_CONFIG, change)
   assert.equal(merged.maxLagMs, 200)
   assert.equal(merged.retentionMs, null)
   assert.deepEqual(Object.keys(merged).sort(), Object.keys(DEFAULT_TOPIC_CONFIG).sort())
@@ -93,7 +90,7 @@ test('a change replaces only the known settings that it specifies', () => {
 })
 
 test('only specified settings count as differences', () => {
-  assert.deepEqual(configDifferences({ closed: false, maxLagMs: 5 }, DEFAULT_TOPIC_CONFIG), [
+  assert.deepEqual(topicSettings.differences({ closed: false, maxLagMs: 5 }, DEFAULT_TOPIC_CONFIG), [
     { field: 'config.maxLagMs', asked: 5, actual: 10_000 },
   ])
 })

@@ -1,0 +1,74 @@
+import { groupConfigDiffers, SynodError } from '../../errors.ts'
+import { SYSTEM_CLOCK } from '../../time/clock.ts'
+import type { ConsumerGroups, GroupRef } from '../../types/consumer-groups.ts'
+import { groupDifferences, type GroupMode } from '../../types/group-settings.ts'
+import type { GroupInfo, GroupPosition } from '../../types/group-status.ts'
+import type { Topic } from '../../types/topic.ts'
+import type { GatewayOptions } from '../options.ts'
+import type { Freshness, Log } from '../ports.ts'
+import { checkGroupName } from '../records/group-fields.ts'
+import { resolvePlan } from './resolve-plan.ts'
+import { parseFrom } from './start-position.ts'
+
+interface LookupContext {
+  readonly ports: { readonly log: Log; readonly groups: ConsumerGroups }
+  readonly options: Pick<GatewayOptions, 'autoCreateGroups'>
+  /** The Host header, for commands in hints. */
+  readonly host: string
+}
+
+interface FirstUse {
+  readonly mode: GroupMode | undefined
+  /** Where a new group starts. An existing group ignores it. Default: earliest. */
+  readonly from: string | undefined
+}
+
+/** Errors: 'invalid-parameter', 'group-config-differs' if the group has another mode, and those of `createOnFirstUse`. */
+export async function findOrCreateGroup(
+  context: LookupContext,
+  ref: GroupRef,
+  use: FirstUse,
+): Promise<GroupInfo> {
+  checkGroupName(ref.name)
+  const group = await context.ports.groups.find(ref)
+  if (group === undefined) return createOnFirstUse(context, ref, use)
+  const differences = groupDifferences({ mode: use.mode }, group)
+  if (differences.length > 0) throw groupConfigDiffers(ref.name, differences)
+  return group
+}
+
+/** Errors: 'group-not-found' if `autoCreateGroups` is off, and those of `resolvePositions` and `ConsumerGroups.create`. */
+export async function createOnFirstUse(
+  { ports, options, host }: LookupContext,
+  ref: GroupRef,
+  { mode, from }: FirstUse,
+): Promise<GroupInfo> {
+  const { topic, name } = ref
+  if (!options.autoCreateGroups) {
+    const body = mode === undefined ? '' : ` -d '{"mode":"${mode}"}'`
+    throw new SynodError(
+      'group-not-found',
+      `Topic '${topic.name}' has no group '${name}', and autoCreateGroups is off.`,
+      {
+        hint: `Create it: curl -X PUT http://${host}/v1/topics/${topic.name}/groups/${name}${body}`,
+      },
+    )
+  }
+  const starts = await resolvePositions(ports.log, topic, from)
+  return (await ports.groups.create(ref, { mode, config: {}, starts })).group
+}
+
+/** Converts `from` to offsets. Errors: those of `parseFrom` and `resolvePlan`. */
+export async function resolvePositions(
+  log: Log,
+  topic: Topic,
+  from: string | undefined,
+  partitions: readonly number[] = topic.partitions.map(({ partition }) => partition),
+): Promise<GroupPosition[]> {
+  const plan = parseFrom(from, { topic, partitions, fallback: 'earliest' })
+  // The group keeps the result, so `latest` must not come from a replica that lags.
+  const freshnessOf = (partition: number): Freshness | undefined =>
+    plan.get(partition)?.kind === 'earliest' ? undefined : { consistency: 'leader' }
+  const offsets = await resolvePlan(log, { topic, plan }, SYSTEM_CLOCK, freshnessOf)
+  return [...offsets].map(([partition, nextOffset]) => ({ partition, nextOffset }))
+}
