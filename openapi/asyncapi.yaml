@@ -287,12 +287,15 @@ components:
               maximum: 9007199254740991
               description: Counts the producer’s records in the partition, from 0.
               format: int64
+            gaps:
+              type: boolean
+              description: "`seq` numbers the whole frame, may skip numbers, and continues across epochs."
           required:
             - id
             - epoch
             - seq
           additionalProperties: false
-          description: Makes retries safe. All records must go to one partition.
+          description: Makes retries safe. Without `gaps`, all records must go to one partition.
       required:
         - type
         - id
@@ -742,12 +745,15 @@ components:
               maximum: 9007199254740991
               description: Counts the producer’s records in the partition, from 0.
               format: int64
+            gaps:
+              type: boolean
+              description: "`seq` numbers the whole frame, may skip numbers, and continues across epochs."
           required:
             - id
             - epoch
             - seq
           additionalProperties: false
-          description: Makes retries safe. All records must go to one partition.
+          description: Makes retries safe. Without `gaps`, all records must go to one partition.
       required:
         - type
         - id

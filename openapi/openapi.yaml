@@ -169,12 +169,15 @@ components:
               maximum: 9007199254740991
               description: Counts the producer’s records in the partition, from 0.
               format: int64
+            gaps:
+              type: boolean
+              description: "`seq` numbers the whole frame, may skip numbers, and continues across epochs."
           required:
             - id
             - epoch
             - seq
           additionalProperties: false
-          description: Makes retries safe. All records must go to one partition.
+          description: Makes retries safe. Without `gaps`, all records must go to one partition.
       required:
         - type
         - id
@@ -923,12 +926,15 @@ components:
               maximum: 9007199254740991
               description: Counts the producer’s records in the partition, from 0.
               format: int64
+            gaps:
+              type: boolean
+              description: "`seq` numbers the whole frame, may skip numbers, and continues across epochs."
           required:
             - id
             - epoch
             - seq
           additionalProperties: false
-          description: Makes retries safe. All records must go to one partition.
+          description: Makes retries safe. Without `gaps`, all records must go to one partition.
       required:
         - type
         - id
@@ -2540,6 +2546,13 @@ paths:
           name: producer-seq
           in: header
         - schema:
+            type: boolean
+            description: Stores the output of a consumed record once. Producer-Seq then numbers the whole request, may skip numbers, and continues across epochs.
+          required: false
+          description: Stores the output of a consumed record once. Producer-Seq then numbers the whole request, may skip numbers, and continues across epochs.
+          name: producer-gaps
+          in: header
+        - schema:
             type: integer
             format: int64
             minimum: 0
@@ -2982,6 +2995,13 @@ paths:
           required: false
           description: The sequence number of the first record. It starts at 0 in each partition.
           name: producer-seq
+          in: header
+        - schema:
+            type: boolean
+            description: Stores the output of a consumed record once. Producer-Seq then numbers the whole request, may skip numbers, and continues across epochs.
+          required: false
+          description: Stores the output of a consumed record once. Producer-Seq then numbers the whole request, may skip numbers, and continues across epochs.
+          name: producer-gaps
           in: header
         - schema:
             type: integer

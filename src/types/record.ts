@@ -54,7 +54,14 @@ export type Idempotency =
       readonly key: string
       /** SHA-256 of the request, 32 bytes. */ readonly fingerprint: Uint8Array
     }
-  | { readonly kind: 'producer'; readonly id: string; readonly epoch: number; readonly seq: number }
+  | {
+      readonly kind: 'producer'
+      readonly id: string
+      readonly epoch: number
+      readonly seq: number
+      /** `seq` numbers the whole batch, may skip numbers, and continues across epochs. */
+      readonly gaps?: boolean | undefined
+    }
 
 /**
  * Whether a record in JSON gives this field. Many serializers write `null` for a field that is not set, so `null` counts as left out.

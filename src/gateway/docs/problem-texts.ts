@@ -37,7 +37,8 @@ export const CAUSES: Readonly<Record<ErrorCode, string>> = {
   'topic-config-differs': 'A topic with this name already exists and does not match the request.',
   'sequence-gap':
     '`Producer-Seq` is not this producer’s next number in the partition: an earlier record is missing, or the ' +
-    'request partly overlaps a stored batch. If `expectedSeq` is 0, the partition does not know this epoch.',
+    'request partly overlaps a stored batch. If `expectedSeq` is 0, the partition does not know this epoch. ' +
+    'With `Producer-Gaps`, this epoch has already sent other records with the same or a higher number.',
   'topic-closed': 'The topic is closed. It can be read, but accepts no new records.',
   'not-a-replica': 'The target of a leader transfer holds no replica of the partition.',
   'reassignment-in-progress': 'Another operation is moving the replicas of this partition or broker.',

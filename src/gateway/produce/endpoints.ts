@@ -41,6 +41,15 @@ const idempotencyHeaders = z.object({
     .describe('Identifies a producer. With Producer-Epoch and Producer-Seq, it makes retries safe.'),
   'producer-epoch': integerHeader('A higher epoch fences producers with the same id and a lower epoch.'),
   'producer-seq': integerHeader('The sequence number of the first record. It starts at 0 in each partition.'),
+  'producer-gaps': z
+    .string()
+    .optional()
+    .openapi({
+      type: 'boolean',
+      description:
+        'Stores the output of a consumed record once. Producer-Seq then numbers the whole request, may skip ' +
+        'numbers, and continues across epochs.',
+    }),
   'expected-offset': integerHeader('Append only if the first record gets this offset.'),
 })
 
@@ -192,7 +201,7 @@ export const PRODUCE_ENDPOINTS: readonly Endpoint[] = [
             'true',
           ),
         }),
-        headers: idempotencyHeaders,
+        headers: idempotencyHeaders.omit({ 'producer-gaps': true }),
         body: {
           description: 'One RecordInput per line.',
           content: {

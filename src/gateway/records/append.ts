@@ -1,7 +1,7 @@
 import type { IncomingMessage, OutgoingHttpHeaders } from 'node:http'
 
 import { createHash } from 'node:crypto'
-import { SynodError } from '../../errors.ts'
+import { requireLevel, SynodError } from '../../errors.ts'
 import type { Idempotency, RecordDraft } from '../../types/record.ts'
 import type { Topic } from '../../types/topic.ts'
 import type { AppendReceipt } from '../ports.ts'
@@ -30,6 +30,10 @@ export interface AppendOptions {
   readonly idempotency: Idempotency | undefined
   readonly expectedOffset: number | undefined
   readonly acks: 'majority' | 'all'
+}
+
+export function allowsGaps({ idempotency }: AppendOptions): boolean {
+  return idempotency?.kind === 'producer' && idempotency.gaps === true
 }
 
 /** A record and its explicit partition, if it has one. */
@@ -115,7 +119,9 @@ export function append(
   part: { readonly partition: number; readonly drafts: readonly RecordDraft[] },
 ): Promise<AppendReceipt> {
   return new Promise((resolve, reject) => {
-    const records = draftsAtLevel(context.ports.cluster.featureLevel() ?? 1, part.drafts)
+    const level = context.ports.cluster.featureLevel() ?? 1
+    if (allowsGaps(appendOptions)) requireLevel(level, 2, 'Producer-Gaps')
+    const records = draftsAtLevel(level, part.drafts)
     const timeoutMs = context.options.produceTimeoutMs + DEADLINE_GRACE_MS
     const timer = setTimeout(() => {
       const detail = `Partition ${part.partition} did not respond within ${timeoutMs} ms.`
@@ -180,6 +186,14 @@ const PRODUCER_HEADERS = ['producer-id', 'producer-epoch', 'producer-seq'] as co
 function idempotencyOf(request: IncomingMessage, search: string, body: Buffer): Idempotency | undefined {
   const key = single(request, 'idempotency-key')
   const given = PRODUCER_HEADERS.filter((name) => request.headers[name] !== undefined)
+  const gaps = single(request, 'producer-gaps') ?? 'false'
+  if (gaps !== 'true' && gaps !== 'false')
+    throw invalid(`'${gaps.slice(0, 80)}' is not a valid Producer-Gaps.`, 'Use true or false.')
+  if (gaps === 'true' && given.length === 0)
+    throw invalid(
+      'The request has Producer-Gaps, but no producer.',
+      'Add Producer-Id, Producer-Epoch and Producer-Seq.',
+    )
   if (given.length === 0) return key === undefined ? undefined : keyed(request, key, search, body)
   if (key !== undefined)
     throw invalid('The request has an Idempotency-Key and a Producer-Id.', 'Use one of the two.')
@@ -196,6 +210,7 @@ function idempotencyOf(request: IncomingMessage, search: string, body: Buffer): 
     id,
     epoch: count(request, 'producer-epoch'),
     seq: count(request, 'producer-seq'),
+    ...(gaps === 'true' && { gaps: true }),
   }
 }
 

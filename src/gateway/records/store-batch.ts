@@ -4,6 +4,7 @@ import type { Topic } from '../../types/topic.ts'
 import type { AppendReceipt } from '../ports.ts'
 import { severity, toProblem, type Problem } from '../problem.ts'
 import {
+  allowsGaps,
   append,
   checkRecord,
   choosePartition,
@@ -79,7 +80,7 @@ function partsOf(
     part.positions.push(position)
     parts.set(partition, part)
   }
-  const isNumbered = appendOptions.idempotency?.kind === 'producer'
+  const isNumbered = appendOptions.idempotency?.kind === 'producer' && !allowsGaps(appendOptions)
   const onePartitionOnly = isNumbered ? 'Producer-Seq' : 'Expected-Offset'
   if (parts.size > 1 && (isNumbered || appendOptions.expectedOffset !== undefined))
     throw new SynodError(

@@ -9,11 +9,12 @@ export const PRODUCERS_MAX = 10_000
 /** Batches remembered per producer, and thus the number that a producer may have in flight. */
 export const REMEMBERED_BATCHES_MAX = 5
 
-/** Sequence numbers count records. Both ends are inclusive. */
+/** Sequence numbers count records, and both ends are inclusive. With gaps, a whole batch has one number. */
 interface RememberedBatch {
   readonly firstSeq: number
   readonly lastSeq: number
-  readonly baseOffset: number
+  /** Undefined if the batch repeated the work of an earlier epoch. */
+  readonly baseOffset: number | undefined
   readonly appendedAtMs: number
   /** `contentChecksum` of its body. */
   readonly checksum: number
@@ -23,15 +24,18 @@ interface RememberedBatch {
 export interface ProducerState {
   readonly epoch: number
   readonly lastSeq: number
+  /** The highest number that any epoch has stored. Only a producer with gaps has it. */
+  readonly storedSeq?: number
   /** The slot of its newest batch. It determines the eviction order. */
   readonly lastSlot: number
-  /** Oldest first, gapless, of this epoch, 1 to `REMEMBERED_BATCHES_MAX`. */
+  /** Oldest first, of this epoch, 1 to `REMEMBERED_BATCHES_MAX`. */
   readonly batches: readonly RememberedBatch[]
 }
 
 export interface ProducerClaim {
   readonly epoch: number
   readonly seq: number
+  readonly gaps?: boolean | undefined
   readonly recordCount: number
   readonly checksum: number
 }
@@ -42,6 +46,8 @@ export type Decision =
   | Duplicate
   | { readonly kind: 'fenced'; readonly currentEpoch: number }
   | { readonly kind: 'out-of-order'; readonly expectedSeq: number }
+  | { readonly kind: 'sequence-passed'; readonly lastSeq: number }
+  | { readonly kind: 'gaps-differ'; readonly hadGaps: boolean }
   | { readonly kind: 'key-reused' }
 
 /** If the original offset is no longer remembered, `baseOffset` is undefined and `appendedAtMs` is an upper bound. */
@@ -60,6 +66,9 @@ export const APPEND: Decision = { kind: 'append' }
  * rejected, because treating it as a duplicate would silently lose records.
  */
 export function decideProducer(state: ProducerState | undefined, claim: ProducerClaim): Decision {
+  const hadGaps = state?.storedSeq !== undefined
+  if (state !== undefined && hadGaps !== (claim.gaps === true)) return { kind: 'gaps-differ', hadGaps }
+  if (claim.gaps === true) return state === undefined ? APPEND : decideWithGaps(state, claim)
   if (state === undefined || claim.epoch > state.epoch) {
     return claim.seq === 0 ? APPEND : { kind: 'out-of-order', expectedSeq: 0 }
   }
@@ -78,17 +87,45 @@ export function decideProducer(state: ProducerState | undefined, claim: Producer
   return { kind: 'duplicate', baseOffset: undefined, recordCount, appendedAtMs: oldest.appendedAtMs }
 }
 
-/** The state after `claim` was appended at `position`. */
+/**
+ * Numbers continue across epochs. A new epoch may repeat earlier numbers with any content, because repeated work need not
+ * give the same bytes. Within an epoch only an exact retry is a duplicate: anything else would be lost silently.
+ */
+function decideWithGaps(state: ProducerState, claim: ProducerClaim): Decision {
+  if (claim.epoch < state.epoch) return { kind: 'fenced', currentEpoch: state.epoch }
+  if (claim.seq > state.storedSeq!) return APPEND
+  const { batches, lastSeq } = state
+  const { recordCount } = claim
+  const isForgotten = batches.length === REMEMBERED_BATCHES_MAX && claim.seq < batches[0]!.firstSeq
+  if (isNewClaim(state, claim) || isForgotten)
+    return {
+      kind: 'duplicate',
+      baseOffset: undefined,
+      recordCount,
+      appendedAtMs: batches.at(-1)!.appendedAtMs,
+    }
+  const same = batches.find((batch) => batch.firstSeq === claim.seq && batch.checksum === claim.checksum)
+  if (same === undefined) return { kind: 'sequence-passed', lastSeq }
+  return { kind: 'duplicate', baseOffset: same.baseOffset, recordCount, appendedAtMs: same.appendedAtMs }
+}
+
+/** Whether a claim that is not fenced comes after all that the producer has sent, so that it cannot be a retry. */
+export function isNewClaim(state: ProducerState, claim: ProducerClaim): boolean {
+  return claim.epoch > state.epoch || claim.seq > state.lastSeq
+}
+
+/** The state after a new claim was accepted at `position`. */
 export function afterAppend(
   state: ProducerState | undefined,
   claim: ProducerClaim,
-  position: { readonly slot: number; readonly baseOffset: number; readonly appendedAtMs: number },
+  position: { readonly slot: number; readonly baseOffset: number | undefined; readonly appendedAtMs: number },
 ): ProducerState {
-  const lastSeq = claim.seq + claim.recordCount - 1
+  const lastSeq = claim.gaps === true ? claim.seq : claim.seq + claim.recordCount - 1
   const { baseOffset, appendedAtMs } = position
   const batch = { firstSeq: claim.seq, lastSeq, baseOffset, appendedAtMs, checksum: claim.checksum }
   const before = state?.epoch === claim.epoch ? state.batches.slice(1 - REMEMBERED_BATCHES_MAX) : []
-  return { epoch: claim.epoch, lastSeq, lastSlot: position.slot, batches: [...before, batch] }
+  const next = { epoch: claim.epoch, lastSeq, lastSlot: position.slot, batches: [...before, batch] }
+  return claim.gaps === true ? { ...next, storedSeq: Math.max(lastSeq, state?.storedSeq ?? 0) } : next
 }
 
 /** The producers of one partition. */
@@ -109,17 +146,24 @@ export class ProducerTable extends StateTable<ProducerState> {
 
 const STATE_BYTES = 17
 const REMEMBERED_BYTES = 36
+const NO_OFFSET = Number.MAX_SAFE_INTEGER
 
-/** epoch 8 | last slot 8 | batch count 1 | each: first seq 8, last seq 8, base offset 8, appendedAt 8, checksum 4. */
+/**
+ * epoch 8 | last slot 8 | batch count 1 | each: first seq 8, last seq 8, base offset 8, appendedAt 8, checksum 4 |
+ * only with gaps: stored seq 8.
+ */
 function encodeState(state: ProducerState): Buffer {
-  const row = Buffer.allocUnsafe(STATE_BYTES + REMEMBERED_BYTES * state.batches.length)
+  const row = Buffer.allocUnsafe(
+    STATE_BYTES + REMEMBERED_BYTES * state.batches.length + (state.storedSeq === undefined ? 0 : 8),
+  )
   let at = writeInt53(row, state.lastSlot, writeInt53(row, state.epoch, 0))
   at = row.writeUInt8(state.batches.length, at)
   for (const batch of state.batches) {
     at = writeInt53(row, batch.lastSeq, writeInt53(row, batch.firstSeq, at))
-    at = writeInt53(row, batch.appendedAtMs, writeInt53(row, batch.baseOffset, at))
+    at = writeInt53(row, batch.appendedAtMs, writeInt53(row, batch.baseOffset ?? NO_OFFSET, at))
     at = row.writeUInt32BE(batch.checksum, at)
   }
+  if (state.storedSeq !== undefined) writeInt53(row, state.storedSeq, at)
   return row
 }
 
@@ -127,15 +171,17 @@ function decodeState(value: Uint8Array | undefined): ProducerState {
   invariant(value !== undefined && value.length >= STATE_BYTES, 'A stored producer has a state.')
   const row = asBuffer(value)
   const count = row[16]!
-  const isWhole =
-    count >= 1 && count <= REMEMBERED_BATCHES_MAX && row.length === STATE_BYTES + REMEMBERED_BYTES * count
+  const end = STATE_BYTES + REMEMBERED_BYTES * count
+  const hasGaps = row.length === end + 8
+  const isWhole = count >= 1 && count <= REMEMBERED_BATCHES_MAX && (row.length === end || hasGaps)
   invariant(isWhole, 'A stored producer state has the expected length.')
   const batches: RememberedBatch[] = []
-  for (let at = STATE_BYTES; at < row.length; at += REMEMBERED_BYTES) {
+  for (let at = STATE_BYTES; at < end; at += REMEMBERED_BYTES) {
+    const baseOffset = readUint53(row, at + 16)
     batches.push({
       firstSeq: readUint53(row, at),
       lastSeq: readUint53(row, at + 8),
-      baseOffset: readUint53(row, at + 16),
+      baseOffset: baseOffset === NO_OFFSET ? undefined : baseOffset,
       appendedAtMs: readUint53(row, at + 24),
       checksum: row.readUInt32BE(at + 32),
     })
@@ -145,5 +191,6 @@ function decodeState(value: Uint8Array | undefined): ProducerState {
     lastSlot: readUint53(row, 8),
     lastSeq: batches.at(-1)!.lastSeq,
     batches,
+    ...(hasGaps && { storedSeq: readUint53(row, end) }),
   }
 }

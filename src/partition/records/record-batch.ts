@@ -29,7 +29,7 @@ const FINGERPRINT_BYTES = 32
  * | at | bytes      | what                                                                              |
  * |----|------------|-----------------------------------------------------------------------------------|
  * | 0  | 1          | version, 1                                                                         |
- * | 1  | 1          | flags: 1 producer, 2 idempotency key (not both), 4 expected offset                 |
+ * | 1  | 1          | flags: 1 producer, 2 idempotency key (not both), 4 expected offset, 8 gaps         |
  * | 2  | 8          | appendedAt, epoch milliseconds; written by the leader just before it proposes      |
  * | 10 | 2          | record count, 1..1000                                                              |
  * | 12 | 1 + n, 8, 8| producer: id, epoch, sequence of the first record                                  |
@@ -42,6 +42,8 @@ const VERSION = 1
 const BY_PRODUCER = 1
 const BY_KEY = 2
 const EXPECTS_OFFSET = 4
+/** Only together with `BY_PRODUCER`. Feature level 2. */
+const WITH_GAPS = 8
 const BOTH = BY_PRODUCER | BY_KEY
 const APPENDED_AT = 2
 const COUNT_AT = 10
@@ -142,6 +144,7 @@ function writeHeader(
   setAppendedAt(body, appendedAtMs)
   let at = body.writeUInt16BE(records.length, COUNT_AT)
   if (idempotency?.kind === 'producer') {
+    if (idempotency.gaps === true) body[1] |= WITH_GAPS
     const length = body.write(idempotency.id, at + 1)
     body[at] = length
     at = writeInt53(body, idempotency.seq, writeInt53(body, idempotency.epoch, at + 1 + length))
@@ -199,7 +202,9 @@ export function setAppendedAt(body: Uint8Array, appendedAtMs: number): void {
 /** Whether a newer version wrote the batch. Every extension of the format takes a new flag and a feature level. */
 export function hasUnknownFlag(body: Uint8Array): boolean {
   return (
-    body.length >= BATCH_FIXED_BYTES && body[0] === VERSION && (body[1]! & ~(BOTH | EXPECTS_OFFSET)) !== 0
+    body.length >= BATCH_FIXED_BYTES &&
+    body[0] === VERSION &&
+    (body[1]! & ~(BOTH | EXPECTS_OFFSET | WITH_GAPS)) !== 0
   )
 }
 
@@ -213,6 +218,7 @@ export function peekBatch(body: Uint8Array): BatchHeader {
   requireForm(bytes[0] === VERSION, 'A batch has an unknown version.')
   const flags = bytes[1]!
   requireForm(!hasUnknownFlag(bytes) && (flags & BOTH) !== BOTH, 'A batch has invalid flags.')
+  requireForm((flags & (BY_PRODUCER | WITH_GAPS)) !== WITH_GAPS, 'A batch has gaps but no producer.')
   const appendedAtMs = readUint53(bytes, APPENDED_AT)
   const recordCount = bytes.readUInt16BE(COUNT_AT)
   requireForm(
@@ -228,6 +234,7 @@ export function peekBatch(body: Uint8Array): BatchHeader {
     const seq = readUint53(bytes, at + 9 + length)
     requireForm(seq <= Number.MAX_SAFE_INTEGER - (recordCount - 1), 'A sequence exceeds 2^53-1.')
     idempotency = { kind: 'producer', id, epoch, seq }
+    if (flags & WITH_GAPS) idempotency = { ...idempotency, gaps: true }
     at += 17 + length
   } else if (flags & BY_KEY) {
     requireForm(at + 2 <= bytes.length, 'A batch ends in its key.')

@@ -1,24 +1,14 @@
 import { asBuffer } from '../../codec/bytes.ts'
-import { SynodError } from '../../errors.ts'
-import { unknownFeature } from '../../types/feature-level.ts'
 import { NO_SLOT, type Slot } from '../../types/ids.ts'
 import { invariant } from '../../types/invariant.ts'
 import { ENTRY_KIND, type Entry } from '../../paxos/state.ts'
 import { decodeTrim } from '../../paxos/trim/trim-body.ts'
 import type { OffsetMark, Row } from '../../storage/log-store.ts'
-import { decideKey, fingerprintText, KeyTable, type DedupWindow, type KeyState } from './idempotency-keys.ts'
-import {
-  afterAppend,
-  APPEND,
-  decideProducer,
-  PRODUCERS_MAX,
-  ProducerTable,
-  type Decision,
-  type ProducerState,
-} from './producers.ts'
+import { batchOf, decideAppend, type DuplicateView, type OfferedBatch, type Verdict } from './duplicates.ts'
+import { fingerprintText, KeyTable, type DedupWindow, type KeyState } from './idempotency-keys.ts'
+import { afterAppend, isNewClaim, PRODUCERS_MAX, ProducerTable, type ProducerState } from './producers.ts'
 import type { AppliedPoint, StateMachine } from '../replica/state-machine.ts'
-import { checkBatch, contentChecksum, hasUnknownFlag, type BatchHeader } from './record-batch.ts'
-import { MalformedBatchError, readUint53, writeInt53 } from './record-codec.ts'
+import { readUint53, writeInt53 } from './record-codec.ts'
 import { nextAppendTime, TimeSteps } from './time-steps.ts'
 
 /** The result of applying an entry. Only 'appended' adds records. 'control' is any entry without a valid batch. */
@@ -116,8 +106,9 @@ export class RecordMachine implements StateMachine<AppliedBatch>, DuplicateView 
       this.#hasChanges = true
     }
     const verdict = decideAppend(this, batch, appendedAtMs)
-    if (verdict.kind !== 'append') return verdict
     const { slot } = entry
+    if (verdict.kind === 'duplicate') this.#rememberRepeatedWork(batch, slot, verdict.appendedAtMs)
+    if (verdict.kind !== 'append') return verdict
     const baseOffset = this.#nextOffset
     const { recordCount } = batch
     this.#remember(batch, { slot, baseOffset, appendedAtMs })
@@ -133,12 +124,32 @@ export class RecordMachine implements StateMachine<AppliedBatch>, DuplicateView 
     if (idempotency === undefined) return
     this.#hasChanges = true
     if (idempotency.kind === 'producer') {
-      const { id, epoch, seq } = idempotency
-      this.#producers.set(id, afterAppend(this.producer(id), { epoch, seq, recordCount, checksum }, position))
+      const { id, epoch, seq, gaps } = idempotency
+      this.#producers.set(
+        id,
+        afterAppend(this.producer(id), { epoch, seq, gaps, recordCount, checksum }, position),
+      )
     } else {
       const fingerprint = fingerprintText(idempotency.fingerprint)
       this.#keys.set(idempotency.key, { ...position, fingerprint, checksum, recordCount })
     }
+  }
+
+  /** A new owner that repeats work stores nothing, but it must still fence the former owner. */
+  #rememberRepeatedWork(
+    { idempotency, recordCount, checksum }: OfferedBatch,
+    slot: Slot,
+    appendedAtMs: number,
+  ): void {
+    if (idempotency?.kind !== 'producer') return
+    const state = this.producer(idempotency.id)!
+    const claim = { ...idempotency, recordCount, checksum }
+    if (!isNewClaim(state, claim)) return
+    this.#producers.set(
+      idempotency.id,
+      afterAppend(state, claim, { slot, baseOffset: undefined, appendedAtMs }),
+    )
+    this.#hasChanges = true
   }
 
   #hide(entry: Entry): void {
@@ -187,119 +198,4 @@ export class RecordMachine implements StateMachine<AppliedBatch>, DuplicateView 
 
 function* each<T>(...many: readonly Iterable<T>[]): Generator<T> {
   for (const one of many) yield* one
-}
-
-/** The parts of a batch that deduplication needs. */
-export interface OfferedBatch extends BatchHeader {
-  /** `contentChecksum`, or 0 for a batch without idempotency fields. */
-  readonly checksum: number
-}
-
-/** Throws `MalformedBatchError` if any part of the body cannot be decoded. */
-export function readOffered(body: Uint8Array): OfferedBatch {
-  const header = checkBatch(body)
-  const { appendedAtMs, recordCount, idempotency, expectedOffset, contentStart } = header
-  const checksum = idempotency === undefined ? 0 : contentChecksum(body, header)
-  return { appendedAtMs, recordCount, idempotency, expectedOffset, contentStart, checksum }
-}
-
-/** The batch of a DATA entry. A malformed batch yields undefined, identically on every replica. */
-export function batchOf(entry: Entry): OfferedBatch | undefined {
-  if (entry.kind !== ENTRY_KIND.DATA) return undefined
-  // Newer brokers give such a batch offsets. Skipping it here would shift all later ones.
-  if (hasUnknownFlag(entry.body)) throw unknownFeature(`batch flags ${entry.body[1]}`)
-  try {
-    const batch = readOffered(entry.body)
-    return batch.recordCount === entry.recordCount ? batch : undefined
-  } catch (error) {
-    if (error instanceof MalformedBatchError) return undefined
-    throw error
-  }
-}
-
-/** The applied state before the batch. */
-export interface DuplicateView {
-  producer(id: string): ProducerState | undefined
-  /** As seen by a batch appended at `atMs`. */
-  key(key: string, atMs: number): KeyState | undefined
-  /** The offset that the next record gets. */
-  readonly nextOffset: number
-}
-
-export type Verdict = Decision | { readonly kind: 'offset-mismatch'; readonly highWatermark: number }
-
-/** Decides whether the batch is already stored (docs/protocol.md#deduplication). A pure function. */
-export function decide(view: DuplicateView, batch: OfferedBatch, atMs: number): Decision {
-  const { idempotency, recordCount, checksum } = batch
-  if (idempotency === undefined) return APPEND
-  if (idempotency.kind === 'producer') {
-    const { epoch, seq } = idempotency
-    return decideProducer(view.producer(idempotency.id), { epoch, seq, recordCount, checksum })
-  }
-  return decideKey(view.key(idempotency.key, atMs), {
-    fingerprint: idempotency.fingerprint,
-    recordCount,
-    checksum,
-  })
-}
-
-/** Checks for a duplicate before the expected offset, so that retrying a successful conditional append succeeds. */
-export function decideAppend(view: DuplicateView, batch: OfferedBatch, atMs: number): Verdict {
-  const decision = decide(view, batch, atMs)
-  if (decision.kind !== 'append' || batch.expectedOffset === undefined) return decision
-  return batch.expectedOffset === view.nextOffset
-    ? decision
-    : { kind: 'offset-mismatch', highWatermark: view.nextOffset }
-}
-
-/** `baseOffset` is undefined for a duplicate whose offset is no longer remembered. */
-export interface AppendOutcome {
-  readonly baseOffset: number | undefined
-  readonly recordCount: number
-  readonly appendedAtMs: number
-  readonly duplicate: boolean
-}
-
-/** Converts the state machine's result to a receipt, or throws the corresponding error. */
-export function outcomeOf(result: AppliedBatch): AppendOutcome {
-  switch (result.kind) {
-    case 'appended':
-    case 'duplicate': {
-      const { baseOffset, recordCount, appendedAtMs } = result
-      return { baseOffset, recordCount, appendedAtMs, duplicate: result.kind === 'duplicate' }
-    }
-    case 'fenced':
-      throw new SynodError(
-        'producer-fenced',
-        `A producer with epoch ${result.currentEpoch} has taken over.`,
-        {
-          hint: 'Stop this producer, or restart it with a higher Producer-Epoch.',
-          facts: { currentEpoch: result.currentEpoch },
-        },
-      )
-    case 'out-of-order':
-      throw new SynodError(
-        'sequence-gap',
-        `The next Producer-Seq of this producer in this partition is ${result.expectedSeq}.`,
-        {
-          hint: `Send the missing records first, from Producer-Seq ${result.expectedSeq}.`,
-          facts: { expectedSeq: result.expectedSeq },
-        },
-      )
-    case 'key-reused':
-      throw new SynodError(
-        'idempotency-key-reused',
-        'This Idempotency-Key was already used for a different request.',
-        {
-          hint: 'Use a new key for each new request. Reuse a key only to retry the same request.',
-        },
-      )
-    case 'offset-mismatch':
-      throw new SynodError('offset-mismatch', `The next offset is ${result.highWatermark}.`, {
-        hint: `Read up to ${result.highWatermark}, then send again with Expected-Offset: ${result.highWatermark}.`,
-        facts: { highWatermark: result.highWatermark },
-      })
-    case 'control':
-      throw new SynodError('internal', 'The batch could not be read back.')
-  }
 }

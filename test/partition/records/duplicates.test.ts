@@ -6,7 +6,7 @@ import {
   decideAppend,
   readOffered,
   type DuplicateView,
-} from '../../../src/partition/records/record-machine.ts'
+} from '../../../src/partition/records/duplicates.ts'
 import { ENTRY_KIND } from '../../../src/paxos/state.ts'
 import { fingerprintText } from '../../../src/partition/records/idempotency-keys.ts'
 import { batch, dataAt, entryAt, key, noopAt, producer } from '../entries.ts'

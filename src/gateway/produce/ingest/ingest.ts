@@ -4,6 +4,7 @@ import { SynodError } from '../../../errors.ts'
 import type { Topic } from '../../../types/topic.ts'
 import { SYSTEM_CLOCK, type Timers } from '../../../time/clock.ts'
 import {
+  allowsGaps,
   checkRecord,
   choosePartition,
   ingestProducer,
@@ -73,6 +74,12 @@ function ingestAppendOptions(
   { query }: IngestInput,
 ): AppendOptions {
   const appendOptions = parseAppendOptions(request, context.search, { query, body: Buffer.alloc(0) })
+  if (allowsGaps(appendOptions))
+    throw new SynodError(
+      'invalid-parameter',
+      'An ingest numbers each line, so it cannot use Producer-Gaps.',
+      { hint: 'Send the records to …/batches.' },
+    )
   if (appendOptions.idempotency?.kind !== 'key' || appendOptions.expectedOffset === undefined)
     return appendOptions
   throw new SynodError('invalid-parameter', 'The ingest has an Idempotency-Key and an Expected-Offset.', {

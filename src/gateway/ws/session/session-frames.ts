@@ -80,9 +80,13 @@ const produceEnvelope = z.strictObject({
       id: z.string().regex(/^[\x21-\x7e]{1,64}$/),
       epoch: count('A higher epoch fences all lower ones.'),
       seq: count('Counts the producer’s records in the partition, from 0.'),
+      gaps: z
+        .boolean()
+        .optional()
+        .describe('`seq` numbers the whole frame, may skip numbers, and continues across epochs.'),
     })
     .optional()
-    .openapi({ description: 'Makes retries safe. All records must go to one partition.' }),
+    .openapi({ description: 'Makes retries safe. Without `gaps`, all records must go to one partition.' }),
 })
 const produce = produceEnvelope
   .extend({ records: bounded(z.array(recordInputSchema).min(1).max(BATCH_RECORDS_MAX)) })

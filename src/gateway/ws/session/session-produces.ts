@@ -59,7 +59,9 @@ export class SessionProduces {
     }
     let leave: (() => void) | undefined
     this.#count++
-    if (producer !== undefined) this.#remember(producer)
+    // A producer with gaps stands for one input partition. Losing that partition must not end the whole session.
+    const ownProducer = producer?.gaps === true ? undefined : producer
+    if (ownProducer !== undefined) this.#remember(ownProducer)
     const idempotency = producer === undefined ? undefined : ({ kind: 'producer', ...producer } as const)
     try {
       leave = admission.enter(data.length)
@@ -70,7 +72,7 @@ export class SessionProduces {
       if (connection.isOpen) connection.write([codec.produced(id, results)])
     } catch (error) {
       sendError(error, { id }, idempotency !== undefined)
-      this.#isFenced ||= this.#isTakenOver(error, producer)
+      this.#isFenced ||= this.#isTakenOver(error, ownProducer)
     } finally {
       this.#count--
       leave?.()
