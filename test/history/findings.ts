@@ -30,10 +30,10 @@ export interface Finding {
 }
 
 /** Counts anomalies by name and keeps the first examples of each. */
-export class Findings {
-  readonly #found = new Map<AnomalyName, { count: number; examples: string[] }>()
+export class Findings<Name extends string = AnomalyName> {
+  readonly #found = new Map<Name, { count: number; examples: string[] }>()
 
-  add(name: AnomalyName, example: string): void {
+  add(name: Name, example: string): void {
     let finding = this.#found.get(name)
     if (finding === undefined) this.#found.set(name, (finding = { count: 0, examples: [] }))
     finding.count++
@@ -41,7 +41,7 @@ export class Findings {
   }
 
   /** Empty if the history violates no guarantee. */
-  get byName(): ReadonlyMap<AnomalyName, Finding> {
+  get byName(): ReadonlyMap<Name, Finding> {
     return this.#found
   }
 }

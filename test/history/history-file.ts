@@ -5,7 +5,7 @@ import { HistoryChecker, type Verdict } from './check-history.ts'
 import type { Operation } from './operation.ts'
 
 /** A history on disk, one operation per line. A long run needs no memory for it, and a failed run can be inspected. */
-export class HistoryFile {
+export class HistoryFile<Line = Operation> {
   readonly path: string
   readonly #stream: WriteStream
 
@@ -14,7 +14,7 @@ export class HistoryFile {
     this.#stream = createWriteStream(path)
   }
 
-  add(operation: Operation): void {
+  add(operation: Line): void {
     this.#stream.write(`${JSON.stringify(operation)}\n`)
   }
 
@@ -25,9 +25,16 @@ export class HistoryFile {
 }
 
 /** Checks the history in a file that is closed. */
-export async function checkHistoryFile(path: string): Promise<Verdict> {
-  const checker = new HistoryChecker()
+export function checkHistoryFile(path: string): Promise<Verdict> {
+  return checkFileWith(new HistoryChecker(), path)
+}
+
+/** Passes each operation of a closed file to the checker, and returns its verdict. */
+export async function checkFileWith<Result>(
+  checker: { add(operation: never): void; finish(): Result },
+  path: string,
+): Promise<Result> {
   for await (const line of createInterface({ input: createReadStream(path) }))
-    checker.add(JSON.parse(line) as Operation)
+    checker.add(JSON.parse(line) as never)
   return checker.finish()
 }
