@@ -43,7 +43,13 @@ export const LAYERS = {
   'partition/records': [...HOST, 'partition/replica'],
   controller: [...BASE, 'observability', 'partition'],
 
-  'consumer-groups/machine': ['types', 'errors.ts', 'codec/bytes.ts', 'partition/replica/state-machine.ts'],
+  'consumer-groups/machine': [
+    'types',
+    'errors.ts',
+    'codec/bytes.ts',
+    'partition/replica/state-machine.ts',
+    'partition/replica/deadline-heap.ts',
+  ],
   'consumer-groups/coordinator': [...BASE, 'observability', 'partition', 'consumer-groups/machine'],
   'consumer-groups': [...BASE, 'observability', 'partition', 'controller'],
 

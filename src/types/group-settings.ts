@@ -101,9 +101,13 @@ export function groupDifferences(
 
 /** Replicas enforce these bounds while they apply commands, so changing one needs a new feature level. */
 export const GROUP_LIMITS = {
+  /** In each shard, so that one topic cannot fill it. */
   groupsPerTopic: 1_000,
   groupsPerShard: 10_000,
+  /** Summed over the groups, and checked when one is created. */
+  partitionsPerShard: 200_000,
   membersPerGroup: 1_000,
+  membersPerShard: 100_000,
   openPerShard: 200_000,
   recordsPerDelivery: 1_000,
   /** Runs of consecutive offsets. A delivery's token lists them all, and must fit into a URL. */

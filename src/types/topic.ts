@@ -2,6 +2,8 @@ import type { LevelRange } from './feature-level.ts'
 import type { BrokerId, GroupId, Replica, TopicId } from './ids.ts'
 import type { TopicConfig } from './topic-settings.ts'
 
+export const PARTITIONS_PER_TOPIC_MAX = 1_000
+
 export const TOPIC_NAME = /^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$/
 export const TOPIC_NAME_HINT =
   'A name has 1 to 249 letters, digits, dots, underscores and dashes, and does not begin with a dot or a dash.'

@@ -130,6 +130,8 @@ export interface Lease {
   readonly seekFences: readonly number[]
   /** For each record, in the order of `runs`. */
   readonly attempts: readonly number[]
+  /** The only record may be killing its workers, or is at its last attempt. */
+  readonly isIsolated: boolean
   /** An earlier command created the delivery, so another call may have handed it to the client. */
   readonly isRepeat: boolean
 }
@@ -158,7 +160,7 @@ export interface Results {
   commit: { readonly fenced: readonly number[] }
 }
 
-/** The command changed nothing. The fields are the code and the message of a `SynodError`. */
+/** The command changed nothing. The fields are those of a `SynodError`. */
 export interface Refusal {
   readonly error:
     | 'group-not-found'
@@ -170,6 +172,8 @@ export interface Refusal {
     | 'too-many-groups'
     | 'too-many-members'
   readonly detail: string
+  readonly hint?: string
+  readonly facts?: { readonly field: string }
 }
 
 export type ResultOf<Kind extends Command['kind'] = Command['kind']> = Results[Kind] | Refusal

@@ -2,9 +2,9 @@ import { z } from 'zod'
 import type { FeatureLevel } from '../../types/feature-level.ts'
 import { brokerId, GROUP_ID_MAX, groupId, storeId } from '../../types/ids.ts'
 import { DEFAULT_TOPIC_CONFIG, topicSettings, type TopicConfig } from '../../types/topic-settings.ts'
+import { PARTITIONS_PER_TOPIC_MAX } from '../../types/topic.ts'
 import { isTopicName } from './topic-config.ts'
 
-export const PARTITIONS_PER_TOPIC_MAX = 1_000
 export const PARTITIONS_PER_CLUSTER_MAX = 20_000
 export const REPLICATION_FACTOR_MAX = 7
 /** The most groups in one `recoverUnsafely` command. */

@@ -1,13 +1,8 @@
 import { GROUP_ID_MAX, type BrokerId } from '../../types/ids.ts'
 import type { Difference } from '../../types/settings.ts'
 import { topicSettings } from '../../types/topic-settings.ts'
-import type { BrokerInfo, Topic } from '../../types/topic.ts'
-import {
-  PARTITIONS_PER_CLUSTER_MAX,
-  PARTITIONS_PER_TOPIC_MAX,
-  type CommandOf,
-  type Replicas,
-} from './commands.ts'
+import { PARTITIONS_PER_TOPIC_MAX, type BrokerInfo, type Topic } from '../../types/topic.ts'
+import { PARTITIONS_PER_CLUSTER_MAX, type CommandOf, type Replicas } from './commands.ts'
 import type { Problem } from './outcomes.ts'
 
 /** Validates the replicas of new partitions. */

@@ -1,7 +1,23 @@
+interface Node<T> {
+  readonly item: T
+  readonly atMs: number
+}
+
 /** A binary heap of deadlines with lazy deletion. Operations take amortized O(log n). */
 export class DeadlineHeap<T> {
   readonly #current = new Map<T, number>()
-  readonly #heap: { readonly item: T; readonly atMs: number }[] = []
+  readonly #heap: Node<T>[] = []
+  readonly #compareTies: ((a: T, b: T) => number) | undefined
+
+  /** Without `compareTies`, the order of equal deadlines depends on the history of the heap. */
+  constructor(compareTies?: (a: T, b: T) => number) {
+    this.#compareTies = compareTies
+  }
+
+  get first(): T | undefined {
+    this.#dropStale()
+    return this.#heap[0]?.item
+  }
 
   /** The earliest deadline, undefined when there is none. */
   get firstMs(): number | undefined {
@@ -40,6 +56,25 @@ export class DeadlineHeap<T> {
     }
   }
 
+  /** Counts the items due at `nowMs`, and stops at `max`. */
+  countDue(nowMs: number, max: number): number {
+    // An item that was deleted and set again can have two nodes.
+    const due = new Set<T>()
+    const visit = (index: number): void => {
+      const node = this.#heap[index]
+      if (node === undefined || node.atMs > nowMs || due.size >= max) return
+      if (this.#current.get(node.item) === node.atMs) due.add(node.item)
+      visit(2 * index + 1)
+      visit(2 * index + 2)
+    }
+    visit(0)
+    return due.size
+  }
+
+  #precedes(a: Node<T>, b: Node<T>): boolean {
+    return a.atMs === b.atMs ? (this.#compareTies?.(a.item, b.item) ?? 0) < 0 : a.atMs < b.atMs
+  }
+
   #dropStale(): void {
     for (;;) {
       const first = this.#heap[0]
@@ -53,13 +88,13 @@ export class DeadlineHeap<T> {
     for (const [item, atMs] of this.#current) this.#push({ item, atMs })
   }
 
-  #push(node: { item: T; atMs: number }): void {
+  #push(node: Node<T>): void {
     const heap = this.#heap
     let index = heap.push(node) - 1
     while (index > 0) {
       const parent = (index - 1) >> 1
       const above = heap[parent]!
-      if (above.atMs <= node.atMs) break
+      if (!this.#precedes(node, above)) break
       heap[index] = above
       heap[parent] = node
       index = parent
@@ -76,8 +111,8 @@ export class DeadlineHeap<T> {
       let child = 2 * index + 1
       if (child >= heap.length) break
       const right = heap[child + 1]
-      if (right !== undefined && right.atMs < heap[child]!.atMs) child++
-      if (heap[child]!.atMs >= last.atMs) break
+      if (right !== undefined && this.#precedes(right, heap[child]!)) child++
+      if (!this.#precedes(heap[child]!, last)) break
       heap[index] = heap[child]!
       index = child
     }

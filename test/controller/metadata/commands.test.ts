@@ -4,12 +4,12 @@ import fc from 'fast-check'
 import { IncompatibleVersionError } from '../../../src/types/feature-level.ts'
 import { InvariantError } from '../../../src/types/invariant.ts'
 import { DEFAULT_TOPIC_CONFIG } from '../../../src/types/topic-settings.ts'
+import { PARTITIONS_PER_TOPIC_MAX } from '../../../src/types/topic.ts'
 import {
   COMMAND_BYTES_MAX,
   decodeCommand,
   encodeCommand,
 } from '../../../src/controller/metadata/command-codec.ts'
-import { PARTITIONS_PER_TOPIC_MAX } from '../../../src/controller/metadata/commands.ts'
 import { commandArbitrary, createTopic } from '../command-arbitrary.ts'
 
 const decode = (value: unknown, level = 2) =>

@@ -2,10 +2,8 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { GROUP_ID_MAX, topicId } from '../../../src/types/ids.ts'
 import { DEFAULT_TOPIC_CONFIG } from '../../../src/types/topic-settings.ts'
-import {
-  PARTITIONS_PER_CLUSTER_MAX,
-  PARTITIONS_PER_TOPIC_MAX,
-} from '../../../src/controller/metadata/commands.ts'
+import { PARTITIONS_PER_TOPIC_MAX } from '../../../src/types/topic.ts'
+import { PARTITIONS_PER_CLUSTER_MAX } from '../../../src/controller/metadata/commands.ts'
 import {
   groupCountProblem,
   placementProblem,

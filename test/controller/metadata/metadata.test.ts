@@ -10,11 +10,10 @@ import {
   type BrokerId,
 } from '../../../src/types/ids.ts'
 import { InvariantError } from '../../../src/types/invariant.ts'
-import type { BrokerInfo, Topic } from '../../../src/types/topic.ts'
+import { PARTITIONS_PER_TOPIC_MAX, type BrokerInfo, type Topic } from '../../../src/types/topic.ts'
 import { ENTRY_KIND } from '../../../src/paxos/state.ts'
 import {
   PARTITIONS_PER_CLUSTER_MAX,
-  PARTITIONS_PER_TOPIC_MAX,
   type CommandOf,
   type Command,
 } from '../../../src/controller/metadata/commands.ts'

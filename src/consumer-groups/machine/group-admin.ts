@@ -1,0 +1,213 @@
+import {
+  defaultGroupConfig,
+  GROUP_LIMITS,
+  groupConfigProblem,
+  groupSettings,
+} from '../../types/group-settings.ts'
+import type { GroupPosition, RecordId } from '../../types/group-status.ts'
+import type {
+  AlterCommand,
+  CreateCommand,
+  DeleteCommand,
+  LogRange,
+  Refusal,
+  ResultOf,
+  UnparkCommand,
+} from './commands.ts'
+import { UNTRIED, type OpenRecord } from './open-records.ts'
+import type { OrderedPartitions } from './ordered-partitions.ts'
+import { groupInfo, parkedRecords } from './queries.ts'
+import type { QueueRecords } from './queue-records.ts'
+import type { ShardState } from './shard-state.ts'
+import { newGroup, type Group, type Partition } from './state.ts'
+
+// A repetition arrives within seconds, so a short memory is enough.
+const REQUESTS_REMEMBERED = 8
+const TOMBSTONES_MAX = 100
+
+interface Modes {
+  readonly queue: QueueRecords
+  readonly ordered: OrderedPartitions
+}
+
+/** Applies the changes that come from administrators and from the consumed topic. */
+export class GroupAdmin {
+  readonly #state: ShardState
+  readonly #modes: Modes
+
+  constructor(state: ShardState, modes: Modes) {
+    this.#state = state
+    this.#modes = modes
+  }
+
+  create(command: CreateCommand): ResultOf<'create'> {
+    const state = this.#state
+    const { request, topicId, name, mode = 'ordered', partitions, starts } = command
+    const known = state.topics.get(topicId)?.get(name)
+    if (known !== undefined) return { group: groupInfo(known), created: known.createRequest === request }
+    if (state.tombstones.includes(request))
+      return { error: 'group-not-found', detail: `Group '${name}' was deleted.` }
+    const config = groupSettings.merge(defaultGroupConfig(mode), command.config)
+    const refusal =
+      checkConfig(mode, config) ?? checkPositions(starts, partitions) ?? this.#checkLimits(command)
+    if (refusal !== undefined) return refusal
+
+    const id = ++state.serial
+    const group = newGroup({
+      id,
+      topicId,
+      name,
+      mode,
+      config,
+      createRequest: request,
+      usedAtMs: state.wallMs,
+    })
+    state.addGroup(group)
+    state.addPartitions(group, partitions)
+    for (const { partition, nextOffset } of starts) group.partitions[partition]!.next = nextOffset
+    return { group: groupInfo(group), created: true }
+  }
+
+  alter(group: Group, command: AlterCommand): ResultOf<'alter'> {
+    const refusal = group.alterRequests.includes(command.request) ? undefined : this.#change(group, command)
+    return refusal ?? { group: groupInfo(group), withinMs: this.#modes.queue.seekWaitMs(group) }
+  }
+
+  delete(group: Group, { ifRevision }: DeleteCommand): ResultOf<'delete'> {
+    const state = this.#state
+    const refusal = checkRevision(group, ifRevision)
+    if (refusal !== undefined) return refusal
+    state.tombstones = [...state.tombstones, group.createRequest].slice(-TOMBSTONES_MAX)
+    state.removeGroup(group)
+    return {}
+  }
+
+  deleteTopic(topicId: string): void {
+    for (const group of this.#state.topics.get(topicId)?.values() ?? []) this.#state.removeGroup(group)
+  }
+
+  /** Added partitions start at 0, because all their records are newer than the group. */
+  grow(group: Group, count: number): void {
+    if (count <= group.partitions.length) return
+    this.#state.addPartitions(group, count)
+    if (group.members.size > 0) this.#modes.ordered.unbalanced.add(group)
+  }
+
+  /** Adds the partitions that the group does not have yet, and counts trimmed records as lost. */
+  followLogs(group: Group, logs: readonly Pick<LogRange, 'partition' | 'start'>[]): void {
+    for (const { partition, start } of logs) {
+      this.grow(group, partition + 1)
+      this.trim(group.partitions[partition]!, start)
+    }
+  }
+
+  trim(partition: Partition, start: number): void {
+    if (start <= partition.start) return
+    const state = this.#state
+    partition.start = start
+    state.save(partition)
+    // A worker may still finish a record that it holds. Going backwards avoids shifting the lane of a key.
+    for (const [offset, record] of [...(partition.records?.byOffset ?? [])].reverse()) {
+      if (offset >= start || record.state === 'leased') continue
+      state.setRecord(partition, offset, undefined)
+      state.countLost(partition.group, 1)
+    }
+    this.#modes[partition.group.mode].skipTrimmed(partition)
+  }
+
+  unpark(group: Group, { request, replay = [], dismiss = [] }: UnparkCommand): ResultOf<'unpark'> {
+    const repeated = group.unparkRequests.find(([known]) => known === request)
+    if (repeated !== undefined) return repeated[1]
+    if (group.mode === 'ordered' && (replay === 'all' || replay.length > 0)) {
+      const detail =
+        'An ordered group cannot replay parked records, because they would be out of order. Dismiss them, or seek back.'
+      return { error: 'invalid-field', detail }
+    }
+    const replayed = this.#replaceParked(group, replay, ({ key }) => ({
+      ...UNTRIED,
+      time: this.#state.now,
+      key,
+    }))
+    const result = { replayed, dismissed: this.#replaceParked(group, dismiss, () => undefined) }
+    group.unparkRequests = [...group.unparkRequests, [request, result] as const].slice(-REQUESTS_REMEMBERED)
+    this.#state.save(group)
+    return result
+  }
+
+  #replaceParked(
+    group: Group,
+    chosen: readonly RecordId[] | 'all',
+    replace: (record: OpenRecord) => OpenRecord | undefined,
+  ): number {
+    let count = 0
+    for (const id of chosen === 'all'
+      ? parkedRecords(group, { after: undefined, limit: Infinity })
+      : chosen) {
+      const partition = group.partitions[id.partition]
+      const record = partition?.records?.get(id.offset)
+      if (partition === undefined || record?.state !== 'parked') continue
+      this.#state.setRecord(partition, id.offset, replace(record))
+      count++
+    }
+    return count
+  }
+
+  #change(group: Group, command: AlterCommand): Refusal | undefined {
+    const state = this.#state
+    const { request, ifRevision, paused = group.paused, seek = [] } = command
+    const config = groupSettings.merge(group.config, command.config ?? {})
+    const refusal =
+      checkRevision(group, ifRevision) ??
+      checkConfig(group.mode, config, group.config) ??
+      checkPositions(seek, group.partitions.length)
+    if (refusal !== undefined) return refusal
+
+    if (config.leaseMs < group.config.leaseMs && group.members.size > 0)
+      group.longLeaseEndsAt = Math.max(group.longLeaseEndsAt, state.now + group.config.leaseMs)
+    group.config = config
+    group.paused = paused
+    group.revision++
+    group.alterRequests = [...group.alterRequests, request].slice(-REQUESTS_REMEMBERED)
+    state.save(group)
+    state.reassigned.add(group)
+    for (const { partition, nextOffset } of seek)
+      this.#modes[group.mode].seek(group.partitions[partition]!, nextOffset)
+    return undefined
+  }
+
+  #checkLimits({ topicId, name, partitions }: CreateCommand): Refusal | undefined {
+    const { groups, topics, totals } = this.#state
+    const { groupsPerTopic, groupsPerShard, partitionsPerShard } = GROUP_LIMITS
+    const refuse = (limit: string): Refusal => ({
+      error: 'too-many-groups',
+      detail: `Group '${name}' cannot be created, because its shard holds at most ${limit}.`,
+    })
+    if ((topics.get(topicId)?.size ?? 0) >= groupsPerTopic)
+      return refuse(`${groupsPerTopic} groups of one topic`)
+    if (groups.size >= groupsPerShard) return refuse(`${groupsPerShard} groups`)
+    if (totals.partitions + partitions > partitionsPerShard) return refuse(`${partitionsPerShard} positions`)
+    return undefined
+  }
+}
+
+function checkConfig(...change: Parameters<typeof groupConfigProblem>): Refusal | undefined {
+  const problem = groupConfigProblem(...change)
+  return (
+    problem && {
+      error: 'invalid-config',
+      detail: problem.detail,
+      hint: problem.hint,
+      facts: { field: problem.field },
+    }
+  )
+}
+
+function checkRevision({ name, revision }: Group, expected = revision): Refusal | undefined {
+  if (expected === revision) return undefined
+  return { error: 'etag-mismatch', detail: `Group '${name}' is at revision ${revision}, not ${expected}.` }
+}
+
+function checkPositions(positions: readonly GroupPosition[], count: number): Refusal | undefined {
+  const beyond = positions.find(({ partition }) => partition >= count)
+  return beyond && { error: 'invalid-field', detail: `The group has no partition ${beyond.partition}.` }
+}

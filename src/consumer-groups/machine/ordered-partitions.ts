@@ -1,0 +1,140 @@
+import { UNTRIED } from './open-records.ts'
+import { backoffMs, countOutcome, isExhausted, storedReason } from './policy.ts'
+import type { Outcome } from './runs.ts'
+import type { ShardState } from './shard-state.ts'
+import type { Group, Member, Partition } from './state.ts'
+import type { FenceCause } from './views.ts'
+
+/** The position, the fence and the holder of an ordered partition. Members and deliveries both use these steps. */
+export class OrderedPartitions {
+  /** Groups that need a rebalance at the end of the current command. */
+  readonly unbalanced = new Set<Group>()
+  readonly #state: ShardState
+
+  constructor(state: ShardState) {
+    this.#state = state
+  }
+
+  isFree({ owner, releaseBy, fence }: Partition): boolean {
+    return owner === undefined && releaseBy === undefined && !this.#state.deliveries.has(fence)
+  }
+
+  /** From now on, commands with the previous fence have no effect. */
+  raiseFence(partition: Partition, cause: FenceCause): void {
+    partition.fence = ++this.#state.serial
+    partition.cause = cause
+    partition.leaseEnd = 0
+    this.#saveAndNotify(partition)
+  }
+
+  assign(partition: Partition, member: Member): void {
+    partition.owner = member.name
+    member.partitions.add(partition)
+    partition.group.counters.moves++
+    this.raiseFence(partition, 'assigned')
+  }
+
+  setReleaseBy(partition: Partition, releaseBy: number | undefined): void {
+    if (partition.releaseBy === releaseBy) return
+    partition.releaseBy = releaseBy
+    this.#saveAndNotify(partition)
+  }
+
+  free(partition: Partition): void {
+    this.#removeHolder(partition)
+    partition.formerHolder = undefined
+    partition.releaseBy = undefined
+    this.#state.save(partition)
+    this.skipTrimmed(partition)
+  }
+
+  /** Takes the partition from a holder that may still be working. It gets no new holder until that one has stopped. */
+  block(partition: Partition, holder: string | number, until: number): void {
+    this.#removeHolder(partition)
+    partition.formerHolder = holder
+    partition.releaseBy = Math.min(partition.releaseBy ?? Infinity, until)
+    this.#state.save(partition)
+  }
+
+  /** Acknowledges everything below `next`. */
+  commit(partition: Partition, next: number): void {
+    if (next <= partition.next) return
+    partition.group.counters.done += next - partition.next
+    this.#moveTo(partition, next)
+  }
+
+  /** Counts a failed attempt of the record at the position. Without room to park it, the record keeps being retried. */
+  fail(partition: Partition, outcome: Outcome): void {
+    const state = this.#state
+    const { group, next } = partition
+    const attempts = partition.attempts + 1
+    const reason = storedReason(outcome)
+    countOutcome(group, outcome)
+    if (next < partition.start) return this.skipTo(partition, partition.start)
+    if (isExhausted(group.config, attempts) && state.room(group) > 0) {
+      state.setRecord(partition, next, { ...UNTRIED, state: 'parked', attempts, time: state.wallMs, reason })
+      return this.#moveTo(partition, next + 1)
+    }
+    partition.attempts = attempts
+    partition.reason = reason
+    if (outcome.as === 'abandoned') partition.expiries++
+    else {
+      const delayMs = outcome.delayMs ?? (attempts === 1 ? 0 : backoffMs(group.config, attempts - 1))
+      partition.retryAt = delayMs > 0 ? state.now + delayMs : undefined
+    }
+    state.save(partition)
+  }
+
+  seek(partition: Partition, offset: number): void {
+    const delivery = this.#state.deliveries.get(partition.fence)
+    if (delivery !== undefined) this.block(partition, delivery.id, delivery.expiresAt)
+    this.#state.clearRecords(partition)
+    this.raiseFence(partition, 'seek')
+    partition.seekFence = partition.fence
+    this.#moveTo(partition, offset)
+    this.skipTo(partition, partition.start)
+  }
+
+  /** A holder may have read the trimmed records already, so they count as lost only when the partition is free. */
+  skipTrimmed(partition: Partition): void {
+    if (this.isFree(partition)) this.skipTo(partition, partition.start)
+  }
+
+  /** Counts the records from the position up to `logStart` as lost. */
+  skipTo(partition: Partition, logStart: number): void {
+    if (logStart <= partition.next) return
+    this.#state.countLost(partition.group, logStart - partition.next)
+    this.#moveTo(partition, logStart)
+  }
+
+  deadlinePassed(partition: Partition): void {
+    const { now } = this.#state
+    if ((partition.retryAt ?? Infinity) <= now) partition.retryAt = undefined
+    if ((partition.releaseBy ?? Infinity) <= now) this.free(partition)
+    this.#saveAndNotify(partition)
+  }
+
+  #removeHolder(partition: Partition): void {
+    const { group, owner, fence } = partition
+    const delivery = this.#state.deliveries.get(fence)
+    if (delivery !== undefined) this.#state.removeDelivery(delivery)
+    if (owner !== undefined) group.members.get(owner)!.partitions.delete(partition)
+    partition.owner = undefined
+    if (group.members.size > 0) this.unbalanced.add(group)
+  }
+
+  #moveTo(partition: Partition, next: number): void {
+    if (partition.retryAt !== undefined) this.#state.reassigned.add(partition.group)
+    partition.next = next
+    partition.attempts = 0
+    partition.expiries = 0
+    partition.reason = undefined
+    partition.retryAt = undefined
+    this.#state.save(partition)
+  }
+
+  #saveAndNotify(partition: Partition): void {
+    this.#state.save(partition)
+    if (partition.owner !== undefined) this.#state.reassigned.add(partition.group)
+  }
+}

@@ -1,0 +1,151 @@
+// The state of a group. Only the machine changes it. Names that end in `At` or `By` are shard time, and `AtMs` is epoch time.
+// A checkpoint keeps references to stored arrays and objects, so the machine replaces them instead of changing them.
+import type { GroupConfig, GroupMode } from '../../types/group-settings.ts'
+import type { Results, Run } from './commands.ts'
+import type { OpenRecords } from './open-records.ts'
+import type { FenceCause, GroupCounters } from './views.ts'
+
+export interface Group {
+  readonly kind: 'group'
+  readonly id: number
+  readonly topicId: string
+  readonly name: string
+  readonly mode: GroupMode
+  readonly createRequest: string
+  config: GroupConfig
+  paused: boolean
+  revision: number
+  /** The most recent changes, to recognise repetitions. */
+  alterRequests: readonly string[]
+  unparkRequests: readonly (readonly [request: string, result: Results['unpark']])[]
+  /** Records that were trimmed before they were acknowledged. */
+  lost: number
+  /** The partition that the next lease tries first. */
+  turn: number
+  usedAtMs: number
+  /** Until then, a member may rely on the lease that it got before `leaseMs` was lowered. */
+  longLeaseEndsAt: number
+
+  // The remaining fields are not part of the group's row.
+  partitions: readonly Partition[]
+  readonly members: Map<string, Member>
+  /** By request. */
+  readonly deliveries: Map<string, Delivery>
+  open: number
+  parked: number
+  isDeleted: boolean
+  readonly counters: GroupCounters
+}
+
+export interface Partition {
+  readonly kind: 'partition'
+  readonly group: Group
+  readonly index: number
+  /** Ordered: the committed position. Queue: the first offset that was never opened. */
+  next: number
+  /** The start of the log, as last reported. */
+  start: number
+  /** The serial number of the last seek, or 0. Deliveries with a lower id are from before it. */
+  seekFence: number
+  /** Queue: the target of a seek that waits for leases to end. */
+  seekTo: number | undefined
+  /** Undefined if there are none. An ordered partition has only parked ones. */
+  records: OpenRecords | undefined
+
+  // The remaining fields are for ordered mode.
+  fence: number
+  cause: FenceCause
+  /** The name of a member. A delivery holds the partition if its id is the fence. */
+  owner: string | undefined
+  /** The partition becomes free then, unless it is released earlier. */
+  releaseBy: number | undefined
+  /** The instance or delivery that has lost the partition, but may work on it until `releaseBy`. */
+  formerHolder: string | number | undefined
+  /** The delivery with the current fence may acknowledge offsets below this, even after it expired. */
+  leaseEnd: number
+  /** Failed attempts of the record at `next`, including expiries. */
+  attempts: number
+  expiries: number
+  reason: string | undefined
+  retryAt: number | undefined
+}
+
+export interface Member {
+  readonly kind: 'member'
+  readonly group: Group
+  /** A serial number, so it also orders members by age. */
+  readonly id: number
+  readonly name: string
+  instance: string
+  /** The last instances that were replaced. */
+  former: readonly string[]
+  /** Derived from `Partition.owner`. */
+  readonly partitions: Set<Partition>
+}
+
+/** Records under one lease. It exists while it holds at least one. */
+export interface Delivery {
+  readonly kind: 'delivery'
+  readonly group: Group
+  readonly id: number
+  readonly request: string
+  /** As first leased. */
+  readonly runs: readonly Run[]
+  readonly isIsolated: boolean
+  expiresAt: number
+}
+
+/** Each has a row of its own. */
+export type Entity = Group | Partition | Member | Delivery
+
+export function newGroup(
+  fields: Pick<Group, 'id' | 'topicId' | 'name' | 'mode' | 'createRequest' | 'config' | 'usedAtMs'>,
+): Group {
+  return {
+    kind: 'group',
+    id: fields.id,
+    topicId: fields.topicId,
+    name: fields.name,
+    mode: fields.mode,
+    createRequest: fields.createRequest,
+    config: fields.config,
+    paused: false,
+    revision: 1,
+    alterRequests: [],
+    unparkRequests: [],
+    lost: 0,
+    turn: 0,
+    usedAtMs: fields.usedAtMs,
+    longLeaseEndsAt: 0,
+    partitions: [],
+    members: new Map(),
+    deliveries: new Map(),
+    open: 0,
+    parked: 0,
+    isDeleted: false,
+    counters: { done: 0, failed: 0, silent: 0, released: 0, moves: 0 },
+  }
+}
+
+export function newPartition(group: Group, index: number): Partition {
+  return {
+    kind: 'partition',
+    group,
+    index,
+    next: 0,
+    start: 0,
+    seekFence: 0,
+    seekTo: undefined,
+    records: undefined,
+    fence: 0,
+    cause: 'assigned',
+    owner: undefined,
+    releaseBy: undefined,
+    formerHolder: undefined,
+    leaseEnd: 0,
+    attempts: 0,
+    expiries: 0,
+    reason: undefined,
+    retryAt: undefined,
+  }
+}
