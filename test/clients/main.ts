@@ -6,15 +6,17 @@ import { fileURLToPath } from 'node:url'
 import { parseArgs } from 'node:util'
 import type { CaseResult } from './runner/cases.ts'
 import { ConformanceCluster } from './runner/conformance-cluster.ts'
+import { runGroupCases } from './runner/group-cases.ts'
 import { isLanguage, LANGUAGES, prepare, type Language } from './runner/languages.ts'
 import { runScript, type ScriptRun } from './runner/run-script.ts'
 import { startStubBroker } from './runner/stub-broker.ts'
 
-const USAGE = `npm run test:clients -- [${LANGUAGES.join('] [')}] [--repeat 1] [--all-required]
+const USAGE = `npm run test:clients -- [${LANGUAGES.join('] [')}] [--repeat 1] [--all-required] [--groups]
 Runs the conformance script of each client, or of those that are named, against three brokers of its own;
 then the programs in their READMEs and in docs/recipes.md.
 --repeat N: so often, each time with new brokers.
---all-required: a language whose toolchain is not here fails, instead of being named.`
+--all-required: a language whose toolchain is not here fails, instead of being named.
+--groups: only the cases of consumer groups.`
 
 /** Longer than any case waits for anything, on a busy machine too. */
 const SILENCE_MS = 180_000
@@ -32,6 +34,7 @@ async function main(): Promise<number> {
     options: {
       repeat: { type: 'string', default: '1' },
       'all-required': { type: 'boolean', default: false },
+      groups: { type: 'boolean', default: false },
     },
   })
   const languages = positionals.filter(isLanguage)
@@ -42,11 +45,11 @@ async function main(): Promise<number> {
   }
   const rows: Row[] = []
   for (const language of languages.length === 0 ? LANGUAGES : languages)
-    rows.push(await rowOf(language, repeats, values['all-required']))
-  const documentsPass = runDocuments(rows.filter(({ hasRun }) => hasRun).map(({ language }) => language))
+    rows.push(await rowOf(language, repeats, values['all-required'], values.groups))
+  const documentsPass = values.groups || runDocuments(rows.filter(({ hasRun }) => hasRun).map(({ language }) => language))
   console.log('')
   for (const { language, text } of rows) console.log(`${language.padEnd(12)}${text}`)
-  console.log(`documents   ${documentsPass ? 'passed' : 'FAILED'}`)
+  if (!values.groups) console.log(`documents   ${documentsPass ? 'passed' : 'FAILED'}`)
   return rows.some(({ isFailed }) => isFailed) || !documentsPass ? 1 : 0
 }
 
@@ -58,7 +61,7 @@ function runDocuments(languages: readonly Language[]): boolean {
   return spawnSync(process.execPath, ['--test', '--test-reporter=spec', ...paths], { env, stdio: 'inherit' }).status === 0
 }
 
-async function rowOf(language: Language, repeats: number, isRequired: boolean): Promise<Row> {
+async function rowOf(language: Language, repeats: number, isRequired: boolean, onlyGroups: boolean): Promise<Row> {
   const prepared = prepare(language)
   if (prepared.kind !== 'ready') {
     const isFailed = prepared.kind === 'failed' || isRequired
@@ -68,7 +71,7 @@ async function rowOf(language: Language, repeats: number, isRequired: boolean): 
   let caseCount = 0
   let faultCount = 0
   for (let round = 0; round < repeats; round++) {
-    const { cases, faults } = await runRound(language, prepared.program)
+    const { cases, faults } = await runRound(language, prepared.program, onlyGroups)
     passedCount += cases.filter(({ isPassed }) => isPassed).length
     caseCount += cases.length
     faultCount += faults.length
@@ -79,18 +82,16 @@ async function rowOf(language: Language, repeats: number, isRequired: boolean): 
 }
 
 /** Every round has brokers of its own. Their logs are kept when something failed. */
-async function runRound(language: Language, program: string): Promise<ScriptRun> {
+async function runRound(language: Language, program: string, onlyGroups: boolean): Promise<ScriptRun> {
   const folder = mkdtempSync(join(tmpdir(), 'synod-clients-'))
   const cluster = await ConformanceCluster.start(folder)
   const stub = await startStubBroker()
-  let run: ScriptRun
+  const onCase = (result: CaseResult): void => say(language, result)
+  let run: ScriptRun = { cases: [], faults: [] }
   try {
-    run = await runScript({
-      command: ['sh', program, cluster.urls.join(','), stub.url],
-      deeds: cluster,
-      silenceMs: SILENCE_MS,
-      onCase: (result) => say(language, result),
-    })
+    const command = ['sh', program, cluster.urls.join(','), stub.url] as const
+    if (!onlyGroups) run = await runScript({ command, deeds: cluster, silenceMs: SILENCE_MS, onCase })
+    run = { ...run, cases: [...run.cases, ...(await runGroupCases(program, cluster, onCase))] }
   } finally {
     stub.stop()
     await cluster.stop()
@@ -107,6 +108,8 @@ function say(language: Language, { name, isPassed, detail, tookMs }: CaseResult)
   console.log(`${language.padEnd(12)}${name.padEnd(15)}${outcome}`)
 }
 
+// Each broker and worker has an exit handler.
+process.setMaxListeners(30)
 // Run the exit handlers on a signal too, so that no broker or script outlives this process.
 for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => process.exit(130))
 process.exitCode = await main()

@@ -1,2 +1,4 @@
 #!/bin/sh
-exec node "$(dirname "$0")/../../../dist/clients/typescript/conformance/main.js" "$@"
+program=main
+[ "$1" = worker ] && program=worker
+exec node "$(dirname "$0")/../../../dist/clients/typescript/conformance/$program.js" "$@"

@@ -1,97 +1,27 @@
 import { Brokers, waitMsOf, type BrokerRequest } from './brokers.ts'
 import { base64Of } from './frames.ts'
+import { consume, work, type ConsumeOptions, type Handler, type WorkOptions } from './groups/consume.ts'
+import type { GroupRecord } from './groups/lease.ts'
+import { produceOnce, type Output } from './groups/output.ts'
 import { ingest, type IngestResult, type IngestTopic } from './ingest.ts'
+import type { CallOptions, ClientOptions, IngestOptions, PageOptions, ProduceBytesOptions } from './options.ts'
+import type { ProduceOptions, ReadOptions, StreamOptions, TopicSpec } from './options.ts'
 import { Reachability } from './reachability.ts'
 import { placesOf } from './records.ts'
 import type { Receipt, RecordBatch, RecordInput, RecordPage, SynodRecord } from './records.ts'
-import type { WebSocketConstructor } from './session.ts'
 import { stream } from './stream.ts'
 import { eachBatch, eachRecord, type BatchOptions, type SubscribeOptions } from './subscribe.ts'
 
-export type { Credit } from './frames.ts'
+export type { Credit, Failure, GroupMode } from './frames.ts'
+export type { ConsumeOptions, Handler, WorkOptions } from './groups/consume.ts'
+export { LeaseLost, type GroupRecord } from './groups/lease.ts'
 export type { IngestResult } from './ingest.ts'
+export type * from './options.ts'
 export { NoAnswer, SynodProblem, type Problem } from './problem.ts'
 export { bytesOf, keyBytesOf } from './records.ts'
 export type { Receipt, RecordBatch, RecordInput, RecordPage, SynodRecord } from './records.ts'
-export type { WebSocketConstructor, WebSocketLike } from './session.ts'
+export type { WebSocketConstructor, WebSocketLike } from './socket.ts'
 export type { BatchOptions, SubscribeOptions } from './subscribe.ts'
-
-export interface ClientOptions {
-  readonly fetch?: typeof fetch | undefined
-  /** The WebSocket of `ws`, where there is no global one (Node 20). */
-  readonly WebSocket?: WebSocketConstructor | undefined
-  /** The timeout per attempt, plus any long poll. Default: 10 s. */
-  readonly tryMs?: number | undefined
-  /** Receives the reason while no broker can be reached, at most every 30 s. Default: `console.warn`. */
-  readonly onWarning?: ((message: string) => void) | undefined
-}
-
-export interface CallOptions {
-  /** For all attempts together. Default: 30 s. Keep it below the lifetime of an idempotency key (10 minutes by default). */
-  readonly timeoutMs?: number | undefined
-  /** The maximum number of attempts. 1 disables retries. */
-  readonly triesMax?: number | undefined
-  readonly signal?: AbortSignal | undefined
-}
-
-export interface ProduceOptions extends CallOptions {
-  /**
-   * Repeating a call with the same key stores its records once, but only **for 10 minutes** and while the key is among the
-   * partition's last 100,000 (topic settings `dedupWindowMs`, `dedupWindowCount`). For a load that may be repeated later, use
-   * `ingest`. Default: a random key.
-   */
-  readonly idempotencyKey?: string | undefined
-  /** 'all' waits for all in-sync replicas. */
-  readonly acks?: 'majority' | 'all' | undefined
-  /** Stored only if the next offset is this one, else `offset-mismatch`; the records must name one partition. */
-  readonly expectedOffset?: number | undefined
-}
-
-/** The timeout and the number of attempts apply to each request of the load. */
-export interface IngestOptions extends CallOptions {
-  /**
-   * Names this input, in 1 to 60 visible ASCII characters. It has no time limit: a partition remembers its 10,000 most recent
-   * producers, and a load uses up to two.
-   */
-  readonly key: string
-}
-
-export interface ProduceBytesOptions extends ProduceOptions {
-  readonly key?: string | Uint8Array | undefined
-  readonly partition?: number | undefined
-  readonly contentType?: string | undefined
-  readonly headers?: Readonly<Record<string, string | Uint8Array>> | undefined
-}
-
-export interface ReadOptions extends CallOptions {
-  /** Lists receipts of writes that the read must see, at any broker. */
-  readonly readAfter?: readonly Receipt[] | undefined
-}
-
-export interface PageOptions extends ReadOptions {
-  /** Where to begin; the earliest record if neither this nor a cursor is given. */
-  readonly from?: string | undefined
-  /** Continues after the page that returned this cursor. */
-  readonly cursor?: string | undefined
-  /** At most 1,000; 100 if left out. */
-  readonly limit?: number | undefined
-  /** If there is no record yet, wait this long for one; at most 60,000. Extends the default timeout. Default: 0. */
-  readonly waitMs?: number | undefined
-}
-
-export interface StreamOptions extends ReadOptions {
-  /** The earliest record if left out. */
-  readonly from?: string | undefined
-  readonly partition?: number | undefined
-  /** Keeps the stream open for new records. Default: false. */
-  readonly follow?: boolean | undefined
-}
-
-export interface TopicSpec {
-  readonly partitions?: number
-  readonly replicationFactor?: number
-  readonly config?: Readonly<Record<string, unknown>>
-}
 
 /** Calls reject with SynodProblem for an error from a broker, and with NoAnswer if no broker responded. */
 export interface SynodClient {
@@ -139,6 +69,17 @@ export interface SynodClient {
     topic: string,
     options?: Omit<BatchOptions, 'urls' | 'topic'>,
   ): AsyncGenerator<RecordBatch, void, void>
+  /**
+   * Yields this process's share of a group's records, each at least once. A record is done when the loop asks for the next one,
+   * so call `done` before a `break`. Extends leases and reconnects for as long as the loop runs. Throws SynodProblem if it cannot
+   * continue: the topic or the group was deleted, the mode differs, or another process has taken the member's name.
+   */
+  consume(topic: string, options: ConsumeOptions): AsyncGenerator<GroupRecord, void, void>
+  /**
+   * Like `consume`, but calls `handler` for up to `concurrency` records at once. A record is done when its handler returns, and
+   * has failed when it throws. Resolves after `signal` has aborted and all handlers have finished.
+   */
+  work(topic: string, options: WorkOptions, handler: Handler): Promise<void>
   /** Sends any other read-only request. The default timeout is 30 s plus the `wait` in the path. */
   get(path: string, options?: CallOptions): Promise<unknown>
 }
@@ -171,7 +112,13 @@ export function createSynodClient(
     },
     async produce(topic, records, more = {}) {
       const path = `${pathOf(topic)}/batches${queryOf({ acks: more.acks })}`
-      return postBatch(path, JSON.stringify({ records }), produceHeaders(more), more)
+      const body = JSON.stringify({ records })
+      return store(more, {
+        topic,
+        recordCount: records.length,
+        describe: () => body,
+        send: (identity) => postBatch(path, body, { ...identity, ...produceHeaders(more) }, more),
+      })
     },
     ingest: (topic, records, more) =>
       ingest(
@@ -188,8 +135,17 @@ export function createSynodClient(
       const path = `${pathOf(topic)}/records${queryOf({ ...keyQuery, partition, acks })}`
       const headers = { ...recordHeaders(more), ...produceHeaders(more), 'content-type': contentType }
       // Copy, so that retries send the same bytes even if the caller changes its buffer.
-      const answer = await send({ method: 'POST', path, headers, body: new Uint8Array(value) }, more)
-      return (await answer.json()) as Receipt
+      const body = new Uint8Array(value)
+      const [receipt] = await store(more, {
+        topic,
+        recordCount: 1,
+        describe: () => JSON.stringify([path, headers, base64Of(body)]),
+        async send(identity) {
+          const answer = await send({ method: 'POST', path, headers: { ...identity, ...headers }, body }, more)
+          return [(await answer.json()) as Receipt]
+        },
+      })
+      return receipt as Receipt
     },
     async readBytes(topic, partition, offset, more = {}) {
       const path = `${pathOf(topic)}/partitions/${partition}/records/${offset}`
@@ -210,6 +166,8 @@ export function createSynodClient(
     },
     subscribe: (topic, more = {}) => eachRecord({ fetch, WebSocket, ...more, urls, topic }, reachability),
     subscribeBatches: (topic, more = {}) => eachBatch({ fetch, WebSocket, ...more, urls, topic }, reachability),
+    consume: (topic, more) => consume({ fetch, WebSocket, ...more, urls, topic }, reachability),
+    work: (topic, more, handler) => work({ fetch, WebSocket, ...more, urls, topic }, reachability, handler),
     get,
   }
 }
@@ -231,11 +189,15 @@ function queryOf(parameters: Readonly<Record<string, string | number | boolean |
   return query.size === 0 ? '' : `?${query.toString()}`
 }
 
-function produceHeaders({ idempotencyKey = drawKey(), expectedOffset }: ProduceOptions): Record<string, string> {
-  return {
-    'idempotency-key': idempotencyKey,
-    ...(expectedOffset === undefined ? {} : { 'expected-offset': String(expectedOffset) }),
-  }
+/** Sends a produce with the headers that make it safe to repeat. */
+function store({ from, idempotencyKey }: ProduceOptions, output: Output): Promise<readonly Receipt[]> {
+  if (from === undefined) return output.send({ 'idempotency-key': idempotencyKey ?? drawKey() })
+  if (idempotencyKey !== undefined) throw new TypeError('Pass either `from` or `idempotencyKey`, not both.')
+  return produceOnce(from, output)
+}
+
+function produceHeaders({ expectedOffset }: ProduceOptions): Record<string, string> {
+  return expectedOffset === undefined ? {} : { 'expected-offset': String(expectedOffset) }
 }
 
 function readHeaders({ readAfter = [] }: ReadOptions): Record<string, string> {

@@ -1,13 +1,9 @@
-import { backoffMs, Brokers, pause } from './brokers.ts'
-import type { Credit, ServerFrame } from './frames.ts'
-import { isUnreachable, NoAnswer, SynodProblem } from './problem.ts'
+import { Connector, type ConnectorOptions } from './connector.ts'
+import type { Credit, RecordsFrame, ServerFrame } from './frames.ts'
 import type { Reachability } from './reachability.ts'
-import { RecordSession, type RecordsFrame, type WebSocketConstructor } from './session.ts'
+import { RecordSession } from './session.ts'
 
-export interface FeedOptions {
-  /** The URLs of some or all brokers, tried in order. */
-  readonly urls: string | readonly string[]
-  readonly topic: string
+export interface FeedOptions extends ConnectorOptions {
   /**
    * Where to begin: 'earliest' (the default here), 'latest', '-10', 'time:2026-01-31T12:00:00Z', or the next offset of each
    * partition, {0: 17, 1: 12}; partitions that are left out begin at their earliest record.
@@ -17,11 +13,6 @@ export interface FeedOptions {
   readonly cursor?: string | undefined
   /** Read only this partition. */
   readonly partition?: number | undefined
-  /** Ends the iteration. */
-  readonly signal?: AbortSignal | undefined
-  /** The WebSocket of `ws`, where there is no global one (Node 20). */
-  readonly WebSocket?: WebSocketConstructor | undefined
-  readonly fetch?: typeof fetch | undefined
   /** Pings the broker after this long without a frame. Default: 20 s. */
   readonly silenceMs?: number | undefined
   /** Called with the URL of its broker whenever a subscription has begun. */
@@ -29,33 +20,25 @@ export interface FeedOptions {
 }
 
 const SILENCE_MS = 20_000
-/** A live broker responds well within this time. */
-const TRY_MS = 3_000
 
 /** The frames of one subscription, across as many sessions and brokers as it takes. */
 export class Feed {
   readonly #options: FeedOptions
   readonly #credit: Credit
   readonly #reachability: Reachability
-  readonly #brokers: Brokers
-  readonly #WebSocket: WebSocketConstructor
+  readonly #connector: Connector
   readonly #onAbort = (): void => this.close()
   /** Next offsets, as far as they are known. */
   readonly #next = new Map<number, number>()
   /** The position after the last frame returned; the next session starts here. */
   #cursor: string | undefined
   #session: RecordSession | undefined
-  #failures = 0
 
   constructor(options: FeedOptions, credit: Credit, reachability: Reachability) {
     this.#options = options
     this.#credit = credit
     this.#reachability = reachability
-    this.#brokers = new Brokers(options.urls, { fetch: options.fetch, tryMs: TRY_MS })
-    const constructor = options.WebSocket ?? (globalThis as { WebSocket?: WebSocketConstructor }).WebSocket
-    if (constructor === undefined)
-      throw new TypeError('There is no global WebSocket: pass the one from the package `ws` as an option.')
-    this.#WebSocket = constructor
+    this.#connector = new Connector(options, reachability)
     options.signal?.addEventListener('abort', this.#onAbort)
   }
 
@@ -63,14 +46,12 @@ export class Feed {
   async next(): Promise<RecordsFrame | undefined> {
     for (;;) {
       if (this.#isAborted()) return undefined
-      const url = this.#brokers.current
-      this.#session ??= this.#open(url)
+      this.#session ??= this.#open()
       const frame = await this.#session.next(this.#options.silenceMs ?? SILENCE_MS)
       if (this.#isAborted()) return undefined
       if (!('kind' in frame)) return this.#accept(frame)
-      if (frame.kind === 'failed' && !isWorthAnother(frame.error)) throw frame.error
-      if (frame.kind === 'never-open') await this.#diagnose(url)
-      await this.#moveOn(url)
+      this.#session = undefined
+      await this.#connector.recover(frame)
     }
   }
 
@@ -91,7 +72,7 @@ export class Feed {
 
   close(): void {
     this.#options.signal?.removeEventListener('abort', this.#onAbort)
-    this.#session?.drop()
+    this.#session?.close()
   }
 
   /** Throws rather than pass on a gap or a repeated record. */
@@ -102,15 +83,14 @@ export class Feed {
       this.#next.set(partition, offset + 1)
     }
     this.#cursor = frame.cursor
-    this.#failures = 0
+    this.#connector.resetBackoff()
     return frame
   }
 
-  #open(url: string): RecordSession {
+  #open(): RecordSession {
     const { topic, partition, onOpen } = this.#options
     return new RecordSession({
-      url,
-      WebSocket: this.#WebSocket,
+      connector: this.#connector,
       topic,
       ...(partition === undefined ? {} : { partitions: [partition] }),
       start: this.#cursor === undefined ? { from: this.#from() } : { cursor: this.#cursor },
@@ -118,7 +98,7 @@ export class Feed {
       onSubscribed: (frame) => {
         this.#reachability.reached()
         this.#begin(frame)
-        onOpen?.(url)
+        onOpen?.(this.#connector.url)
       },
     })
   }
@@ -138,37 +118,7 @@ export class Feed {
     return places.length === 0 ? 'earliest' : places.join(',')
   }
 
-  /** A browser hides why a handshake was refused; a plain request is refused for the same reason. */
-  async #diagnose(url: string): Promise<void> {
-    const path = `/v1/topics/${encodeURIComponent(this.#options.topic)}`
-    const { signal } = this.#options
-    try {
-      await this.#brokers.request({ method: 'GET', path, isRepeatable: true, timeoutMs: TRY_MS, triesMax: 1, signal })
-      this.#reachability.failed(url, `${url} answers HTTP requests, but the WebSocket handshake failed.`)
-    } catch (error) {
-      if (this.#isAborted()) return
-      if (!isWorthAnother(error)) throw error
-      if (isUnreachable(error)) this.#reachability.failed(url, error.message)
-    }
-  }
-
-  async #moveOn(from: string): Promise<void> {
-    this.#session?.drop()
-    this.#session = undefined
-    this.#brokers.moveOn(from)
-    this.#failures++
-    await pause(backoffMs(this.#failures), this.#options.signal).catch(() => undefined)
-  }
-
   #isAborted(): boolean {
     return this.#options.signal?.aborted === true
   }
-}
-
-/** A subscriber retries transient errors indefinitely. */
-function isWorthAnother(error: unknown): boolean {
-  return (
-    error instanceof NoAnswer ||
-    (error instanceof SynodProblem && (error.problem.retryable || error.problem.status >= 500))
-  )
 }

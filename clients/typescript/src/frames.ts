@@ -10,6 +10,36 @@ export interface Credit {
   readonly bytes: number
 }
 
+export type GroupMode = 'ordered' | 'queue'
+
+/** A member's claim to a partition. The fence grows whenever the partition is assigned again. */
+export interface Claim {
+  readonly partition: number
+  readonly fence: number
+}
+
+export interface Assignment extends Claim {
+  readonly nextOffset: number
+  readonly source: string
+}
+
+export interface Failure {
+  /** The time until the next attempt, at most 12 hours. Default: the group's backoff. */
+  readonly delayMs?: number | undefined
+  /** Shown for a record that is parked or holds up its partition. Only 200 bytes are kept. */
+  readonly reason?: string | undefined
+}
+
+/** Records are written as `0@17`. */
+export interface Ack {
+  readonly positions?: readonly (Claim & { readonly nextOffset: number })[]
+  readonly delivery?: string
+  readonly done?: readonly string[]
+  readonly failed?: readonly (Failure & { readonly record: string; readonly fence?: number })[]
+  readonly released?: readonly string[]
+  readonly extend?: boolean
+}
+
 export type ClientFrame =
   | {
       readonly type: 'subscribe'
@@ -17,12 +47,31 @@ export type ClientFrame =
       readonly sid: string
       readonly topic: string
       readonly partitions?: readonly number[]
-      readonly from?: string
+      readonly group?: { readonly name: string; readonly mode: GroupMode | undefined; readonly member: string | undefined }
+      readonly from?: string | undefined
       readonly cursor?: string
       readonly credit: Credit
     }
   | { readonly type: 'credit'; readonly sid: string; readonly records: number; readonly bytes: number }
+  | ({ readonly type: 'ack'; readonly id?: string; readonly sid: string } & Ack)
+  | { readonly type: 'release'; readonly sid: string; readonly partitions: readonly Claim[] }
+  | { readonly type: 'unsubscribe'; readonly id: string; readonly sid: string; readonly rest: 'released' | undefined }
   | { readonly type: 'ping' }
+
+export interface RecordsFrame {
+  readonly type: 'records'
+  readonly records: readonly (SynodRecord & { readonly attempt?: number })[]
+  /** The stored bytes of each value. */
+  readonly values: readonly (Uint8Array | undefined)[]
+  /** The cost of each record in credit. */
+  readonly sizesBytes: readonly number[]
+  /** The frames of a group have the following fields instead of a cursor. */
+  readonly cursor: string
+  readonly source?: string
+  readonly fence?: number
+  readonly delivery?: string
+  readonly leaseMs?: number
+}
 
 /** The frames that a subscriber handles. Others only show that the broker is alive. */
 export type ServerFrame =
@@ -30,18 +79,20 @@ export type ServerFrame =
       readonly type: 'subscribed'
       readonly cursor: string
       readonly positions: readonly { readonly partition: number; readonly nextOffset: number }[]
+      readonly mode?: GroupMode
+      readonly member?: string
+      readonly leaseMs?: number
     }
-  | {
-      readonly type: 'records'
-      readonly records: readonly SynodRecord[]
-      /** The cost of each record in credit. */
-      readonly sizesBytes: readonly number[]
-      readonly cursor: string
-    }
+  | RecordsFrame
+  | { readonly type: 'assigned'; readonly partitions: readonly Assignment[] }
+  | { readonly type: 'revoking'; readonly partitions: readonly Claim[] }
+  | { readonly type: 'revoked'; readonly partitions: readonly Claim[]; readonly reason: string }
+  | { readonly type: 'acked'; readonly id: string; readonly lost: readonly string[]; readonly leaseMs?: number }
+  | { readonly type: 'heartbeat'; readonly subs: readonly { readonly leaseMs?: number }[] }
   | { readonly type: 'reset'; readonly lost: number }
   | { readonly type: 'goaway' }
   | { readonly type: 'error'; readonly problem: Problem }
-  | { readonly type: 'welcome' | 'heartbeat' | 'pong' | 'end' }
+  | { readonly type: 'welcome' | 'pong' | 'end' }
 
 const LENGTH_BYTES = 4
 /** Arguments of one call; more would not fit on the stack. */
@@ -65,21 +116,22 @@ export function decodeFrame(data: ArrayBuffer): ServerFrame {
   const headerBytes = new Uint8Array(data, LENGTH_BYTES, headerEnd - LENGTH_BYTES)
   const header = JSON.parse(decoder.decode(headerBytes)) as Header
   if (header.type !== 'records') return header
-  const { records: heads, cursor } = header
+  const values: (Uint8Array | undefined)[] = []
   const sizesBytes: number[] = []
   let at = headerEnd
-  const records = heads.map(({ form, size, ...head }): SynodRecord => {
+  const records = header.records.map(({ form, size, ...head }): SynodRecord => {
     const keyBytes = keyBytesOf(head)?.length ?? 0
     sizesBytes.push(keyBytes + (size ?? 0))
-    if (size === undefined) return head
-    const value = new Uint8Array(data, at, size)
-    at += size
+    const value = size === undefined ? undefined : new Uint8Array(data, at, size)
+    values.push(value)
+    if (value === undefined) return head
+    at += value.length
     if (form === 'json') return { ...head, value: JSON.parse(decoder.decode(value)) as unknown }
     return form === 'text'
       ? { ...head, text: decoder.decode(value) }
       : { ...head, base64: base64Of(value) }
   })
-  return { type: 'records', records, sizesBytes, cursor }
+  return { ...header, records, values, sizesBytes }
 }
 
 interface RecordHead extends SynodRecord {

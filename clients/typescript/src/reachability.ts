@@ -12,14 +12,14 @@ const REASONS: Readonly<Record<string, string>> = {
 /** Warns when no broker can be reached. A failover stays quiet, because the next broker answers. */
 export class Reachability {
   readonly #threshold: number
-  readonly #warn: (message: string) => void
+  readonly warn: (message: string) => void
   /** The last failure of each URL since any broker answered. */
   readonly #failures = new Map<string, string>()
   #quietUntilMs = 0
 
   constructor(urls: string | readonly string[], warn = (message: string): void => console.warn(message)) {
     this.#threshold = Math.min(new Set([urls].flat()).size, FAILED_BROKERS_MAX)
-    this.#warn = warn
+    this.warn = warn
   }
 
   reached(): void {
@@ -30,7 +30,7 @@ export class Reachability {
     this.#failures.set(url, message)
     if (this.#failures.size < this.#threshold || performance.now() < this.#quietUntilMs) return
     this.#quietUntilMs = performance.now() + WARNING_INTERVAL_MS
-    this.#warn(`Cannot reach Synod, still trying. ${[...this.#failures.values()].join(' ')}`)
+    this.warn(`Cannot reach Synod, still trying. ${[...this.#failures.values()].join(' ')}`)
   }
 }
 

@@ -39,7 +39,7 @@ export interface RecordInput {
 export interface Receipt {
   readonly topic: string
   readonly partition: number
-  /** Absent for a duplicate so old that the broker no longer knows its offset. */
+  /** Absent for a duplicate whose offset the broker no longer knows. */
   readonly offset?: number
   readonly timestamp: string
   readonly duplicate: boolean

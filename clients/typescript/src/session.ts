@@ -1,31 +1,10 @@
-import { decodeFrame, encodeFrame, SUBPROTOCOL, type ClientFrame, type Credit, type ServerFrame } from './frames.ts'
+import type { Connector } from './connector.ts'
+import type { Credit, RecordsFrame, ServerFrame } from './frames.ts'
 import { SynodProblem } from './problem.ts'
-
-/** The subset of WebSocket that browsers, Node and `ws` all provide. */
-export interface WebSocketLike {
-  /** 'arraybuffer' is set. */
-  binaryType: string
-  onopen: ((event: never) => void) | null
-  onmessage: ((event: never) => void) | null
-  onclose: ((event: never) => void) | null
-  onerror: ((event: never) => void) | null
-  send(data: Uint8Array<ArrayBuffer>): void
-  close(code?: number): void
-}
-
-export type WebSocketConstructor = new (url: string, protocol: string) => WebSocketLike
-
-export type RecordsFrame = Extract<ServerFrame, { type: 'records' }>
-
-/** Why a session ended, including a missing topic or a trimmed position. */
-export type SessionEnd =
-  | { readonly kind: 'never-open' }
-  | { readonly kind: 'broken' }
-  | { readonly kind: 'failed'; readonly error: Error }
+import { GREETING_MS, SID, type FrameSocket, type SessionEnd } from './socket.ts'
 
 export interface SessionOptions {
-  readonly url: string
-  readonly WebSocket: WebSocketConstructor
+  readonly connector: Connector
   readonly topic: string
   readonly partitions?: readonly number[]
   readonly start: { readonly from: string } | { readonly cursor: string }
@@ -34,21 +13,11 @@ export interface SessionOptions {
   readonly onSubscribed: (frame: Extract<ServerFrame, { type: 'subscribed' }>) => void
 }
 
-const SID = 'a'
-/** A live broker sends its first frame well within this time. */
-const GREETING_MS = 5_000
-
-/** Close codes 4500 to 4599 mean that reconnecting will not help. */
-function isFinal(code: number): boolean {
-  return code >= 4_500 && code <= 4_599
-}
-
 /** One WebSocket with one subscription. The credit bounds its buffered records. */
 export class RecordSession {
   readonly #options: SessionOptions
-  readonly #socket: WebSocketLike
+  readonly #socket: FrameSocket
   readonly #frames: RecordsFrame[] = []
-  #isOpen = false
   /** A frame has arrived since `next` last checked. */
   #isAlive = false
   #hasAsked = false
@@ -59,14 +28,14 @@ export class RecordSession {
 
   constructor(options: SessionOptions) {
     this.#options = options
-    this.#socket = new options.WebSocket(`${options.url.replace(/^http/, 'ws')}/v1/ws`, SUBPROTOCOL)
-    this.#socket.binaryType = 'arraybuffer'
-    this.#socket.onopen = () => this.#subscribe()
-    this.#socket.onmessage = (event: { readonly data: unknown }) => this.#take(event.data)
-    this.#socket.onclose = (event: { readonly code: number; readonly reason?: string }) =>
-      this.#close(event.code, event.reason ?? '')
-    // The close event follows and has the details.
-    this.#socket.onerror = () => undefined
+    this.#socket = options.connector.open({
+      onOpen: () => this.#subscribe(),
+      onFrame: (frame) => this.#on(frame),
+      onEnd: (end) => {
+        this.#end = end
+        this.#wake?.()
+      },
+    })
   }
 
   /**
@@ -79,7 +48,7 @@ export class RecordSession {
       const frame = this.#frames.shift() ?? this.#end
       if (frame !== undefined) return frame
       this.#isAlive = false
-      await this.#somethingComes(this.#isOpen ? silenceMs : Math.min(silenceMs, GREETING_MS))
+      await this.#somethingComes(this.#socket.hasOpened ? silenceMs : Math.min(silenceMs, GREETING_MS))
       if (this.#isAlive) this.#hasAsked = false
       else if (this.#end === undefined) this.#ask()
     }
@@ -95,7 +64,7 @@ export class RecordSession {
 
   /** Allows the broker to send this much more. */
   grant(credit: Credit): void {
-    this.#send({ type: 'credit', sid: SID, ...credit })
+    this.#socket.send({ type: 'credit', sid: SID, ...credit })
   }
 
   /** Returns the credit of a consumed record. Credit is sent once half of it has been consumed. */
@@ -110,16 +79,13 @@ export class RecordSession {
   }
 
   /** Closes the connection and wakes `next`. */
-  drop(): void {
-    this.#finish({ kind: this.#isOpen ? 'broken' : 'never-open' })
-    this.#socket.onmessage = null
+  close(): void {
     this.#socket.close()
   }
 
   #subscribe(): void {
-    this.#isOpen = true
     const { topic, partitions, start, credit } = this.#options
-    this.#send({
+    this.#socket.send({
       type: 'subscribe',
       id: SID,
       sid: SID,
@@ -128,10 +94,6 @@ export class RecordSession {
       ...start,
       credit,
     })
-  }
-
-  #send(frame: ClientFrame): void {
-    if (this.#end === undefined) this.#socket.send(encodeFrame(frame))
   }
 
   #somethingComes(timeoutMs: number): Promise<void> {
@@ -145,47 +107,16 @@ export class RecordSession {
   }
 
   #ask(): void {
-    if (!this.#isOpen || this.#hasAsked) return this.drop()
+    if (!this.#socket.hasOpened || this.#hasAsked) return this.#socket.drop()
     this.#hasAsked = true
-    this.#send({ type: 'ping' })
-  }
-
-  #take(data: unknown): void {
-    if (this.#end !== undefined) return
-    this.#isAlive = true
-    try {
-      if (!(data instanceof ArrayBuffer)) throw new TypeError('Unexpected text message.')
-      this.#on(decodeFrame(data))
-    } catch {
-      // A malformed frame comes from a proxy or a faulty broker.
-      this.drop()
-    }
-    this.#wake?.()
+    this.#socket.send({ type: 'ping' })
   }
 
   #on(frame: ServerFrame): void {
+    this.#isAlive = true
     if (frame.type === 'records') this.#frames.push(frame)
     else if (frame.type === 'subscribed') this.#options.onSubscribed(frame)
-    // The broker is shutting down. Keep the records received so far, and continue at another one.
-    else if (frame.type === 'goaway') this.drop()
-    else if (frame.type === 'error') this.#fail(new SynodProblem(frame.problem))
-    else if (frame.type === 'reset') this.#fail(trimmed(this.#options.topic, frame.lost))
-  }
-
-  #fail(error: SynodProblem): void {
-    this.#finish({ kind: 'failed', error })
-    this.#socket.close()
-  }
-
-  #close(code: number, reason: string): void {
-    if (isFinal(code))
-      this.#finish({ kind: 'failed', error: new Error(`The broker ended the session with ${code} ${reason}.`) })
-    this.#finish({ kind: this.#isOpen ? 'broken' : 'never-open' })
-  }
-
-  /** Only the first reason counts. */
-  #finish(end: SessionEnd): void {
-    this.#end ??= end
+    else if (frame.type === 'reset') this.#socket.fail(trimmed(this.#options.topic, frame.lost))
     this.#wake?.()
   }
 }

@@ -140,8 +140,17 @@ export function append(
     const { idempotency, expectedOffset, acks } = appendOptions
     context.ports.log
       .append({ topic, partition: part.partition, records, idempotency, expectedOffset, acks })
-      .then(settle(resolve), settle(reject))
+      .then(
+        settle(resolve),
+        settle((error: unknown) => reject(withPartition(error, part.partition))),
+      )
   })
+}
+
+/** A worker whose output is already stored under its key builds its receipt from this fact. */
+function withPartition(error: unknown, partition: number): unknown {
+  if (!(error instanceof SynodError) || error.code !== 'idempotency-key-reused') return error
+  return new SynodError(error.code, error.message, { hint: error.hint, facts: { ...error.facts, partition } })
 }
 
 export type StoredAt = Omit<AppendReceipt, 'leader'>

@@ -25,7 +25,7 @@ export const CASES = [
 export type CaseName = (typeof CASES)[number]
 
 export interface CaseResult {
-  readonly name: CaseName
+  readonly name: string
   readonly isPassed: boolean
   /** A sentence that says what went wrong. */
   readonly detail?: string | undefined

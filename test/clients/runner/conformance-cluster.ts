@@ -42,6 +42,10 @@ export class ConformanceCluster implements Deeds {
     await this.#cluster.end(this.#cluster.ids[0]!, 'SIGKILL')
   }
 
+  freezeFirst(): void {
+    this.#cluster.pause(this.#cluster.ids[0]!)
+  }
+
   async stopMajority(): Promise<void> {
     const [first, ...others] = this.#cluster.ids
     await Promise.all(others.map((id) => this.#cluster.end(id, 'SIGKILL')))

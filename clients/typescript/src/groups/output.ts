@@ -1,0 +1,49 @@
+import { SynodProblem, type Problem } from '../problem.ts'
+import type { Receipt } from '../records.ts'
+import { Lease, type GroupRecord } from './lease.ts'
+
+export interface Output {
+  readonly topic: string
+  readonly recordCount: number
+  /** Equal for two calls only if they store the same records. */
+  describe(): string
+  send(headers: Record<string, string>): Promise<readonly Receipt[]>
+}
+
+/** Stores the output of a record once, however many workers produce it. */
+export async function produceOnce(input: GroupRecord, output: Output): Promise<readonly Receipt[]> {
+  const { topic } = output
+  const request = output.describe()
+  const { id, isSettled, outputs } = Lease.of(input)
+  if (isSettled) throw new Error(`Record ${id} is already finished. Produce its output before it is done, failed or released.`)
+  // The broker would take a second output for a repeat of the first, and drop it.
+  const earlier = outputs.get(topic)
+  if (earlier !== undefined && (earlier.state !== 'failed' || earlier.request !== request))
+    throw new Error(`Record ${id} already has an output in '${topic}'. Pass all its records for that topic to one call.`)
+  outputs.set(topic, { request, state: 'running' })
+  try {
+    const receipts = await output.send(headersOf(input)).catch((error: unknown) => asDuplicates(error, output))
+    outputs.set(topic, { request, state: 'stored' })
+    return receipts
+  } catch (error) {
+    outputs.set(topic, { request, state: 'failed' })
+    throw error
+  }
+}
+
+function headersOf({ source, fence, offset }: GroupRecord): Record<string, string> {
+  if (fence === undefined) return { 'idempotency-key': `${source}@${offset}` }
+  return { 'producer-id': source, 'producer-epoch': String(fence), 'producer-seq': String(offset), 'producer-gaps': 'true' }
+}
+
+/** A reused key means that an earlier attempt stored a different output, for example with another timestamp. That one counts. */
+function asDuplicates(error: unknown, { topic, recordCount }: Output): readonly Receipt[] {
+  if (!(error instanceof SynodProblem)) throw error
+  const { problem } = error
+  const results = problem.results ?? Array.from({ length: Math.max(recordCount, 1) }, () => ({ problem }))
+  return (results as readonly (Receipt | { readonly problem: Problem })[]).map((result) => {
+    if (!('problem' in result)) return result
+    if (result.problem.code !== 'idempotency-key-reused') throw error
+    return { topic, partition: Number(result.problem.partition), timestamp: new Date().toISOString(), duplicate: true }
+  })
+}

@@ -1,0 +1,85 @@
+import type { GroupRecord } from './groups/lease.ts'
+import type { Receipt } from './records.ts'
+import type { WebSocketConstructor } from './socket.ts'
+
+export interface ClientOptions {
+  readonly fetch?: typeof fetch | undefined
+  /** The WebSocket of `ws`, where there is no global one (Node 20). */
+  readonly WebSocket?: WebSocketConstructor | undefined
+  /** The timeout per attempt, plus any long poll. Default: 10 s. */
+  readonly tryMs?: number | undefined
+  /** Receives the reason while no broker can be reached, at most every 30 s, and warnings of consumers. Default: `console.warn`. */
+  readonly onWarning?: ((message: string) => void) | undefined
+}
+
+export interface CallOptions {
+  /** For all attempts together. Default: 30 s. Keep it below the lifetime of an idempotency key (10 minutes by default). */
+  readonly timeoutMs?: number | undefined
+  /** The maximum number of attempts. 1 disables retries. */
+  readonly triesMax?: number | undefined
+  readonly signal?: AbortSignal | undefined
+}
+
+export interface ProduceOptions extends CallOptions {
+  /**
+   * Repeating a call with the same key stores its records once, but only **for 10 minutes** and while the key is among the
+   * partition's last 100,000 (topic settings `dedupWindowMs`, `dedupWindowCount`). For a load that may be repeated later, use
+   * `ingest`. Default: a random key.
+   */
+  readonly idempotencyKey?: string | undefined
+  /**
+   * The record of a group that these records are the output of. They are then stored once, even if that record is processed
+   * twice. Make one call per record and topic, and await it; a second call throws. Excludes `idempotencyKey`.
+   */
+  readonly from?: GroupRecord | undefined
+  /** 'all' waits for all in-sync replicas. */
+  readonly acks?: 'majority' | 'all' | undefined
+  /** Stored only if the next offset is this one, else `offset-mismatch`; the records must name one partition. */
+  readonly expectedOffset?: number | undefined
+}
+
+/** The timeout and the number of attempts apply to each request of the load. */
+export interface IngestOptions extends CallOptions {
+  /**
+   * Names this input, in 1 to 60 visible ASCII characters. It has no time limit: a partition remembers its 10,000 most recent
+   * producers, and a load uses up to two.
+   */
+  readonly key: string
+}
+
+export interface ProduceBytesOptions extends ProduceOptions {
+  readonly key?: string | Uint8Array | undefined
+  readonly partition?: number | undefined
+  readonly contentType?: string | undefined
+  readonly headers?: Readonly<Record<string, string | Uint8Array>> | undefined
+}
+
+export interface ReadOptions extends CallOptions {
+  /** Lists receipts of writes that the read must see, at any broker. */
+  readonly readAfter?: readonly Receipt[] | undefined
+}
+
+export interface PageOptions extends ReadOptions {
+  /** Where to begin; the earliest record if neither this nor a cursor is given. */
+  readonly from?: string | undefined
+  /** Continues after the page that returned this cursor. */
+  readonly cursor?: string | undefined
+  /** At most 1,000; 100 if left out. */
+  readonly limit?: number | undefined
+  /** If there is no record yet, wait this long for one; at most 60,000. Extends the default timeout. Default: 0. */
+  readonly waitMs?: number | undefined
+}
+
+export interface StreamOptions extends ReadOptions {
+  /** The earliest record if left out. */
+  readonly from?: string | undefined
+  readonly partition?: number | undefined
+  /** Keeps the stream open for new records. Default: false. */
+  readonly follow?: boolean | undefined
+}
+
+export interface TopicSpec {
+  readonly partitions?: number
+  readonly replicationFactor?: number
+  readonly config?: Readonly<Record<string, unknown>>
+}
