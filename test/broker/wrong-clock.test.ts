@@ -95,3 +95,18 @@ test('records that expired while the broker was down are deleted once the clock 
   cluster.clock.advance(5 * MINUTE_MS)
   await cluster.until(() => assert.equal(leading(cluster, topic).logStart, 1))
 })
+
+test('after repeated restarts, retention catches up in two steps that are one retention period apart', async (t) => {
+  const retentionMs = 6_000
+  const { cluster, topic } = await withTopic(t, { size: 1 }, { retentionMs })
+  for (let round = 0; round < 6; round++) {
+    await cluster.finish(cluster.append(1, topic, 'a'))
+    await cluster.pass(retentionMs / 2)
+    await restartAll(cluster, 0)
+  }
+  // The first three records used up the checkpoints. The others get one only with the first trim.
+  for (const logStart of [0, 3, 6]) {
+    await cluster.pass(logStart === 0 ? retentionMs / 2 : retentionMs)
+    assert.equal(leading(cluster, topic).logStart, logStart)
+  }
+})

@@ -55,7 +55,7 @@ export class ChaosCluster {
   readonly unexpectedEnds: UnexpectedEnd[] = []
   readonly #brokers: readonly Broker[]
   readonly #network: Network
-  readonly #launchedAtMs = new Map<number, number>()
+  readonly #holdsSinceMs = new Map<number, number>()
   readonly #secret = randomBytes(32).toString('hex')
   #isOver = false
 
@@ -135,7 +135,7 @@ export class ChaosCluster {
     const broker = this.#broker(id)
     broker.isHeldDown = false
     if (broker.child !== undefined || this.#isOver) return
-    this.#launchedAtMs.set(id, performance.now())
+    this.#holdsSinceMs.set(id, performance.now())
     const others = Object.entries(process.env).filter(([name]) => !name.startsWith('SYNOD_'))
     const log = openSync(broker.logFile, 'a')
     const child = spawn(process.execPath, broker.args, {
@@ -249,9 +249,13 @@ export class ChaosCluster {
     for (const { child } of this.#brokers) trySignal(child?.pid, 'SIGKILL')
   }
 
-  /** The time since the broker was last started. */
-  uptimeMs(id: number): number {
-    return performance.now() - this.#launchedAtMs.get(id)!
+  noteNewReplicas(id: number): void {
+    this.#holdsSinceMs.set(id, performance.now())
+  }
+
+  /** How long the running process has held all its replicas. */
+  heldMs(id: number): number {
+    return performance.now() - this.#holdsSinceMs.get(id)!
   }
 
   #broker(id: number): Broker {

@@ -57,6 +57,7 @@ export async function inflict(cluster: ChaosCluster, fault: Fault, load: Load): 
     case 'move-leaders':
       return order(cluster, fault, load, (path) => ['POST', `${path}/leader`, { broker: String(first) }])
     case 'move-replicas':
+      for (const id of brokers) cluster.noteNewReplicas(id)
       return order(cluster, fault, load, (path) => [
         'PUT',
         `${path}/replicas`,

@@ -113,8 +113,8 @@ class ChaosRun {
     await createTopic(urls, TOPIC, { partitions, replicationFactor: replicas, config: { retentionMs } })
     await untilInSync(urls, TOPIC, { replicas, timeoutMs: HEAL_MS_MAX })
     const wrong = (sentence: string): void => this.#wrong(sentence)
-    const uptimeMs = (broker: number): number => this.#cluster.uptimeMs(broker)
-    const trimmer = new Trimmer({ ...load, random: this.#random.fork('trims'), retentionMs, uptimeMs, wrong })
+    const heldMs = (broker: number): number => this.#cluster.heldMs(broker)
+    const trimmer = new Trimmer({ ...load, random: this.#random.fork('trims'), retentionMs, heldMs, wrong })
     const clients = {
       ...load,
       random: this.#random,

@@ -5,7 +5,7 @@ import type { AddressInfo } from 'node:net'
 import { test, type TestContext } from 'node:test'
 import { Random } from '../../support/random.ts'
 import { eventually } from '../../support/eventually.ts'
-import { Trimmer } from './trimmer.ts'
+import { Advances, Trimmer } from './trimmer.ts'
 
 const STORED = 5
 
@@ -29,7 +29,7 @@ async function startTrimmer(
     partitions: 1,
     random: new Random(1),
     retentionMs,
-    uptimeMs: () => ageMs,
+    heldMs: () => ageMs,
     wrong: (sentence) => void wrongs.push(sentence),
   })
   t.after(async () => {
@@ -80,4 +80,14 @@ test('finds a partition that begins lower than it was trimmed before', async (t)
   const { done } = trimmer.finish((_partition, below) => trimmed.push(below))
   assert.ok(done > 0)
   assert.deepEqual(trimmed, [1])
+})
+
+test('only the first trim after a record was stored extends its time', () => {
+  const advances = new Advances()
+  for (const [index, earliest] of [5, 6, 6, 7, 8].entries())
+    advances.observe(earliest, index * 10, index * 10 + 1)
+  assert.deepEqual(
+    [0, 5, 35].map((storedMs) => advances.firstAfter(storedMs)),
+    [11, 31, undefined],
+  )
 })

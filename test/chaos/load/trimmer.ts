@@ -12,7 +12,8 @@ interface TrimmerOptions {
   readonly random: Random
   /** Minimum retention. With null, only explicit trims remove records. */
   readonly retentionMs: number | null
-  uptimeMs(broker: number): number
+  /** The time since the broker last started or was given new replicas. */
+  heldMs(broker: number): number
   /** Reports records that disappeared without cause, or reappeared after a trim. */
   wrong(sentence: string): void
 }
@@ -34,6 +35,22 @@ const LATE_LOOKS_MAX = 3
 /** Usually trim only records that up-to-date readers have already received. */
 const TO_THE_END_CHANCE = 0.2
 
+/** When the first offset of a partition advanced. Each advance is only known to lie between two reads. */
+export class Advances {
+  readonly #between: { readonly fromMs: number; readonly toMs: number }[] = []
+  #last = { earliest: Infinity, askedMs: 0 }
+
+  observe(earliest: number, askedMs: number, answeredMs: number): void {
+    if (earliest > this.#last.earliest) this.#between.push({ fromMs: this.#last.askedMs, toMs: answeredMs })
+    this.#last = { earliest, askedMs }
+  }
+
+  /** The latest possible time of the first advance that certainly followed `atMs`. */
+  firstAfter(atMs: number): number | undefined {
+    return this.#between.find(({ fromMs }) => fromMs >= atMs)?.toMs
+  }
+}
+
 /** Trims every second partition as an operator would, and checks every first offset that a client observes. */
 export class Trimmer {
   readonly #options: TrimmerOptions
@@ -44,6 +61,7 @@ export class Trimmer {
   readonly #done: Promise<void>
   /** How often in a row each partition was found to begin with records that are too old. */
   readonly #lateLooks = new Map<number, number>()
+  readonly #advances = new Map<number, Advances>()
   readonly #counts = { done: 0, unknown: 0 }
   #isStopping = false
 
@@ -123,6 +141,7 @@ export class Trimmer {
   /** A read of the latest state must not show records that were trimmed earlier. */
   async #look(path: string, partition: number): Promise<void> {
     const shownFrom = this.#truth.shownFrom(this.#topic, partition)
+    const askedMs = Date.now()
     const answer = await this.#ask(`${path}/offsets?linearizable=true`, {})
     if (answer === undefined) return
     const earliest = Number(answer['earliest'])
@@ -131,6 +150,9 @@ export class Trimmer {
       this.#options.wrong(
         `Partition ${partition} begins at ${earliest}, and was trimmed up to ${shownFrom} before.`,
       )
+    const advances = this.#advances.get(partition) ?? new Advances()
+    this.#advances.set(partition, advances)
+    advances.observe(earliest, askedMs, Date.now())
     await this.#judgeAge(path, partition, earliest)
   }
 
@@ -139,7 +161,10 @@ export class Trimmer {
     const storedMs = this.#truth.storedMs(this.#topic, partition, earliest)
     if (retentionMs === null || storedMs === undefined) return
     const ageMs = Math.round(Date.now() - storedMs)
-    const isLate = ageMs > 2 * retentionMs + LATE_MS_MAX && (await this.#leaderMayTrim(path, retentionMs))
+    // While trimming is delayed, new records get no checkpoint. They age from the trim that gives them one.
+    const markedMs = this.#advances.get(partition)?.firstAfter(storedMs) ?? storedMs
+    const dueMs = Math.max(storedMs + retentionMs, markedMs) + retentionMs
+    const isLate = Date.now() > dueMs + LATE_MS_MAX && (await this.#leaderMayTrim(path, retentionMs))
     const lateLooks = isLate ? (this.#lateLooks.get(partition) ?? 0) + 1 : 0
     this.#lateLooks.set(partition, lateLooks)
     if (lateLooks >= LATE_LOOKS_MAX)
@@ -151,7 +176,7 @@ export class Trimmer {
   /** A broker distrusts dates after a start, and trims only what it has itself held for `retentionMs`. */
   async #leaderMayTrim(path: string, retentionMs: number): Promise<boolean> {
     const leader = (await this.#ask(`${path}/paxos`, {}))?.['leader']
-    return leader !== undefined && this.#options.uptimeMs(Number(leader)) > retentionMs + LATE_MS_MAX
+    return leader !== undefined && this.#options.heldMs(Number(leader)) > retentionMs + LATE_MS_MAX
   }
 
   /** Returns undefined if the result is unavailable. */
