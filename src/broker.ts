@@ -18,6 +18,7 @@ import { countStages, type Stages } from './observability/stages.ts'
 import { SYSTEM_CLOCK } from './time/clock.ts'
 import type { DamageReport } from './storage/log-store.ts'
 import { openBrokerStore } from './broker/open-store.ts'
+import { DamagedStoreError, DataFolderError } from './storage/storage-errors.ts'
 import type { LevelLogStore } from './storage/leveldb/level-log-store.ts'
 import { VERSION } from './version.ts'
 
@@ -131,7 +132,7 @@ class Broker implements RunningBroker {
         void this.stop()
       },
       onFatal: (error) => {
-        if (error instanceof IncompatibleVersionError) logger.error({}, error.message)
+        if (needsOperator(error)) logger.error({}, error.message)
         else logger.error({ error }, 'The broker stops: it cannot go on safely.')
         this.#markDone(error)
       },
@@ -216,4 +217,9 @@ class Broker implements RunningBroker {
 
 function asError(error: unknown): Error {
   return error instanceof Error ? error : new Error(String(error))
+}
+
+/** These errors are not bugs, so a stack trace would only bury their message. */
+function needsOperator(error: unknown): error is Error {
+  return [IncompatibleVersionError, DamagedStoreError, DataFolderError].some((kind) => error instanceof kind)
 }

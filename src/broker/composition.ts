@@ -115,9 +115,11 @@ export class Composition {
     } catch (error) {
       // The next start sets a fenced store aside, and rebuilds the data from the peers.
       const hasPeers = this.membership.seedAddresses.size > 0
-      if (error instanceof DamagedStoreError && hasPeers)
-        await this.engine.voteEligibility.fence(error.message)
-      throw error
+      if (!(error instanceof DamagedStoreError) || !hasPeers) throw error
+      await this.engine.voteEligibility.fence(error.message)
+      throw new DamagedStoreError(
+        `${error.message} Start the broker again to rebuild its damaged store from the other brokers.`,
+      )
     }
   }
 

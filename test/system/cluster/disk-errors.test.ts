@@ -40,7 +40,7 @@ test(
     const { code, signal, stderr } = await broker.ended
     assert.deepEqual({ code, signal }, { code: 73, signal: null }, stderr)
     assert.match(stderr, /The data folder .* cannot be written \(IO error: .*: Input\/output error\)\./)
-    assert.doesNotMatch(stderr, /^\s+at /m, 'no stack')
+    assert.doesNotMatch(stderr, /^\s+at |"stack"/m, 'no stack')
 
     const again = await launchBroker(folder, ARGS)
     t.after(() => again.stop())
