@@ -78,6 +78,8 @@ export type PaxosEvent =
       readonly kind: 'checkpointed'
       readonly slot: Slot
       readonly machine: MachineFacts
+      /** The machine stores no records and spaces its marks itself, so each of its checkpoints is worth keeping. */
+      readonly hasOnlyRows?: boolean
       readonly parts: readonly Uint8Array[]
     }
 

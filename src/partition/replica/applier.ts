@@ -107,8 +107,9 @@ export class Applier<Result> {
     const rows = this.#machine.allRows()
     const { nextOffset: offset = 0, lastAppendedAtMs = 0 } = this.#machine
     const machine = { offset, lastAppendedAtMs, logBytes: this.#logBytes }
+    const hasOnlyRows = this.#machine.nextOffset === undefined
     this.#snapshotCount++
-    this.#host.snapshots.take(this, { slot: at, machine, rows }, this.#push)
+    this.#host.snapshots.take(this, { slot: at, machine, hasOnlyRows, rows }, this.#push)
   }
 
   reset({ checkpoint, parts }: Extract<Effect, { kind: 'reset' }>): void {

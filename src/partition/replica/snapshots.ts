@@ -1,7 +1,6 @@
 import type { Moment, PaxosEvent } from '../../paxos/effects.ts'
 import { encodeRows } from '../../storage/index/checkpoint-rows.ts'
 import type { LogStore } from '../../storage/log-store.ts'
-import type { Slot } from '../../types/ids.ts'
 import type { Loop, TurnTaker } from './loop.ts'
 import type { Row } from './state-machine.ts'
 
@@ -37,12 +36,11 @@ export class Snapshots implements TurnTaker {
   /** `rows` is read later and must not change. `deliver` is called in a later turn, in the order of the calls. */
   take(
     owner: object,
-    mark: { readonly slot: Slot; readonly machine: Checkpointed['machine']; readonly rows: Iterable<Row> },
+    { rows, ...mark }: Omit<Checkpointed, 'kind' | 'parts'> & { readonly rows: Iterable<Row> },
     deliver: (event: Checkpointed) => void,
   ): void {
-    const { slot, machine, rows } = mark
     const rest = encodeRows(rows, this.#partBytesMax)[Symbol.iterator]()
-    this.#waiting.push({ owner, event: { kind: 'checkpointed', slot, machine, parts: [] }, rest, deliver })
+    this.#waiting.push({ owner, event: { kind: 'checkpointed', ...mark, parts: [] }, rest, deliver })
     this.#loop.wake(this)
   }
 

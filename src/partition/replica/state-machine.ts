@@ -27,7 +27,7 @@ export interface StateMachine<Result> {
   /** Replaces the whole state with rows from the index or from a checkpoint. */
   restore(rows: readonly Row[], applied: AppliedPoint): void
 
-  /** Records only: the offset of the next record. */
+  /** Records only: the offset of the next record. A machine without it gets a checkpoint at each TRIM entry. */
   readonly nextOffset?: number
   /** Records only: the time of the newest batch, in epoch milliseconds. */
   readonly lastAppendedAtMs?: number

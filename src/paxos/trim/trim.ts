@@ -49,7 +49,7 @@ export function onCheckpointed(core: Core, event: Extract<PaxosEvent, { kind: 'c
   const own: Checkpoint = { ...machine, slot, chain, configuration, partCount: parts.length }
   const base = core.checkpoints.findLast((checkpoint) => checkpoint.slot <= mark.upTo + 1)
   if (base !== undefined) beginAt(core, base)
-  const kept = withCheckpoint(core.logStart, core.checkpoints, own)
+  const kept = withCheckpoint(core.logStart, core.checkpoints, own, event.hasOnlyRows)
   if (kept !== core.checkpoints) {
     core.checkpoints = kept
     persistCheckpoint(core, own, parts)
@@ -64,10 +64,9 @@ export function withCheckpoint(
   logStart: Checkpoint,
   checkpoints: readonly Checkpoint[],
   own: Checkpoint,
+  hasOnlyRows = false,
 ): readonly Checkpoint[] {
   const before = checkpoints.at(-1) ?? logStart
-  // A machine with rows but no records, such as the metadata, spaces its checkpoints itself.
-  const hasOnlyRows = own.offset === 0 && own.lastAppendedAtMs === 0 && own.partCount > 0
   return hasOnlyRows || isFurther(own, before)
     ? [...checkpoints.slice(0, CHECKPOINTS_MAX - 1), own]
     : checkpoints

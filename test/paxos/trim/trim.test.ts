@@ -116,6 +116,14 @@ test('a mark without new records or much log growth gets no checkpoint, but stil
   assert.deepEqual(slotsOf(replica.paxos.checkpoints), [5])
 })
 
+test('a machine without records gets a checkpoint at each mark, even if it has no rows', () => {
+  const replica = followerOf(logWithMarks(0, 0))
+  const machine = { offset: 0, lastAppendedAtMs: 0, logBytes: 100 }
+  replica.step({ kind: 'checkpointed', slot: slot(1), machine, parts: [ROWS] })
+  replica.step({ kind: 'checkpointed', slot: slot(2), machine, parts: [], hasOnlyRows: true })
+  assert.deepEqual(slotsOf(replica.paxos.checkpoints), [3])
+})
+
 test('if a crash lost the checkpoint that a trim names, the log starts at the previous one', () => {
   const replica = followerOf(logWithMarks('a', 0, 'b', 0, 'c', 4))
   reportCheckpoint(replica, 2)
