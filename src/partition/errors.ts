@@ -1,5 +1,6 @@
 import { SynodError } from '../errors.ts'
 import type { BrokerId } from '../types/ids.ts'
+import { majority } from '../types/majority.ts'
 
 /** The router follows the `leader` hint. */
 export function notLeader(leader: BrokerId | undefined): SynodError {
@@ -7,6 +8,37 @@ export function notLeader(leader: BrokerId | undefined): SynodError {
     facts: leader === undefined ? {} : { leader },
     retryAfterMs: 500,
   })
+}
+
+/** No leader was found in time, while `alive` of the group's `replicas` could be reached. */
+export function leaderless(alive: number, replicas: number): SynodError {
+  const needed = majority(replicas)
+  if (alive < needed) {
+    return new SynodError(
+      'no-quorum',
+      `Only ${alive} of ${replicas} replicas can be reached; ${needed} are needed.`,
+      {
+        hint: 'Bring the missing brokers back; nothing was stored, so the request can be sent again.',
+        retryAfterMs: 2_000,
+      },
+    )
+  }
+  return new SynodError('no-leader', 'The replicas have not agreed on a leader yet.', {
+    hint: 'Try again in a moment; nothing was stored.',
+    retryAfterMs: 1_000,
+  })
+}
+
+export function replyLost(cause: Error): SynodError {
+  if (cause instanceof SynodError) return cause
+  return new SynodError(
+    'outcome-unknown',
+    'The connection to the leader was lost, so the request may or may not have succeeded.',
+    {
+      hint: 'Send it again with the same Idempotency-Key: it then takes effect only once.',
+      cause,
+    },
+  )
 }
 
 export function topicDeleted(name: string): SynodError {

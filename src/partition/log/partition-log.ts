@@ -65,7 +65,7 @@ export class PartitionLog implements Log {
 
   async read(request: ReadRequest): Promise<ReadResult> {
     const { topic, partition, fromOffset, recordsMax, bytesMax, waitMs, freshness, signal } = request
-    const placement = this.#placementOf(topic, partition)
+    const placement = placementOf(topic, partition)
     const needed = neededEnd(fromOffset, freshness)
     const call = { fromOffset, recordsMax, bytesMax, waitMs, freshness, isAnyReplica: false }
     try {
@@ -89,7 +89,7 @@ export class PartitionLog implements Log {
     position: StartPosition,
     freshness?: Freshness,
   ): Promise<number> {
-    const placement = this.#placementOf(topic, partition)
+    const placement = placementOf(topic, partition)
     if (position.kind === 'offset') return position.offset
     const { group } = placement
     const { resolve } = this.#calls
@@ -108,7 +108,7 @@ export class PartitionLog implements Log {
   }
 
   leaderOf(topic: Topic, partition: number): BrokerId | undefined {
-    return this.#router.leaderOf(this.#placementOf(topic, partition).group)
+    return this.#router.leaderOf(placementOf(topic, partition).group)
   }
 
   /** Removes the records below `beforeOffset`, and resolves with the new start of the log. */
@@ -150,15 +150,15 @@ export class PartitionLog implements Log {
 
   /** Asks the other replicas one at a time, and skips those that fail. */
   async *#askOthers<Request, Reply>(
-    { group, replicas }: PartitionPlacement,
+    placement: PartitionPlacement,
     call: Call<Request, Reply>,
     request: Request,
   ): AsyncGenerator<Reply> {
     const { calls } = this.#router
-    for (const broker of replicas) {
+    for (const broker of this.#router.replicasOf(placement)) {
       if (broker === calls.self) continue
       const reply = await calls
-        .at(broker, call, request, { group, timeoutMs: READ_TIMEOUT_MS })
+        .at(broker, call, request, { group: placement.group, timeoutMs: READ_TIMEOUT_MS })
         .catch(() => undefined)
       if (reply !== undefined) yield reply
     }
@@ -172,7 +172,7 @@ export class PartitionLog implements Log {
     timeoutMs: number,
     signal?: AbortSignal,
   ): Promise<Reply> {
-    const placement = this.#placementOf(topic, partition)
+    const placement = placementOf(topic, partition)
     if (this.#isDeleted(placement)) throw topicDeleted(topic.name)
     try {
       return await this.#router.atLeader(placement, call, request, timeoutMs, signal)
@@ -184,14 +184,13 @@ export class PartitionLog implements Log {
   #isDeleted({ group }: PartitionPlacement): boolean {
     return this.#metadata.groupStatus(group) === 'deleted'
   }
+}
 
-  /** The caller's `Topic` may be stale, as that of a long subscription is, so this prefers the current placement. */
-  #placementOf(topic: Topic, partition: number): PartitionPlacement {
-    const known = topic.partitions[partition]
-    invariant(known?.partition === partition, 'The partition exists in the topic.', partition)
-    const current = this.#metadata.partition(known.group)?.placement
-    return current === undefined || current.configuration < known.configuration ? known : current
-  }
+/** It may be stale. The router knows where the partition has moved. */
+function placementOf(topic: Topic, partition: number): PartitionPlacement {
+  const placement = topic.partitions[partition]
+  invariant(placement?.partition === partition, 'The partition exists in the topic.', partition)
+  return placement
 }
 
 function isLocal(freshness: Freshness | undefined): boolean {

@@ -5,7 +5,7 @@ import { SynodError } from '../../errors.ts'
 import { invariant } from '../../types/invariant.ts'
 import type { CommittedBatch, Idempotency, RecordDraft, StoredRecord } from '../../types/record.ts'
 import {
-  checkRecord,
+  checkEncoding,
   hasHeaders,
   readRecord,
   readUint53,
@@ -290,7 +290,7 @@ function eachRecord(
 export function checkBatch(body: Uint8Array): BatchHeader {
   const bytes = asBuffer(body)
   const header = peekBatch(bytes)
-  eachRecord(bytes, header, (start, end) => checkRecord(bytes, start, end))
+  eachRecord(bytes, header, (start, end) => checkEncoding(bytes, start, end))
   return header
 }
 
@@ -308,7 +308,7 @@ export function contentChecksum(body: Uint8Array, header: BatchHeader): number {
     }
   }
   eachRecord(bytes, header, (start, end) => {
-    if (hasHeaders(bytes, start)) checkRecord(bytes, start, end, foldName)
+    if (hasHeaders(bytes, start)) checkEncoding(bytes, start, end, foldName)
   })
   return crc32((folded ?? bytes).subarray(header.contentStart))
 }

@@ -186,7 +186,7 @@ class RecordReader {
 }
 
 /** Throws `MalformedBatchError` unless `readRecord` would succeed on these bytes. Allocates no strings. */
-export function checkRecord(
+export function checkEncoding(
   bytes: Buffer,
   start: number,
   end: number,

@@ -2,7 +2,7 @@ import { Waiters } from '../../time/waiters.ts'
 import type { BrokerId, GroupId } from '../../types/ids.ts'
 
 /** One pending append. */
-interface Ticket {
+export interface Ticket {
   readonly queue: Queue
   readonly number: number
   /** Undefined while the append waits to be sent. */

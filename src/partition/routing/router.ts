@@ -1,19 +1,21 @@
 import { setMaxListeners } from 'node:events'
 import type { Clock } from '../../time/clock.ts'
 import type { BrokerId, GroupId } from '../../types/ids.ts'
-import { majority } from '../../types/majority.ts'
 import { isTransient, SynodError, type ErrorCode } from '../../errors.ts'
 import { PeerLost, PeerUnreachable } from '../../transport/transport.ts'
+import { leaderless, replyLost } from '../errors.ts'
 import type { CallTable } from './call-table.ts'
 import type { Call, CallEffect } from './call.ts'
 import type { Placements } from '../hosting/group-kind.ts'
 import type { Registry } from '../hosting/registry.ts'
-import { AppendSequencer } from './append-sequencer.ts'
+import { AppendSequencer, type Ticket } from './append-sequencer.ts'
 
 /** A group and the brokers that hold it, the preferred leader first. */
 export interface RoutedGroup {
   readonly group: GroupId
   readonly replicas: readonly BrokerId[]
+  /** The configuration that `replicas` belongs to. With it, the router can tell that they are stale. */
+  readonly configuration?: number
 }
 
 /** How long a call waits for a leader to be elected. */
@@ -36,9 +38,17 @@ const DECIDED: ReadonlySet<ErrorCode> = new Set([
   'idempotency-key-reused',
 ])
 
+/** What a call waits for before its next attempt. Only ordered calls wait for other calls. */
+type Obstacle = 'leader' | 'turn' | 'earlier-replies'
+
 /** The state of one call across its attempts. */
 interface Search {
+  readonly routed: RoutedGroup
+  readonly effect: CallEffect
+  /** Only ordered calls have one. */
+  readonly ticket: Ticket | undefined
   readonly tried: Set<BrokerId>
+  readonly endMs: number
   /** When to stop looking for a leader; the time that a leader worked on the call does not count. */
   giveUpMs: number
   /** Set if an attempt may have succeeded, but its reply was lost. */
@@ -128,6 +138,12 @@ export class Router {
     return this.#target(routed, new Set())
   }
 
+  /** The newest known replicas. The partition may have moved during a long subscription, or while a call waited. */
+  replicasOf({ group, replicas, configuration = Infinity }: RoutedGroup): readonly BrokerId[] {
+    const current = this.#metadata.partition(group)?.placement
+    return current === undefined || current.configuration < configuration ? replicas : current.replicas
+  }
+
   forgetLeader(group: GroupId): void {
     this.#hints.delete(group)
   }
@@ -144,46 +160,65 @@ export class Router {
     signal?: AbortSignal,
   ): Promise<Reply> {
     const { group } = routed
-    const effect = call.effect(request)
-    const giveUpMs = this.#clock.nowMs() + LEADER_WAIT_MS
-    const endMs = giveUpMs + timeoutMs
-    const search: Search = { tried: new Set(), giveUpMs, lost: undefined, refusal: undefined }
-    const ticket = call.isOrdered === true ? this.#order.enter(group) : undefined
+    const search = this.#beginSearch(routed, call.effect(request), call.isOrdered === true, timeoutMs)
     try {
       for (;;) {
         const startedMs = this.#clock.nowMs()
-        const isNext = ticket === undefined || this.#order.isNext(ticket)
-        const target = isNext ? this.#target(routed, search.tried) : undefined
-        const isHeldUp =
-          target !== undefined && ticket !== undefined && !this.#order.mayGo(ticket, target, startedMs)
-        if (target !== undefined && !isHeldUp) {
-          const attemptMs = Math.min(timeoutMs, endMs - startedMs)
-          try {
-            if (target === this.#self)
-              return await call.run(request, { group, timeoutMs: attemptMs, abort: signal && { signal } })
-            const reply = await this.calls.at(target, call, request, {
-              group,
-              timeoutMs: attemptMs + HOP_MS,
-              abort: effect === 'not-idempotent' ? undefined : this.#abortOf(target),
-            })
-            this.#hint(group, target)
-            return reply
-          } catch (error) {
-            this.#throwUnlessRetryable(error, routed, effect, search)
-            if (ticket !== undefined) this.#order.refused(ticket)
-            if (!(error instanceof PeerUnreachable)) search.giveUpMs += this.#clock.nowMs() - startedMs
-          }
+        const target = this.#nextTarget(search, startedMs)
+        if (typeof target === 'string') {
+          await this.#waitFor(target, search)
+          continue
         }
-        const leftMs = Math.min(search.giveUpMs, endMs) - this.#clock.nowMs()
-        if (leftMs <= 0) throw this.#finalError(routed, search)
-        const waitMs = isNext ? Math.min(leftMs, RETRY_MS) : leftMs
-        if (ticket !== undefined && (isHeldUp || !isNext))
-          await this.#order.turns.next(ticket, waitMs, this.#clock)
-        else await this.#registry.leaderChanges.next(group, waitMs, this.#clock)
+        const attemptMs = Math.min(timeoutMs, search.endMs - startedMs)
+        try {
+          return await (target === this.#self
+            ? call.run(request, { group, timeoutMs: attemptMs, abort: signal && { signal } })
+            : this.#forward(target, call, request, search, attemptMs))
+        } catch (error) {
+          this.#attemptFailed(error, search, startedMs)
+        }
+        await this.#waitFor('leader', search)
       }
     } finally {
-      if (ticket !== undefined) this.#order.leave(ticket)
+      if (search.ticket !== undefined) this.#order.leave(search.ticket)
     }
+  }
+
+  #beginSearch(routed: RoutedGroup, effect: CallEffect, isOrdered: boolean, timeoutMs: number): Search {
+    const ticket = isOrdered ? this.#order.enter(routed.group) : undefined
+    const giveUpMs = this.#clock.nowMs() + LEADER_WAIT_MS
+    const endMs = giveUpMs + timeoutMs
+    return { routed, effect, ticket, tried: new Set(), endMs, giveUpMs, lost: undefined, refusal: undefined }
+  }
+
+  #nextTarget({ routed, ticket, tried }: Search, nowMs: number): BrokerId | Obstacle {
+    if (ticket !== undefined && !this.#order.isNext(ticket)) return 'turn'
+    const target = this.#target(routed, tried)
+    if (target === undefined) return 'leader'
+    return ticket === undefined || this.#order.mayGo(ticket, target, nowMs) ? target : 'earlier-replies'
+  }
+
+  /** Throws if the call has no time left. */
+  #waitFor(obstacle: Obstacle, search: Search): Promise<unknown> {
+    const leftMs = Math.min(search.giveUpMs, search.endMs) - this.#clock.nowMs()
+    if (leftMs <= 0) throw this.#finalError(search)
+    const waitMs = obstacle === 'turn' ? leftMs : Math.min(leftMs, RETRY_MS)
+    return obstacle === 'leader' || search.ticket === undefined
+      ? this.#registry.leaderChanges.next(search.routed.group, waitMs, this.#clock)
+      : this.#order.turns.next(search.ticket, waitMs, this.#clock)
+  }
+
+  async #forward<Request, Reply>(
+    target: BrokerId,
+    call: Call<Request, Reply>,
+    request: Request,
+    { routed: { group }, effect }: Search,
+    timeoutMs: number,
+  ): Promise<Reply> {
+    const abort = effect === 'not-idempotent' ? undefined : this.#abortOf(target)
+    const reply = await this.calls.at(target, call, request, { group, timeoutMs: timeoutMs + HOP_MS, abort })
+    this.#hint(group, target)
+    return reply
   }
 
   #target(routed: RoutedGroup, tried: Set<BrokerId>): BrokerId | undefined {
@@ -198,16 +233,18 @@ export class Router {
     return next
   }
 
-  /** The partition may move while a call waits, and a learner may lead before the metadata lists it as a replica. */
-  #candidates({ group, replicas }: RoutedGroup): readonly BrokerId[] {
-    const current = this.#metadata.partition(group)?.placement
-    return current === undefined ? replicas : [...replicas, ...current.replicas, ...current.learners]
+  /** A learner may lead before the metadata lists it as a replica. */
+  #candidates(routed: RoutedGroup): readonly BrokerId[] {
+    const learners = this.#metadata.partition(routed.group)?.placement.learners ?? []
+    return [...this.replicasOf(routed), ...learners]
   }
 
-  #throwUnlessRetryable(error: unknown, routed: RoutedGroup, effect: CallEffect, search: Search): void {
+  /** Throws unless the call may be retried. */
+  #attemptFailed(error: unknown, search: Search, startedMs: number): void {
+    const { routed, effect, ticket } = search
     if (isUnknown(error)) {
       this.#hints.delete(routed.group)
-      if (effect === 'not-idempotent') throw outcomeUnknown(error)
+      if (effect === 'not-idempotent') throw replyLost(error)
       if (effect === 'idempotent') search.lost = error
     } else if (error instanceof PeerUnreachable) {
       this.#hints.delete(routed.group)
@@ -218,8 +255,10 @@ export class Router {
       else if (error.code !== 'not-enough-in-sync') this.#hints.delete(routed.group)
     } else {
       const isDecided = error instanceof SynodError && DECIDED.has(error.code)
-      throw search.lost === undefined || isDecided ? error : outcomeUnknown(search.lost)
+      throw search.lost === undefined || isDecided ? error : replyLost(search.lost)
     }
+    if (ticket !== undefined) this.#order.refused(ticket)
+    if (!(error instanceof PeerUnreachable)) search.giveUpMs += this.#clock.nowMs() - startedMs
   }
 
   #hint(group: GroupId, leader: BrokerId): void {
@@ -227,41 +266,14 @@ export class Router {
     this.#hints.set(group, leader)
   }
 
-  #finalError(routed: RoutedGroup, search: Search): SynodError {
-    if (search.lost !== undefined) return outcomeUnknown(search.lost)
-    if (search.refusal !== undefined) return search.refusal
-    const alive = routed.replicas.filter((broker) => this.#reaches(broker)).length
-    const needed = majority(routed.replicas.length)
-    if (alive < needed) {
-      return new SynodError(
-        'no-quorum',
-        `Only ${alive} of ${routed.replicas.length} replicas can be reached; ${needed} are needed.`,
-        {
-          hint: 'Bring the missing brokers back; nothing was stored, so the request can be sent again.',
-          retryAfterMs: 2_000,
-        },
-      )
-    }
-    return new SynodError('no-leader', 'The replicas have not agreed on a leader yet.', {
-      hint: 'Try again in a moment; nothing was stored.',
-      retryAfterMs: 1_000,
-    })
+  #finalError({ routed, lost, refusal }: Search): SynodError {
+    if (lost !== undefined) return replyLost(lost)
+    const replicas = this.replicasOf(routed)
+    return refusal ?? leaderless(replicas.filter((broker) => this.#reaches(broker)).length, replicas.length)
   }
 }
 
 /** The call may have run, or may still run. */
 function isUnknown(error: unknown): error is Error {
   return error instanceof PeerLost || (error instanceof SynodError && error.code === 'outcome-unknown')
-}
-
-function outcomeUnknown(cause: Error): SynodError {
-  if (cause instanceof SynodError) return cause
-  return new SynodError(
-    'outcome-unknown',
-    'The connection to the leader was lost, so the request may or may not have succeeded.',
-    {
-      hint: 'Send it again with the same Idempotency-Key: it then takes effect only once.',
-      cause,
-    },
-  )
 }

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { SynodError, type ErrorCode } from '../../../src/errors.ts'
-import type { AnyReplica } from '../../../src/partition/hosting/group-kind.ts'
+import type { AnyReplica, Placements } from '../../../src/partition/hosting/group-kind.ts'
 import { Registry } from '../../../src/partition/hosting/registry.ts'
 import { CallTable } from '../../../src/partition/routing/call-table.ts'
 import { encodeBody, json, type Call, type CallEffect } from '../../../src/partition/routing/call.ts'
@@ -12,12 +12,14 @@ import { turns, VirtualClock } from '../../support/virtual-clock.ts'
 
 const SELF = brokerId(1)
 const GROUP = groupId(7)
-const ROUTED = { group: GROUP, replicas: [1, 2, 3].map(brokerId) }
+const ROUTED = { group: GROUP, replicas: [1, 2, 3].map(brokerId), configuration: 2 }
 
 type Reaction = string | Error | { readonly afterMs: number; readonly answer: string | Error }
 
 /** A router whose peers and local replica follow a script, one response per call. */
-function open(options: { isHere?: boolean; alive?: readonly number[]; leader?: number } = {}) {
+function open(
+  options: { isHere?: boolean; alive?: readonly number[]; leader?: number; placement?: object } = {},
+) {
   const clock = new VirtualClock()
   const registry = new Registry()
   const paxos = { isVoter: true, leader: undefined as BrokerId | undefined }
@@ -47,7 +49,9 @@ function open(options: { isHere?: boolean; alive?: readonly number[]; leader?: n
     },
   } as unknown as Transport
   const alive = new Set((options.alive ?? [2, 3]).map(brokerId))
-  const metadata = { partition: () => undefined }
+  const metadata = {
+    partition: () => options.placement && { placement: options.placement, topic: { id: 't' } },
+  } as unknown as Placements
   const router = new Router({
     calls: new CallTable(SELF, transport, metadata),
     metadata,
@@ -323,5 +327,17 @@ test('a rejection is final only if no earlier attempt was lost', async () => {
     assert.equal((await run('idempotent')).outcome, code)
     reactions.push(new PeerLost('cut'), error(code))
     assert.equal((await run('idempotent')).outcome, 'outcome-unknown', code)
+  }
+})
+
+test('the newer of two placements decides whom to ask, and whether a majority is missing', async () => {
+  for (const [configuration, outcome, first] of [
+    [3, 'no-leader', 'broker 4 within 10500'],
+    [1, 'no-quorum', undefined],
+  ] as const) {
+    const placement = { configuration, replicas: [4, 5, 6], learners: [] }
+    const { run, asked, reactions } = open({ isHere: false, alive: [4, 5], placement })
+    reactions.push(...Array.from({ length: 100 }, () => error('no-leader')))
+    assert.deepEqual([(await run()).outcome, asked[0]], [outcome, first])
   }
 })
