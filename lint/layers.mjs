@@ -50,7 +50,15 @@ export const LAYERS = {
     'partition/replica/state-machine.ts',
     'partition/replica/deadline-heap.ts',
   ],
-  'consumer-groups/coordinator': [...BASE, 'observability', 'partition', 'consumer-groups/machine'],
+  'consumer-groups/consumed': [...BASE, 'partition', 'consumer-groups/machine/commands.ts'],
+  'consumer-groups/coordinator': [
+    ...BASE,
+    'observability',
+    'partition',
+    'consumer-groups/machine',
+    'consumer-groups/consumed',
+    'partitioner.ts',
+  ],
   'consumer-groups': [...BASE, 'observability', 'partition', 'controller'],
 
   'gateway/ports.ts': BASE,

@@ -10,6 +10,7 @@ import { buildTransport, bootstrapCalls } from './broker/network.ts'
 import { connectionsWithin, openFilesMax } from './broker/open-files.ts'
 import { findWorkingCluster } from './broker/recovery/working-cluster.ts'
 import type { BrokerConfig } from './config.ts'
+import { describeGroupMetrics } from './consumer-groups/metrics.ts'
 import { Gateway } from './gateway/gateway.ts'
 import { DEFAULT_GATEWAY_OPTIONS } from './gateway/options.ts'
 import { createLogger, type Logger } from './observability/logger.ts'
@@ -143,6 +144,10 @@ class Broker implements RunningBroker {
     storeEvents.on('damage', (report) => damage.onDamage(report))
     this.#gateway = this.#buildGateway()
     describeMetrics(this.#metrics, { engine, transport, disk })
+    describeGroupMetrics(
+      this.#metrics,
+      () => this.#composition.control?.services.groups.coordinators.all() ?? [],
+    )
   }
 
   get publicPort(): number {

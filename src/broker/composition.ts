@@ -193,6 +193,7 @@ export class Composition {
     this.engine.heartbeats.stop()
     this.engine.voteEligibility.halt()
     this.engine.consistencyChecks.stop()
+    this.#control?.services.groups.stop()
     for (const monitor of Object.values(this.#monitors)) monitor.stop()
   }
 

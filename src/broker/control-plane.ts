@@ -78,10 +78,13 @@ export class ControlPlane {
     const { hosting } = this.#options
     switch (event.kind) {
       case 'partitions-created':
+        this.services.groups.topicsChanged()
         return hosting.created(event.topic, event.placements)
       case 'topic-altered':
+        this.services.groups.topicsChanged()
         return hosting.altered(event.topic)
       case 'topic-deleted':
+        this.services.groups.topicsChanged()
         return hosting.deleted(event.topic.name, event.groups)
       case 'broker-changed':
         this.#formerPeers.delete(event.broker.id)

@@ -1,4 +1,5 @@
 import { crc32 } from 'node:zlib'
+import { ShardTopic } from '../consumer-groups/coordinator/shard.ts'
 import { Metadata } from '../controller/metadata/metadata.ts'
 import { CallTable } from '../partition/routing/call-table.ts'
 import type { Clock } from '../time/clock.ts'
@@ -55,6 +56,8 @@ export interface Engine extends Environment {
   readonly consistencyChecks: ConsistencyChecks
   readonly router: Router
   readonly host: ReplicaHost
+  /** Hosting opens the shards of consumer groups through it, and their service listens to it. */
+  readonly shardTopic: ShardTopic
 }
 
 /** `fatal` stops the broker. Each part depends only on parts above it, and subscribes to their events. */
@@ -113,5 +116,11 @@ export function buildEngine(environment: Environment, fatal: (error: unknown) =>
     applied: (position) => consistencyChecks.applied(position),
     fatal,
   }
-  return { ...shared, self, metadata, loop, heartbeats, voteEligibility, consistencyChecks, router, host }
+  const shardTopic = new ShardTopic({
+    partitions: 16,
+    wallMs: () => time.nowMs(),
+    checkpointEntries: config.overrides?.checkpointEntries,
+  })
+  const parts = { metadata, loop, heartbeats, voteEligibility, consistencyChecks, router, host, shardTopic }
+  return { ...shared, self, ...parts }
 }

@@ -60,6 +60,11 @@ export function gatewayPorts(options: {
       paxos: async (topic, partition) => services().inspector.partition(topic, partition),
     },
     operations: operationsPort(services),
+    groups: groupsPort(() => {
+      // Even a fetch writes to the log of its shard.
+      checkWritable()
+      return services().groups
+    }),
     cluster: {
       broker: options.self,
       get clusterId() {
@@ -71,6 +76,23 @@ export function gatewayPorts(options: {
       describe: async () => services().status.describe(),
       health: options.health,
     },
+  }
+}
+
+function groupsPort(groups: () => Ports['groups']): Ports['groups'] {
+  return {
+    create: async (...call) => groups().create(...call),
+    find: async (...call) => groups().find(...call),
+    describe: async (...call) => groups().describe(...call),
+    list: async (...call) => groups().list(...call),
+    alter: async (...call) => groups().alter(...call),
+    delete: async (...call) => groups().delete(...call),
+    parked: async (...call) => groups().parked(...call),
+    unpark: async (...call) => groups().unpark(...call),
+    removeMember: async (...call) => groups().removeMember(...call),
+    fetch: async (...call) => groups().fetch(...call),
+    settle: async (...call) => groups().settle(...call),
+    join: async (...call) => groups().join(...call),
   }
 }
 

@@ -10,7 +10,8 @@ import type { Engine } from './engine.ts'
 export const INTERNAL_TOPICS: InternalTopic[] = []
 
 /** Decides which state machine the partitions of a topic run. */
-export function groupKinds({ config: { memory }, clock, time }: Engine): (topic: Topic) => GroupKind {
+export function groupKinds({ config, clock, time, shardTopic }: Engine): (topic: Topic) => GroupKind {
+  const { memory } = config
   const records = recordsKind({
     cache: new TailCache(memory.tailCacheBytes),
     ahead: new ReadAhead(memory.readAheadBytes, () => clock.nowMs()),
@@ -18,7 +19,7 @@ export function groupKinds({ config: { memory }, clock, time }: Engine): (topic:
   })
   return ({ name }) => {
     if (!name.startsWith(RESERVED_TOPIC_PREFIX)) return records
-    const kind = INTERNAL_TOPICS.find((internal) => internal.name === name)
+    const kind = [shardTopic, ...INTERNAL_TOPICS].find((internal) => internal.name === name)
     if (kind === undefined) throw unknownFeature(`the internal topic ${name}`)
     return kind
   }

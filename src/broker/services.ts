@@ -1,3 +1,4 @@
+import { groupService } from '../consumer-groups/service.ts'
 import { ClusterStatus } from '../controller/cluster-status.ts'
 import { ControllerCalls } from '../controller/controller-calls.ts'
 import { Controller } from '../controller/controller.ts'
@@ -35,12 +36,14 @@ export function buildServices(engine: Engine, group: MetadataGroup, { disk, full
   })
   const calls = new ControllerCalls(group, controller, router, engine.newId)
   const log = new PartitionLog(engine, fullDisk, config.produceTimeoutMs)
+  const directory = new TopicDirectory(group, calls)
   const leaderships = new Leaderships(engine)
   return {
     log,
     clientLog: new OwnWritesLog(log),
     calls,
-    directory: new TopicDirectory(group, calls),
+    directory,
+    groups: groupService({ ...engine, wallMs: () => engine.time.nowMs(), log, directory, controller: calls }),
     operations: new Operations(group, calls, health),
     admin: new GroupAdmin(engine),
     inspector: new Inspector(engine),

@@ -2,6 +2,7 @@ import { json, type Call, type CallEffect } from '../partition/routing/call.ts'
 import { CONTROLLER_GROUP } from '../types/ids.ts'
 import { isLeaderless, SynodError } from '../errors.ts'
 import type { Router } from '../partition/routing/router.ts'
+import { sharedRun } from '../time/shared-run.ts'
 import type { BrokerInfo } from '../types/topic.ts'
 import type { Controller } from './controller.ts'
 import type { MetadataGroup } from './metadata/metadata-group.ts'
@@ -19,8 +20,6 @@ export class ControllerCalls {
   readonly #request: Call<ControllerRequest, ControllerAnswer>
   readonly #introduction: Call<ControllerRequest, ControllerAnswer>
   readonly #router: Router
-  #asking: Promise<void> | undefined
-  #askingNext: Promise<void> | undefined
 
   constructor(group: MetadataGroup, controller: Controller, router: Router, newId: () => string) {
     this.newRequestId = newId
@@ -100,26 +99,14 @@ export class ControllerCalls {
     return answer
   }
 
-  /**
-   * Waits until this broker has applied all that the controller had committed at the time of the call. Callers that
-   * arrive during a request share the next one, because the current reply could be too old for them.
-   */
+  /** Waits until this broker has applied all that the controller had committed at the time of the call. */
   catchUp(): Promise<void> {
-    const asking = this.#asking
-    if (asking === undefined) {
-      this.#asking = this.#ask({ kind: 'position' })
-        .then(({ slot }) => this.#group.reached(slot, LEARN_TIMEOUT_MS))
-        .finally(() => (this.#asking = undefined))
-      return this.#asking
-    }
-    this.#askingNext ??= asking
-      .catch(() => {})
-      .then(() => {
-        this.#askingNext = undefined
-        return this.catchUp()
-      })
-    return this.#askingNext
+    return this.#catchUp()
   }
+
+  readonly #catchUp = sharedRun(() =>
+    this.#ask({ kind: 'position' }).then(({ slot }) => this.#group.reached(slot, LEARN_TIMEOUT_MS)),
+  )
 
   #ask(request: ControllerRequest): Promise<ControllerAnswer> {
     const routed = { group: CONTROLLER_GROUP, replicas: this.#group.voters }

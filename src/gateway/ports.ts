@@ -1,3 +1,4 @@
+import type { ConsumerGroups } from '../types/consumer-groups.ts'
 import type { BrokerId } from '../types/ids.ts'
 import type { Operation } from '../types/operation.ts'
 import type { BrokerStatus, Health, PaxosState } from '../types/status.ts'
@@ -16,6 +17,7 @@ export interface Ports {
   readonly topics: Topics
   readonly cluster: ClusterView
   readonly operations: OperationsPort
+  readonly groups: ConsumerGroups
 }
 
 export interface Topics {

@@ -8,11 +8,15 @@ import { invariant } from '../types/invariant.ts'
 export interface Metrics {
   counter(name: string, help: string, read: () => number): void
   gauge(name: string, help: string, read: () => number): void
+  /** A family of series that come and go. It is a counter if its name ends with `_total`, and otherwise a gauge. */
+  labelled(name: string, help: string, labelNames: string[], read: () => Promise<Sample[]>): void
   /** `buckets` are upper bounds in ascending order. */
   histogram(name: string, help: string, buckets: number[]): { observe(value: number): void }
   render(): Promise<string>
   readonly contentType: string
 }
+
+export type Sample = readonly [labelValues: string[], value: number]
 
 /** `withProcess` adds memory, CPU, event loop delay and garbage collection. */
 export function createMetrics({ withProcess }: { readonly withProcess: boolean }): Metrics {
@@ -32,6 +36,16 @@ export function createMetrics({ withProcess }: { readonly withProcess: boolean }
     },
     gauge(name, help, read) {
       const gauge: Gauge = new Gauge({ ...describe(name, help), collect: () => gauge.set(read()) })
+    },
+    labelled(name, help, labelNames, read) {
+      const collect = async () => {
+        const samples = await read()
+        family.reset()
+        for (const [labels, value] of samples) family.labels(...labels).inc(value)
+      }
+      const isCounter = name.endsWith('_total')
+      const options = { ...describe(name, help, isCounter), labelNames, collect }
+      const family: Counter | Gauge = isCounter ? new Counter(options) : new Gauge(options)
     },
     histogram: (name, help, buckets) => new Histogram({ ...describe(name, help), buckets }),
     render: () => registry.metrics(),

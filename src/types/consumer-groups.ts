@@ -108,6 +108,8 @@ export interface Fetched {
   readonly leaseMs: number
   readonly records: readonly LeasedRecord[]
   readonly why: 'no-records' | 'paused' | 'owned-by-members' | 'open-full' | undefined
+  /** The only record may be killing its workers, or is at its last attempt. The worker should hold no other. */
+  readonly isIsolated: boolean
   /** The records of `FetchRequest.settle` that the caller no longer held. */
   readonly lost: readonly RecordId[]
 }

@@ -67,12 +67,23 @@ export interface FakePorts extends Ports {
   readonly cluster: FakeCluster
 }
 
+/** Tests of consumer groups use real brokers. */
+const NO_GROUPS = new Proxy({} as Ports['groups'], {
+  get: () => () => Promise.reject(new SynodError('no-leader', 'The fake cluster has no consumer groups.')),
+})
+
 /** An in-memory cluster of three brokers, seen from broker 1. */
 export function fakePorts(brokerCount = 3): FakePorts {
   const log = new FakeLog()
   const cluster = new FakeCluster(brokerCount)
   const ids = pluck(cluster.brokers(), 'id')
-  return { log, cluster, operations: new FakeOperations(ids), topics: new FakeTopics(log, ids) }
+  return {
+    log,
+    cluster,
+    groups: NO_GROUPS,
+    operations: new FakeOperations(ids),
+    topics: new FakeTopics(log, ids),
+  }
 }
 
 /** A hook for the fake log that always fails. */

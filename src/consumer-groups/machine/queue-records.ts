@@ -87,7 +87,7 @@ export class QueueRecords {
       state.setRecord(partition, offset, undefined)
       state.countLost(group, 1)
     } else if (outcome.as === 'released') {
-      set({ state: 'waiting', time: state.now, attempts: record.attempts - 1 })
+      set({ state: 'waiting', time: state.now + (outcome.delayMs ?? 0), attempts: record.attempts - 1 })
     } else if (isExhausted(group.config, record.attempts)) {
       set({ state: 'parked', time: state.wallMs, reason: storedReason(outcome) })
     } else if (outcome.as === 'abandoned') {

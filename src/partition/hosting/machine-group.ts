@@ -2,6 +2,7 @@ import type { SynodError } from '../../errors.ts'
 import { DEFAULT_TUNING, type PaxosTuning } from '../../paxos/options.ts'
 import type { Slot } from '../../types/ids.ts'
 import { LogCompaction } from '../replica/log-compaction.ts'
+import type { Waiting } from '../replica/proposals.ts'
 import { Replica } from '../replica/replica.ts'
 import { ENTRY_KIND, type StateMachine } from '../replica/state-machine.ts'
 import type { GroupStart, HostedGroup } from './group-kind.ts'
@@ -36,7 +37,12 @@ export class MachineGroup<Machine extends StateMachine<Result>, Result> implemen
         applied: (_entry, result) => this.applied(result),
         wasReset: () => this.wasReset(),
         turnEnded: () => this.turnEnded(),
-        roleChanged: start.onLeaderChange,
+        join: (queue) => this.join(queue),
+        stamp: (body) => this.stamp(body),
+        roleChanged: () => {
+          this.roleChanged()
+          start.onLeaderChange()
+        },
       },
     })
   }
@@ -49,6 +55,17 @@ export class MachineGroup<Machine extends StateMachine<Result>, Result> implemen
   stop(error: SynodError): void {
     this.replica.stop(error)
   }
+
+  /** May merge the leader's queued proposals into fewer entries. */
+  protected join(queue: readonly Waiting<Result>[]): readonly Waiting<Result>[] {
+    return queue
+  }
+
+  /** May write the leader's time into a command, just before it is appended. */
+  protected stamp(_body: Uint8Array): void {}
+
+  /** The replica has a new role, ballot or leader. */
+  protected roleChanged(): void {}
 
   /** Runs on every replica after each entry. */
   protected applied(_result: Result): void {}

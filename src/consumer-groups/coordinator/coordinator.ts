@@ -1,0 +1,20 @@
+import { DeadLetters } from './dead-letters.ts'
+import { Fetches } from './fetches.ts'
+import type { Leadership } from './leadership.ts'
+import { proposeTicks } from './ticks.ts'
+import { TopicSync } from './topic-sync.ts'
+
+/** Everything that the leader of a shard keeps in memory. A successor rebuilds it from the machine and from callers. */
+export class Coordinator {
+  readonly leadership: Leadership
+  readonly fetches: Fetches
+  readonly topicSync: TopicSync
+
+  constructor(leadership: Leadership) {
+    this.leadership = leadership
+    this.fetches = new Fetches(leadership)
+    this.topicSync = new TopicSync(leadership)
+    new DeadLetters(leadership).start()
+    proposeTicks(leadership)
+  }
+}

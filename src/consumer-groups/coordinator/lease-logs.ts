@@ -1,0 +1,60 @@
+// Builds the `logs` of a lease command. Every replica stores and parses them, so they include only what the lease can use.
+import { crc32 } from 'node:zlib'
+import { GROUP_LIMITS } from '../../types/group-settings.ts'
+import { endOf } from '../consumed/record-reader.ts'
+import type { LogRange } from '../machine/commands.ts'
+import { inTurn, unreadCount } from '../machine/policy.ts'
+import type { Group } from '../machine/state.ts'
+import { ignoreExpected } from './errors.ts'
+import type { Leadership } from './leadership.ts'
+
+/** The size of the records that one lease reads for their keys. */
+const HASHED_BYTES_MAX = 4 * 1024 * 1024
+
+/** The next partitions in turn that have new records. Each of the `leasesAhead` can use up one of them first. */
+export function usableLogs(
+  { machine, time }: Leadership,
+  group: Group,
+  known: readonly LogRange[],
+  leasesAhead: number,
+): readonly LogRange[] {
+  const countMax = GROUP_LIMITS.runsPerDelivery + leasesAhead
+  let logs = known.filter(
+    (log) => unreadCount(group, log) > 0 && group.partitions[log.partition]?.seekTo === undefined,
+  )
+  // A short list keeps the leased partitions, because a settlement in the same entry may free one.
+  if (group.mode === 'ordered' && logs.length > countMax) {
+    const at = time.atMs()
+    logs = logs.filter((log) => machine.availability(group, [log], at).records > 0)
+  }
+  return inTurn(group, logs).slice(0, countMax)
+}
+
+/** Adds the key hashes of the next `count` new records. It omits partitions that are not needed or cannot be read. */
+export async function withKeys(
+  { host }: Leadership,
+  group: Group,
+  logs: readonly LogRange[],
+  count: number,
+): Promise<LogRange[]> {
+  const topic = host.topics.byId(group.topicId)
+  const keyed: LogRange[] = []
+  if (topic === undefined) return keyed
+  let bytes = 0
+  for (const log of logs) {
+    const from = Math.max(log.start, group.partitions[log.partition]?.next ?? 0)
+    const end = Math.min(log.end, from + count)
+    const hashes: (number | null)[] = []
+    for (let offset = from; offset < end && bytes < HASHED_BYTES_MAX;) {
+      const batch = await host.reader.batchAt(topic, log.partition, offset).catch(ignoreExpected)
+      if (batch === undefined) break
+      for (const { key } of batch.records.slice(offset - batch.baseOffset, end - batch.baseOffset))
+        hashes.push(key === undefined ? null : crc32(key))
+      offset = endOf(batch)
+      bytes += batch.byteLength
+    }
+    count -= hashes.length
+    if (hashes.length > 0) keyed.push({ ...log, keys: { from, hashes } })
+  }
+  return keyed
+}

@@ -1,0 +1,71 @@
+import { SynodError } from '../errors.ts'
+import type { LeasedRecord } from '../types/consumer-groups.ts'
+import type { GroupId } from '../types/ids.ts'
+import type { Topic } from '../types/topic.ts'
+import type { RecordReader } from './consumed/record-reader.ts'
+import type { FetchReply } from './coordinator/fetch-protocol.ts'
+import type { Lease, Run } from './machine/commands.ts'
+import { sourceOf } from './source.ts'
+
+/** The runs of a lease, split by what became of them. */
+export interface LeaseContent {
+  readonly records: LeasedRecord[]
+  readonly read: Run[]
+  /** They follow the last record that fits, or the last one of their run that could be read. */
+  readonly cut: Run[]
+  readonly unreadable: Run[]
+  /** Why a record could not be read. */
+  error: SynodError | undefined
+}
+
+interface Origin {
+  readonly topic: Topic
+  readonly shard: GroupId
+  readonly group: FetchReply['group']
+}
+
+/** Reads the records of a lease up to `bytesMax` of keys and values, and the first one whatever its size. */
+export async function readLease(
+  reader: RecordReader,
+  { topic, shard, group }: Origin,
+  lease: Lease,
+  bytesMax: number,
+): Promise<LeaseContent> {
+  const content: LeaseContent = { records: [], read: [], cut: [], unreadable: [], error: undefined }
+  const { records } = content
+  const fence = group.mode === 'ordered' ? lease.delivery : undefined
+  const failedPartitions = new Set<number>()
+  let bytes = 0
+  let runStart = 0
+  for (const [index, [partition, first, count]] of lease.runs.entries()) {
+    const source = sourceOf(shard, group.id, partition, lease.seekFences[index]!)
+    let taken = 0
+    try {
+      while (taken < count && bytes <= bytesMax && !failedPartitions.has(partition)) {
+        const batch = await reader.batchAt(topic, partition, first + taken)
+        const start = first - batch.baseOffset
+        for (const record of batch.records.slice(start + taken, start + count)) {
+          bytes += record.value.length + Buffer.byteLength(record.key ?? '')
+          if (bytes > bytesMax && records.length > 0) break
+          records.push({
+            partition,
+            batch,
+            record,
+            attempt: lease.attempts[runStart + taken++]!,
+            source,
+            fence,
+          })
+        }
+      }
+    } catch (error) {
+      if (!(error instanceof SynodError)) throw error
+      content.error = error
+      failedPartitions.add(partition)
+    }
+    const rest = taken === 0 && failedPartitions.has(partition) ? content.unreadable : content.cut
+    if (taken > 0) content.read.push([partition, first, taken])
+    if (taken < count) rest.push([partition, first + taken, count - taken])
+    runStart += count
+  }
+  return content
+}

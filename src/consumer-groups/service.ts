@@ -1,0 +1,80 @@
+import type { ControllerCalls } from '../controller/controller-calls.ts'
+import type { Metadata } from '../controller/metadata/metadata.ts'
+import type { TopicDirectory } from '../controller/topics.ts'
+import { SynodError } from '../errors.ts'
+import type { Heartbeats } from '../partition/hosting/heartbeats.ts'
+import type { Registry } from '../partition/hosting/registry.ts'
+import type { Router } from '../partition/routing/router.ts'
+import { sharedRun } from '../time/shared-run.ts'
+import { Ticker } from '../time/ticker.ts'
+import type { ConsumerGroups } from '../types/consumer-groups.ts'
+import { Administration } from './administration.ts'
+import { ConsumedTopics } from './consumed/consumed-topics.ts'
+import { LogEnds } from './consumed/log-ends.ts'
+import { RangeSources } from './consumed/range-sources.ts'
+import { RecordReader } from './consumed/record-reader.ts'
+import { Coordinators } from './coordinator/coordinators.ts'
+import type { CoordinatorHost } from './coordinator/leadership.ts'
+import type { ShardTopic } from './coordinator/shard.ts'
+import { Deliveries } from './deliveries.ts'
+import { groupLister } from './group-list.ts'
+import { ShardRouter } from './shard-router.ts'
+
+interface Parts extends Pick<CoordinatorHost, 'clock' | 'wallMs' | 'newId' | 'logger' | 'log'> {
+  readonly registry: Registry
+  readonly router: Router
+  readonly heartbeats: Heartbeats
+  readonly metadata: Metadata
+  readonly shardTopic: ShardTopic
+  readonly directory: TopicDirectory
+  readonly controller: ControllerCalls
+}
+
+export interface GroupService extends ConsumerGroups {
+  readonly coordinators: Coordinators
+  /** A topic was deleted, or has new partitions. */
+  topicsChanged(): void
+  /** Ends all waits and background work. */
+  stop(): void
+}
+
+/** Assembles a broker's two roles: it serves any group to its clients, and it coordinates the shards that it leads. */
+export function groupService(parts: Parts): GroupService {
+  const { log, clock, shardTopic } = parts
+  const topics = new ConsumedTopics(parts.metadata, () => parts.controller.catchUp())
+  const ends = new LogEnds({ topics, sources: new RangeSources(parts), log, clock })
+  const host = { ...parts, self: parts.router.calls.self, topics, ends, reader: new RecordReader(log) }
+  const coordinators = new Coordinators(shardTopic, parts.registry, host)
+  const shards = new ShardRouter({ ...parts, topics, coordinators })
+  const createShards = sharedRun(() => parts.directory.internal(shardTopic))
+  const admin = new Administration(shards, host, createShards)
+  const deliveries = new Deliveries(shards, host)
+  // The metadata can report thousands of changes in one turn.
+  const followTopics = new Ticker(clock, Infinity, () => {
+    ends.forgetDeleted()
+    for (const { topicSync } of coordinators.all()) topicSync.wake()
+  })
+  return {
+    coordinators,
+    create: (...call) => admin.create(...call),
+    find: (ref) => admin.find(ref),
+    describe: (ref) => admin.describe(ref),
+    list: groupLister(shards),
+    alter: (...call) => admin.alter(...call),
+    delete: (...call) => admin.delete(...call),
+    parked: (...call) => admin.parked(...call),
+    unpark: (...call) => admin.unpark(...call),
+    fetch: (...call) => deliveries.fetch(...call),
+    settle: (...call) => deliveries.settle(...call),
+    join: () => Promise.reject(new SynodError('internal', 'Members are not supported yet.')),
+    removeMember: () => Promise.reject(new SynodError('not-found', 'The group has no such member.')),
+    topicsChanged() {
+      if (parts.metadata.topic(shardTopic.name) !== undefined) followTopics.start(0)
+    },
+    stop() {
+      followTopics.stop()
+      deliveries.stop()
+      coordinators.stop()
+    },
+  }
+}

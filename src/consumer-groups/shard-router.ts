@@ -1,0 +1,121 @@
+import { crc32 } from 'node:zlib'
+import { SynodError } from '../errors.ts'
+import { topicDeleted } from '../partition/errors.ts'
+import type { Placements } from '../partition/hosting/group-kind.ts'
+import { json, type Call, type CallContext, type CallEffect } from '../partition/routing/call.ts'
+import type { Router } from '../partition/routing/router.ts'
+import type { Clock } from '../time/clock.ts'
+import type { GroupRef } from '../types/consumer-groups.ts'
+import type { GroupId } from '../types/ids.ts'
+import type { PartitionPlacement } from '../types/topic.ts'
+import { CallLimit } from './call-limit.ts'
+import { topicKey, type ConsumedTopics } from './consumed/consumed-topics.ts'
+import type { Coordinator } from './coordinator/coordinator.ts'
+import type { Coordinators } from './coordinator/coordinators.ts'
+import { groupNotFound, hasCode } from './coordinator/errors.ts'
+import { COMMAND_TIMEOUT_MS, type GroupKey } from './coordinator/leadership.ts'
+import type { ShardTopic } from './coordinator/shard.ts'
+
+/** For all shards together. It is well below the transport's limit, so forwarded produces always find room. */
+const CALLS_MAX = 4_096
+
+interface Parts {
+  readonly router: Router
+  readonly metadata: Placements
+  readonly clock: Clock
+  readonly shardTopic: ShardTopic
+  readonly topics: ConsumedTopics
+  readonly coordinators: Coordinators
+}
+
+/** Finds the shard of a group, and runs calls at its coordinator. It never creates the internal topic. */
+export class ShardRouter {
+  readonly #parts: Parts
+  readonly #limits = new Map<GroupId, CallLimit>()
+
+  constructor(parts: Parts) {
+    this.#parts = parts
+  }
+
+  /** Requests and replies are plain JSON, so undefined fields are missing after a hop. */
+  define<Request, Reply>(
+    name: string,
+    effect: Exclude<CallEffect, 'not-idempotent'>,
+    run: (coordinator: Coordinator, request: Request, context: CallContext) => Reply | Promise<Reply>,
+  ): Call<Request, Reply> {
+    const { router, coordinators } = this.#parts
+    return router.calls.define({
+      name,
+      request: json<Request>(),
+      reply: json<Reply>(),
+      effect: () => effect,
+      run: (request, context) => run(coordinators.of(context.group), request, context),
+    })
+  }
+
+  /** Empty until the first group is created. */
+  async all(): Promise<readonly PartitionPlacement[]> {
+    const { topics, shardTopic } = this.#parts
+    return (await topics.byName(shardTopic.name))?.partitions ?? []
+  }
+
+  /** Errors: 'topic-deleted'; 'group-not-found' if there are no shards yet. */
+  async shardOf(ref: GroupRef): Promise<PartitionPlacement> {
+    const { topic } = ref
+    const shards = await this.all()
+    if (this.#parts.metadata.groupStatus(topic.partitions[0]!.group) === 'deleted')
+      throw topicDeleted(topic.name)
+    if (shards.length === 0) throw groupNotFound(groupKey(ref), false)
+    return shards[shardIndex(topic.id, ref.name, shards.length)]!
+  }
+
+  async call<Request, Reply>(ref: GroupRef, call: Call<Request, Reply>, request: Request): Promise<Reply> {
+    return this.limited(await this.shardOf(ref), call, request)
+  }
+
+  /** For calls whose number depends on clients. They must not wait for events. */
+  limited<Request, Reply>(
+    shard: PartitionPlacement,
+    call: Call<Request, Reply>,
+    request: Request,
+  ): Promise<Reply> {
+    let limit = this.#limits.get(shard.group)
+    if (limit === undefined) {
+      const { metadata, clock } = this.#parts
+      const shardCount = metadata.partition(shard.group)!.topic.partitions.length
+      this.#limits.set(shard.group, (limit = new CallLimit(clock, Math.ceil(CALLS_MAX / shardCount))))
+    }
+    return limit.run(() => this.atShard(shard, call, request))
+  }
+
+  /** For calls whose number the caller bounds. `waitMs` is how long the call may wait at the coordinator. */
+  async atShard<Request, Reply>(
+    shard: PartitionPlacement,
+    call: Call<Request, Reply>,
+    request: Request,
+    waitMs = 0,
+  ): Promise<Reply> {
+    try {
+      return await this.#parts.router.atLeader(shard, call, request, waitMs + COMMAND_TIMEOUT_MS)
+    } catch (cause) {
+      // The router's own words are meant for producers.
+      if (hasCode(cause, 'outcome-unknown')) {
+        const detail =
+          "The group's coordinator did not confirm the request, so it may or may not have succeeded."
+        throw new SynodError(cause.code, detail, { hint: 'Send the request again.', cause })
+      }
+      if (!hasCode(cause, 'not-enough-in-sync')) throw cause
+      const detail = 'Too few of the brokers that store this group are in sync.'
+      throw new SynodError('no-quorum', detail, { retryAfterMs: 1_000, cause })
+    }
+  }
+}
+
+/** The result must never change, because it decides where a group is stored. */
+export function shardIndex(topicId: string, name: string, shardCount: number): number {
+  return crc32(`${topicId}/${name}`) % shardCount
+}
+
+export function groupKey({ topic, name, id }: GroupRef): GroupKey {
+  return { ...topicKey(topic), name, id }
+}
