@@ -73,6 +73,7 @@ export const LAYERS = {
   gateway: [...BASE, 'observability'],
 
   cli: ['types', 'partitioner.ts', 'version.ts'],
+  'cli/worker': ['types', 'cli', '../clients/typescript/src/client.ts'],
   'cli/commands/serve.ts': ['types', 'cli', 'index.ts', 'config.ts', 'config'],
   'cli/commands/unsafe-recover.ts': ['types', 'cli', 'index.ts', 'config.ts', 'config'],
   'cli/commands/doctor.ts': ['types', 'cli', 'config.ts', 'config'],

@@ -12,7 +12,7 @@ export const EXIT = {
 
 /** For `--help`. */
 export const EXIT_CODES_TEXT = `Exit codes:
-  0    success, including Ctrl-C for serve and dev
+  0    success, including Ctrl-C for serve, dev, work and tail --group
   1    the cluster rejected the request, or doctor found a problem
   64   invalid usage or configuration
   69   no broker responds, or a port is taken

@@ -39,6 +39,10 @@ const COMMANDS: Readonly<
   },
   produce: { summary: 'store each input line as a record', load: () => import('./commands/produce.ts') },
   tail: { summary: 'print records as they arrive', load: () => import('./commands/tail.ts') },
+  work: {
+    summary: 'run a command for each record of a consumer group',
+    load: () => import('./commands/work.ts'),
+  },
   cluster: { summary: 'show the brokers and the controller', load: () => import('./commands/cluster.ts') },
   completion: { summary: 'print a shell completion script', load: () => import('./commands/completion.ts') },
 }
@@ -72,22 +76,12 @@ function explain(error: unknown): number {
   return EXIT.internal
 }
 
-/** A closed pipe (`synod tail … | head`) is not an error. Brokers also survive a closed terminal or a full log disk. */
-function expectLostReader(asked: string | undefined): void {
-  process.stdout.on('error', (error: NodeJS.ErrnoException) => {
-    if (SERVERS.includes(asked)) return
-    if (error.code !== 'EPIPE') throw error
-    process.exit(EXIT.ok)
-  })
-}
-
 async function main(args: readonly string[]): Promise<number> {
   keepDebuggerClosed()
   if (SERVERS.includes(args[0])) ignoreReloadSignals()
-  expectLostReader(args[0])
   try {
     const isHelp = args[0] === 'help'
-    const program = await buildProgram(isHelp ? args[1] : args[0], processOutput())
+    const program = await buildProgram(isHelp ? args[1] : args[0], processOutput(SERVERS.includes(args[0])))
     await program.parseAsync([...args], { from: 'user' })
     return EXIT.ok
   } catch (error) {

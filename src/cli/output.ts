@@ -1,5 +1,6 @@
 import pc from 'picocolors'
 import { escapeLineSeparators } from '../types/json-line.ts'
+import { EXIT } from './exit-codes.ts'
 
 /** Only terminals get colours. Pipes, logs and CI jobs get plain text. */
 function colorsFor(stream: NodeJS.WriteStream) {
@@ -18,15 +19,30 @@ export interface Output {
   note(text: string): void
   /** Waits for standard output to drain, so that a slow reader applies backpressure. */
   drained(): Promise<void>
+  /** Like `line`, but resolves with whether the text was written. From then on, a closed pipe no longer ends the process. */
+  deliver(text: string): Promise<boolean>
 }
 
-export function processOutput(): Output {
+/** A closed pipe (`synod tail … | head`) is not an error. A server also survives a closed terminal or a full log disk. */
+export function processOutput(isServer: boolean): Output {
+  let endsWithPipe = true
+  process.stdout.on('error', (error: NodeJS.ErrnoException) => {
+    if (isServer) return
+    if (error.code !== 'EPIPE') throw error
+    if (endsWithPipe) process.exit(EXIT.ok)
+  })
   return {
     line: (text) => void process.stdout.write(`${escapeLineSeparators(text)}\n`),
     note: (text) => void process.stderr.write(`${text}\n`),
     async drained() {
       if (!process.stdout.writableNeedDrain) return
       await new Promise<void>((resolve) => process.stdout.once('drain', resolve))
+    },
+    deliver(text) {
+      endsWithPipe = false
+      return new Promise((resolve) =>
+        process.stdout.write(`${escapeLineSeparators(text)}\n`, (error) => resolve(!error)),
+      )
     },
   }
 }

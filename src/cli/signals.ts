@@ -1,6 +1,7 @@
 import { isatty } from 'node:tty'
 
 export const STOP_SIGNALS = ['SIGINT', 'SIGTERM'] as const
+export const SECOND_SIGNAL_AFTER_MS = 500
 
 /** Without a listener, SIGUSR1 makes Node open its debugger, which lets every local user run code in this process. */
 export function keepDebuggerClosed(): void {
@@ -12,7 +13,22 @@ export function ignoreReloadSignals(): void {
   for (const signal of ['SIGHUP', 'SIGUSR2'] as const) process.on(signal, () => {})
 }
 
-/** For `synod dev`: on a terminal, SIGHUP means that its window was closed. Under nohup there is no terminal. */
-export function foregroundStopSignals(): readonly NodeJS.Signals[] {
+/** On a terminal, SIGHUP means that its window was closed. Under nohup there is no terminal. */
+function foregroundStopSignals(): readonly NodeJS.Signals[] {
   return [0, 1, 2].some((fd) => isatty(fd)) ? [...STOP_SIGNALS, 'SIGHUP'] : STOP_SIGNALS
+}
+
+/** Resolves on the first stop signal and calls `onSecond` on later ones. */
+export function stopRequest(onSecond: () => void): Promise<void> {
+  let firstAtMs: number | undefined
+  return new Promise((asked) => {
+    for (const signal of foregroundStopSignals()) {
+      process.on(signal, () => {
+        // One Ctrl-C can arrive twice: from the terminal, and forwarded by npm.
+        if (firstAtMs !== undefined && performance.now() - firstAtMs > SECOND_SIGNAL_AFTER_MS) onSecond()
+        firstAtMs ??= performance.now()
+        asked()
+      })
+    }
+  })
 }

@@ -14,3 +14,8 @@ export function escapeLineSeparators(json: string): string {
 export function jsonLine(value: object): string {
   return `${escapeLineSeparators(JSON.stringify(value))}\n`
 }
+
+/** JSON forbids raw line breaks inside strings, so every line break is between two tokens. */
+export function onOneLine(json: string): string {
+  return json.includes('\n') || json.includes('\r') ? json.replaceAll(/[\r\n]/g, ' ') : json
+}

@@ -23,6 +23,7 @@ describe('synod', () => {
       'topic',
       'produce',
       'tail',
+      'work',
       'cluster',
       'doctor',
       'config',

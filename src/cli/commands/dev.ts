@@ -10,7 +10,7 @@ import { watchCluster } from '../dev/watch.ts'
 import { welcomeText } from '../dev/welcome.ts'
 import { localUrl } from '../http.ts'
 import type { Output } from '../output.ts'
-import { foregroundStopSignals } from '../signals.ts'
+import { stopRequest } from '../signals.ts'
 import { asCommandError } from '../start-failure.ts'
 import { wholeNumber } from './client-options.ts'
 
@@ -26,7 +26,6 @@ const RESTART_DELAY_MS = 5_000
 const KILL_AFTER_MS = 10_000
 const READY_TIMEOUT_MS = 30_000
 const SLOW_START_MS = 10_000
-const SECOND_SIGNAL_AFTER_MS = 500
 
 export function addCommand(program: Command, output: Output): void {
   program
@@ -113,21 +112,6 @@ async function bringUp(supervisor: Supervisor): Promise<boolean> {
   await supervisor.start()
   await untilReady(supervisor.running, READY_TIMEOUT_MS)
   return true
-}
-
-/** Resolves on the first stop signal and calls `onSecond` on later ones. */
-function stopRequest(onSecond: () => void): Promise<void> {
-  let firstAtMs: number | undefined
-  return new Promise((asked) => {
-    for (const signal of foregroundStopSignals()) {
-      process.on(signal, () => {
-        // One Ctrl-C can arrive twice: from the terminal, and forwarded by npm.
-        if (firstAtMs !== undefined && performance.now() - firstAtMs > SECOND_SIGNAL_AFTER_MS) onSecond()
-        firstAtMs ??= performance.now()
-        asked()
-      })
-    }
-  })
 }
 
 interface Reporter {

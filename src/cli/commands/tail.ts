@@ -1,9 +1,12 @@
 import type { Command } from 'commander'
+import type { GroupMode } from '../../types/group-settings.ts'
 import { CommandError, EXIT } from '../exit-codes.ts'
 import type { Output } from '../output.ts'
 import { checkSameTopic, parseOffsets, streamRecords } from '../record-stream.ts'
 import { retryFor } from '../retry.ts'
 import { getTopic, resolveOffset, type PartitionJson, type TopicJson } from '../topic-api.ts'
+import { modeOption } from '../worker/group-worker.ts'
+import { tailGroup } from '../worker/tail-group.ts'
 import { wholeNumber, withClientOptions, type ClientOptions } from './client-options.ts'
 import { recordText } from './record-text.ts'
 
@@ -11,6 +14,8 @@ export interface TailOptions extends ClientOptions {
   readonly from?: string
   readonly partition?: number
   readonly follow: boolean
+  readonly group?: string
+  readonly mode?: GroupMode
 }
 
 export function addCommand(program: Command, output: Output): void {
@@ -25,8 +30,23 @@ export function addCommand(program: Command, output: Output): void {
       )
       .option('--partition <number>', 'only this partition', wholeNumber)
       .option('--follow', 'wait for more records', true)
-      .option('--no-follow', 'stop at the current end of the topic'),
-  ).action(async (topic: string, options: TailOptions) => tail(topic, options, output, undefined))
+      .option('--no-follow', 'stop at the current end of the topic')
+      .option('--group <name>', 'share the records with this consumer group, and continue at its position')
+      .addOption(modeOption()),
+  ).action(async (topic: string, options: TailOptions) => {
+    const { group, mode, partition, follow } = options
+    if (group === undefined && mode !== undefined) throw new CommandError(EXIT.usage, '--mode needs --group.')
+    if (group === undefined) return tail(topic, options, output, undefined)
+    if (partition !== undefined || !follow)
+      throw new CommandError(
+        EXIT.usage,
+        `--group cannot be combined with ${follow ? '--partition' : '--no-follow'}.`,
+        {
+          hint: 'A group assigns the partitions itself, and keeps waiting for new records.',
+        },
+      )
+    return tailGroup(topic, { ...options, group }, output)
+  })
 }
 
 /** Prints each record once, in order within its partition. When following, a broken stream is resumed. */

@@ -59,7 +59,7 @@ export const CAUSES: Readonly<Record<ErrorCode, string>> = {
   'invalid-config':
     'A setting is out of range, or conflicts with another setting or with the existing topic.',
   'idempotency-key-reused':
-    'An earlier request had the same `Idempotency-Key`, but a different body, URL or record headers.',
+    'An earlier request had the same `Idempotency-Key`, but a different body, URL or record headers. `partition` holds its records.',
   'not-enough-brokers': 'The request needs more replicas than the available brokers can hold.',
   'topic-full': 'The partition has reached `retentionBytes`, and the topic has `onFull: reject`.',
   'disk-full': 'The disks that would store the records are nearly full. Stored records remain readable.',

@@ -1,5 +1,5 @@
 import { asBuffer } from '../../codec/bytes.ts'
-import { escapeLineSeparators } from '../../types/json-line.ts'
+import { escapeLineSeparators, onOneLine } from '../../types/json-line.ts'
 import type { CommittedBatch, StoredRecord, TextOrBytes } from '../../types/record.ts'
 import { timeText } from './timestamp.ts'
 
@@ -64,11 +64,6 @@ function valueMember(record: StoredRecord): string {
 
 function sizeMembers({ form, value }: StoredRecord): string {
   return form === 'tombstone' ? '' : `,"form":"${form}","size":${value.byteLength}`
-}
-
-/** JSON forbids raw line breaks inside strings, so every line break is between two tokens. */
-function onOneLine(source: string): string {
-  return source.includes('\n') || source.includes('\r') ? source.replaceAll(/[\r\n]/g, ' ') : source
 }
 
 export function base64Of(field: TextOrBytes): string {

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict'
 import type { ServerResponse } from 'node:http'
 import { describe, test, type TestContext } from 'node:test'
-import { tail, type TailOptions } from '../../../src/cli/commands/tail.ts'
+import { addCommand, tail, type TailOptions } from '../../../src/cli/commands/tail.ts'
 import { CommandError, EXIT } from '../../../src/cli/exit-codes.ts'
 import { errorOf } from '../../support/errors.ts'
 import { eventually } from '../../support/eventually.ts'
 import { sendJson, startFakeCluster, type Answer, type FakeCluster } from '../fake-cluster.ts'
-import { collectOutput, type Collected } from '../run-command.ts'
+import { collectOutput, runCommand, type Collected } from '../run-command.ts'
 
 function line(partition: number, offset: number, text: string): string {
   return `${JSON.stringify({ topic: 'orders', partition, offset, text })}\n`
@@ -136,4 +136,11 @@ describe('synod tail', () => {
       errorOf(CommandError, { exitCode: EXIT.unavailable }),
     )
   })
+})
+
+test('rejects options that do not fit a group', async () => {
+  const run = (...args: string[]) => runCommand({ addCommand }, 'tail', 'orders', ...args)
+  await assert.rejects(run('--mode', 'queue'), /--mode needs --group/)
+  await assert.rejects(run('--group', 'g', '--partition', '0'), /combined with --partition/)
+  await assert.rejects(run('--group', 'g', '--no-follow'), /combined with --no-follow/)
 })

@@ -1,0 +1,80 @@
+import type { TestContext } from 'node:test'
+import { setImmediate as turn } from 'node:timers/promises'
+import { createSynodClient, type ClientOptions, type GroupMode, type GroupRecord } from '../../clients/typescript/src/client.ts'
+import { encodeFrame } from '../../clients/typescript/src/frames.ts'
+
+export const LEASE_MS = 6_000
+
+/** Runs `work` with two handlers in virtual time. The test plays the broker, and decides when each handler returns. */
+export async function scriptedGroup(t: TestContext, mode: GroupMode, options: ClientOptions = {}) {
+  let nowMs = 0
+  t.mock.timers.enable({ apis: ['setTimeout', 'setInterval'] })
+  t.mock.method(performance, 'now', () => nowMs)
+  const sockets: Socket[] = []
+  class Socket {
+    binaryType = ''
+    onopen: (() => void) | null = null
+    onmessage: ((event: object) => void) | null = null
+    onclose = null
+    onerror = null
+    readonly sent: Record<string, unknown>[] = []
+    closeCode: number | undefined
+    constructor() {
+      sockets.push(this)
+    }
+    send(data: Uint8Array): void {
+      this.sent.push(JSON.parse(new TextDecoder().decode(data.subarray(4))) as Record<string, unknown>)
+    }
+    close(code?: number): void {
+      this.closeCode = code
+    }
+  }
+  const warnings: string[] = []
+  const client = createSynodClient('http://broker', { ...options, WebSocket: Socket, onWarning: (text) => warnings.push(text) })
+  const stop = new AbortController()
+  const started: GroupRecord[] = []
+  const returns: (() => void)[] = []
+  const ended = client.work('t', { group: 'g', concurrency: 2, signal: stop.signal }, (record) => {
+    started.push(record)
+    return new Promise<void>((resolve) => returns.push(resolve))
+  })
+  const group = {
+    client,
+    started,
+    warnings,
+    ended,
+    stop,
+    socket: () => sockets.at(-1)!,
+    offsets: () => started.map(({ offset }) => offset),
+    /** The values of one field in all frames of a type that the newest socket has sent. */
+    sent: (type: string, field: string) => group.socket().sent.flatMap((frame) => (frame['type'] === type ? (frame[field] ?? []) : [])),
+    async receive(frame: object) {
+      group.socket().onmessage?.({ data: encodeFrame(frame as never).buffer })
+      await turn()
+    },
+    assign: (fence: number, source = 's') => group.receive({ type: 'assigned', partitions: [{ partition: 0, fence, source, nextOffset: 0 }] }),
+    records: (offsets: readonly number[], fields: object) =>
+      group.receive({ type: 'records', source: 's', records: offsets.map((offset) => ({ partition: 0, offset })), ...fields }),
+    /** Lets the oldest running handler return. */
+    async finish() {
+      returns.shift()!()
+      await turn()
+    },
+    /** Time passes, but no timer runs. */
+    freeze: (durationMs: number) => void (nowMs += durationMs),
+    async pass(durationMs: number, broker: 'alive' | 'silent' = 'alive') {
+      for (let passedMs = 0; passedMs < durationMs; passedMs += 100) {
+        nowMs += 100
+        t.mock.timers.tick(100)
+        await (broker === 'alive' ? group.receive({ type: 'heartbeat', subs: [] }) : turn())
+      }
+    },
+    async accept() {
+      await group.pass(200, 'silent')
+      group.socket().onopen?.()
+      await group.receive({ type: 'subscribed', mode, member: '_m', leaseMs: LEASE_MS })
+    },
+  }
+  await group.accept()
+  return group
+}

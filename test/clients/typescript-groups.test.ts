@@ -1,0 +1,187 @@
+import assert from 'node:assert/strict'
+import { test, type TestContext } from 'node:test'
+import { LeaseLost, type ClientOptions } from '../../clients/typescript/src/client.ts'
+import { LEASE_MS, scriptedGroup } from './scripted-group.ts'
+
+const CLAIM = { partition: 0, fence: 1 }
+
+/** A member that works on the first of three records. */
+async function member(t: TestContext) {
+  const group = await scriptedGroup(t, 'ordered')
+  await group.assign(1)
+  await group.records([0, 1, 2], { fence: 1 })
+  assert.deepEqual(group.offsets(), [0])
+  return group
+}
+
+/** A queue worker with two running handlers. */
+async function worker(t: TestContext, options?: ClientOptions) {
+  const group = await scriptedGroup(t, 'queue', options)
+  await group.records([0, 1], { delivery: 'D', leaseMs: LEASE_MS })
+  return group
+}
+
+test('rejoins under its id, then commits and skips what it has done', async (t) => {
+  const group = await member(t)
+  await group.receive({ type: 'goaway' })
+  assert.equal(group.socket().closeCode, 4_000)
+  await group.finish()
+  await group.accept()
+  assert.deepEqual(group.sent('subscribe', 'group'), [{ name: 'g', mode: 'ordered', member: '_m' }])
+  await group.assign(2)
+  await group.records([0, 1], { fence: 2 })
+  assert.deepEqual(group.sent('ack', 'positions'), [{ partition: 0, fence: 2, nextOffset: 1 }])
+  assert.deepEqual(group.offsets(), [0, 1])
+})
+
+test('commits and skips nothing after a seek, and waits for the old handler', async (t) => {
+  const group = await member(t)
+  await group.finish()
+  await group.receive({ type: 'goaway' })
+  await group.accept()
+  await group.assign(2, 'other')
+  await group.records([0], { fence: 2, source: 'other' })
+  assert.ok(group.started[1]!.signal.aborted)
+  group.started[1]!.done()
+  assert.deepEqual(group.offsets(), [0, 1])
+  await group.finish()
+  assert.deepEqual([group.offsets(), group.sent('ack', 'positions')], [[0, 1, 0], []])
+})
+
+test('gives up a partition after half a lease of silence, and does not ack a handler that returns early', async (t) => {
+  const group = await member(t)
+  await group.pass(LEASE_MS / 2 - 200, 'silent')
+  assert.ok(!group.started[0]!.signal.aborted)
+  await group.pass(200, 'silent')
+  assert.ok(group.started[0]!.signal.reason instanceof LeaseLost)
+  await group.finish()
+  await group.accept()
+  await group.assign(2)
+  await group.records([0], { fence: 2 })
+  assert.deepEqual([group.offsets(), group.sent('ack', 'positions')], [[0, 0], []])
+})
+
+test('starts no buffered record after a freeze, even if an old heartbeat arrives first', async (t) => {
+  const group = await member(t)
+  group.freeze(LEASE_MS)
+  await group.finish()
+  await group.receive({ type: 'heartbeat', subs: [] })
+  await group.pass(400)
+  assert.deepEqual(group.offsets(), [0])
+})
+
+test('releases a partition after its handler, and a late cancellation does not undo that', async (t) => {
+  const group = await member(t)
+  await group.receive({ type: 'revoking', partitions: [CLAIM] })
+  await group.assign(1)
+  await group.finish()
+  await group.receive({ type: 'revoking', partitions: [CLAIM] })
+  assert.deepEqual(group.sent('release', 'partitions'), [])
+  await group.finish()
+  await group.assign(1)
+  await group.records([3], { fence: 1 })
+  assert.deepEqual([group.offsets(), group.sent('release', 'partitions')], [[0, 1], [CLAIM]])
+})
+
+test('drops the records behind a failure, and keeps the failure within the bounds of the broker', async (t) => {
+  const group = await member(t)
+  group.started[0]!.fail({ delayMs: 0.5, reason: 'ü'.repeat(300) })
+  await group.finish()
+  await group.records([3], { fence: 1 })
+  assert.deepEqual(group.sent('ack', 'failed'), [{ record: '0@0', fence: 1, delayMs: 1, reason: 'ü'.repeat(100) }])
+  assert.deepEqual([group.offsets(), group.sent('ack', 'positions')], [[0], []])
+})
+
+test('bounds the buffer behind a slow handler', async (t) => {
+  const group = await member(t)
+  const granted = () => group.sent('credit', 'records').reduce<number>((sum, count) => sum + Number(count), 0)
+  for (let sent = 3; sent < granted(); ) {
+    await group.records(Array.from({ length: granted() - sent }, () => sent++), { fence: 1 })
+    assert.ok(sent <= 2_050)
+  }
+})
+
+test('a member that stops during a reconnect commits before it leaves', async (t) => {
+  const group = await member(t)
+  group.stop.abort()
+  await group.receive({ type: 'goaway' })
+  await group.finish()
+  await group.accept()
+  await group.assign(2)
+  assert.deepEqual(group.socket().sent.map(({ type }) => type), ['subscribe', 'ack', 'unsubscribe'])
+  await group.receive({ type: 'end' })
+  await group.ended
+  assert.deepEqual([group.socket().closeCode, group.warnings], [1_000, []])
+})
+
+test('warns if the last acks are not confirmed', async (t) => {
+  const group = await member(t)
+  group.stop.abort()
+  await group.finish()
+  await group.pass(10_200)
+  await group.ended
+  assert.match(group.warnings.join(), /may be delivered again/)
+})
+
+test('a queue worker asks for one record per idle handler, and repeats only unconfirmed acks', async (t) => {
+  const group = await worker(t)
+  assert.deepEqual(group.sent('credit', 'records'), [2])
+  await group.finish()
+  await group.receive({ type: 'acked', id: group.sent('ack', 'id')[0], lost: [] })
+  await group.finish()
+  assert.deepEqual(group.sent('credit', 'records'), [2, 1, 1])
+  await group.receive({ type: 'goaway' })
+  await group.accept()
+  assert.deepEqual([group.sent('ack', 'delivery'), group.sent('ack', 'done')], [['D'], ['0@1']])
+})
+
+test('counts an extension from its request, and reports a refused or expired lease', async (t) => {
+  const group = await worker(t)
+  const lost = () => group.started.map(({ signal }) => signal.aborted)
+  await group.pass(LEASE_MS / 3 + 1_000)
+  await group.receive({ type: 'acked', id: group.sent('ack', 'id')[0], lost: ['0@1'], leaseMs: LEASE_MS })
+  await group.pass(LEASE_MS - 1_600)
+  assert.deepEqual(lost(), [false, true])
+  await group.pass(400)
+  assert.deepEqual(lost(), [true, true])
+  group.started[1]!.done()
+  await group.finish()
+  assert.deepEqual(group.sent('ack', 'done'), ['0@1'])
+})
+
+test('releases a record that arrives while the worker is stopping', async (t) => {
+  const group = await worker(t)
+  await group.finish()
+  group.stop.abort()
+  await group.records([2], { delivery: 'E', leaseMs: LEASE_MS })
+  assert.deepEqual([group.offsets(), group.sent('ack', 'released')], [[0, 1], ['0@2']])
+})
+
+test('refuses every output that the broker could drop as a duplicate', async (t) => {
+  let status = 400
+  const { client, started } = await worker(t, { fetch: () => Promise.resolve(Response.json({ results: [{}] }, { status })) })
+  const from = started[0]!
+  const produce = (topic: string, text: string) => client.produce(topic, [{ text }], { from })
+  await assert.rejects(produce('out', 'a'), /unexpected-answer/)
+  status = 201
+  await assert.rejects(produce('out', 'b'), /already has an output/)
+  const retry = produce('out', 'a')
+  assert.throws(() => from.done(), /not stored yet/)
+  await retry
+  await assert.rejects(produce('out', 'a'), /already has an output/)
+  await assert.rejects(client.produceBytes('out', new Uint8Array(), { from }), /already has an output/)
+  await assert.rejects(client.produce('out', [{}], { from: { ...from } }), /not a copy/)
+  await produce('other', 'a')
+  from.done()
+  await assert.rejects(produce('third', 'a'), /already finished/)
+})
+
+test('takes a reused key for a duplicate, but not the failure of another partition', async (t) => {
+  const results: object[] = [{ problem: { code: 'idempotency-key-reused', partition: 2 } }, { partition: 1, duplicate: false }]
+  const fetch = () => Promise.resolve(Response.json({ code: 'idempotency-key-reused', results }, { status: 422 }))
+  const { client, started } = await worker(t, { fetch })
+  const receipts = await client.produce('out', [{}, {}], { from: started[0] })
+  assert.deepEqual(receipts.map(({ partition, duplicate }) => [partition, duplicate]), [[2, true], [1, false]])
+  results[1] = { problem: { code: 'offset-mismatch' } }
+  await assert.rejects(client.produce('out', [{}, {}], { from: started[1] }), /idempotency-key-reused/)
+})
