@@ -11,7 +11,7 @@ const GATEWAY_BASE = [
 ]
 const GATEWAY_RECORDS = [...GATEWAY_BASE, 'gateway/server', 'gateway/records']
 const GATEWAY_SHARED = [...GATEWAY_RECORDS, 'gateway/follow', 'gateway/api']
-const GATEWAY_ENDPOINTS = ['gateway/produce', 'gateway/read', 'gateway/admin', 'gateway/ws']
+const GATEWAY_ENDPOINTS = ['gateway/produce', 'gateway/read', 'gateway/admin', 'gateway/groups', 'gateway/ws']
 const HOST = [...BASE, 'observability', 'paxos', 'storage', 'partition/errors.ts']
 
 /**

@@ -17,6 +17,17 @@ export function memberSources(text: string): Map<string, string> {
   return members
 }
 
+/** The source text of each item of a valid JSON array of objects. */
+export function itemSources(text: string): string[] {
+  const items: string[] = []
+  for (let start = text.indexOf('{'); start !== -1; ) {
+    const end = afterValue(text, start)
+    items.push(text.slice(start, end))
+    start = text.indexOf('{', end)
+  }
+  return items
+}
+
 /** The maximum nesting depth of objects and arrays. */
 export function depthOf(text: string): number {
   let depth = 0

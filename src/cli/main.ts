@@ -19,6 +19,7 @@ const COMMANDS: Readonly<
     summary: 'list, create, show, trim, export, import and delete topics',
     load: () => import('./commands/topic.ts'),
   },
+  group: { summary: 'inspect and manage consumer groups', load: () => import('./commands/group.ts') },
   partition: {
     summary: 'move the replicas or the leadership of a partition',
     load: () => import('./commands/partition.ts'),

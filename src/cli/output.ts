@@ -75,3 +75,19 @@ export function bytesText(bytes: number): string {
 export function countText(count: number, singular: string, plural = `${singular}s`): string {
   return `${count.toLocaleString('en')} ${count === 1 ? singular : plural}`
 }
+
+/** 90_000 -> '90 s'. Uses the largest unit that fits at least twice. */
+export function durationText(ms: number): string {
+  const units = { days: 86_400_000, h: 3_600_000, min: 60_000, s: 1_000 }
+  const [unit, unitMs] = Object.entries(units).find(([, size]) => ms >= 2 * size) ?? ['ms', 1]
+  return `${Math.round(ms / unitMs)} ${unit}`
+}
+
+/** Escapes the control characters of untrusted text, except tabs and line feeds: ESC becomes `\x1b`. */
+export function printable(text: string): string {
+  return text.replaceAll(/(?![\t\n])\p{Cc}/gu, (control) => `\\x${control.charCodeAt(0).toString(16).padStart(2, '0')}`)
+}
+
+export function settingsText(config: object): string {
+  return Object.entries(config).map(([name, value]) => `${name}=${JSON.stringify(value)}`).join('  ')
+}

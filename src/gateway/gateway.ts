@@ -13,6 +13,7 @@ import { invariant } from '../types/invariant.ts'
 import { Dispatcher, REQUEST_HEADERS_MAX } from './dispatch.ts'
 import { DEFAULT_GATEWAY_OPTIONS, type GatewayOptions } from './options.ts'
 import type { Ports } from './ports.ts'
+import { isGroupPath } from './problem.ts'
 import { ByteBudget } from './server/byte-budget.ts'
 import type { GatewayContext } from './server/context.ts'
 import { OriginGuard } from './server/cors.ts'
@@ -157,7 +158,7 @@ export class Gateway {
     const earlier = this.#connections.begin(request, response)
     // Pipelined produce requests run concurrently to share an fsync. Other requests wait for the previous response, so
     // that a connection buffers only one.
-    if (earlier === undefined || request.method === 'POST') return dispatch()
+    if (earlier === undefined || (request.method === 'POST' && !isGroupPath(request.url ?? ''))) return dispatch()
     void earlier.then(() => {
       const isRejected = this.#connections.isBroken(request.socket) && !request.complete
       if (!request.socket.destroyed && !isRejected) dispatch()

@@ -48,7 +48,7 @@ export const PROBLEMS = {
   'operation-ended': permanent(409, 'The operation has ended'),
   'upgrade-unfinished': permanent(409, 'The cluster’s upgrade is not finished'),
   'offset-mismatch': permanent(412, 'The partition does not end at the expected offset'),
-  'etag-mismatch': permanent(412, 'The topic has changed'),
+  'etag-mismatch': permanent(412, 'The topic or group has changed'),
   'offset-out-of-range': permanent(416, 'The offset is beyond the last record'),
   'record-too-large': permanent(413, 'The record is too large'),
   'batch-too-large': permanent(413, 'The request is too large'),
@@ -63,7 +63,7 @@ export const PROBLEMS = {
   overloaded: retryable(503, 'The broker is overloaded'),
   draining: retryable(503, 'The broker is shutting down'),
   internal: uncertain(500, 'The broker had an internal error'),
-  'outcome-unknown': uncertain(504, 'The records may or may not have been stored'),
+  'outcome-unknown': uncertain(504, 'The request may or may not have taken effect'),
   'replica-behind': retryable(504, 'This replica is behind'),
   'replica-damaged': retryable(503, 'This replica is repairing corrupt entries'),
   'partial-append': uncertain(503, 'Only some partitions stored their records'),
@@ -137,7 +137,7 @@ const HINTS: Readonly<Record<ErrorCode, string>> = {
   'offset-mismatch':
     'Read the new records, and check whether your own earlier attempt is among them. If not, retry with ' +
     '`highWatermark` as Expected-Offset.',
-  'etag-mismatch': 'GET the topic again, and send its new ETag as If-Match, including the quotes.',
+  'etag-mismatch': 'GET the topic or group again, and send its new ETag as If-Match, including the quotes.',
   'offset-out-of-range': 'Continue at `highWatermark` or from=latest. Use `wait` to wait for new records.',
   'record-too-large': 'Split the value, or store it elsewhere and produce its URL.',
   'batch-too-large': 'Send smaller requests. Several concurrent batches are as fast as one large batch.',
@@ -173,7 +173,13 @@ const HINTS: Readonly<Record<ErrorCode, string>> = {
 const IDEMPOTENT_RETRY_HINT =
   'Retry the same request. Its idempotency headers prevent duplicates (an Idempotency-Key does so for 10 ' +
   'minutes by default).'
+const GROUP_RETRY_HINT = 'Retry the same request. Calls to a consumer group are safe to repeat.'
 const DEFAULT_RETRY_AFTER_MS = 1_000
+
+/** Whether a path belongs to the HTTP API of consumer groups. */
+export function isGroupPath(path: string): boolean {
+  return /\/v1\/(?:topics\/[^/?]+\/)?groups(?:[/?]|$)/.test(path)
+}
 
 /**
  * Converts any error. Errors other than SynodError become 'internal' without details, so the caller must log them.
@@ -188,7 +194,8 @@ export function toProblem(
   const known = error instanceof SynodError ? error : undefined
   const code = known?.code ?? 'internal'
   const kind: ProblemKind = PROBLEMS[code]
-  const isSafeToRetry = isIdempotent && kind.sideEffects === 'possible'
+  const isGroupRetry = code === 'outcome-unknown' && isGroupPath(instance)
+  const isSafeToRetry = (isIdempotent || isGroupRetry) && kind.sideEffects === 'possible'
   const status = code === 'partial-append' ? worstStatus(known?.facts['results']) : kind.status
   const retryAfterMs = known?.retryAfterMs ?? (status === 503 ? DEFAULT_RETRY_AFTER_MS : undefined)
   return {
@@ -201,7 +208,7 @@ export function toProblem(
     code,
     retryable: kind.retryable || isSafeToRetry,
     sideEffects: kind.sideEffects,
-    hint: known?.hint ?? (isSafeToRetry ? IDEMPOTENT_RETRY_HINT : HINTS[code]),
+    hint: isGroupRetry ? GROUP_RETRY_HINT : known?.hint ?? (isSafeToRetry ? IDEMPOTENT_RETRY_HINT : HINTS[code]),
     requestId,
     ...(retryAfterMs === undefined ? {} : { retryAfterMs }),
   }

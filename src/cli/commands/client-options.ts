@@ -39,3 +39,15 @@ export function retrySecondsOption(): Option {
     .argParser(wholeNumber)
     .default(30)
 }
+
+/** Parses `name=value`. Integers, booleans and null are converted; any other value is a string. */
+export function setting(text: string, before: Readonly<Record<string, unknown>> = {}): Record<string, unknown> {
+  const [, name, value] = /^([A-Za-z]+)=(.*)$/.exec(text) ?? []
+  if (name === undefined || value === undefined)
+    throw new InvalidArgumentError(`'${text}' is not of the form name=value.`)
+  return {
+    ...before,
+    [name]: /^(true|false|null|-?\d+)$/.test(value) ? (JSON.parse(value) as unknown) : value,
+  }
+}
+

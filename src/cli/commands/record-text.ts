@@ -1,4 +1,5 @@
 import { memberSources } from '../json-members.ts'
+import { printable } from '../output.ts'
 
 interface RecordLine {
   readonly partition: number
@@ -10,15 +11,9 @@ interface RecordLine {
   readonly base64?: string
 }
 
-/**
- * Formats a record as `partition@offset key value`. Records are untrusted, so control characters are escaped: ESC
- * becomes `\x1b`.
- */
+/** Formats a record as `partition@offset key value`. */
 export function recordText(line: string): string {
-  return plainText(line).replaceAll(/(?![\t\n])\p{Cc}/gu, (control) => {
-    const code = control.charCodeAt(0).toString(16).padStart(2, '0')
-    return `\\x${code}`
-  })
+  return printable(plainText(line))
 }
 
 function plainText(line: string): string {

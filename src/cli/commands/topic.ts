@@ -1,9 +1,9 @@
 import { InvalidArgumentError, type Command } from 'commander'
 import { CommandError, EXIT } from '../exit-codes.ts'
 import { call, callJson } from '../http.ts'
-import { bytesText, countText, table, type Output } from '../output.ts'
-import { wholeNumber, withClientOptions, type ClientOptions } from './client-options.ts'
+import { bytesText, countText, settingsText, table, type Output } from '../output.ts'
 import { listTopicNames, topicPath, type TopicJson } from '../topic-api.ts'
+import { setting, wholeNumber, withClientOptions, type ClientOptions } from './client-options.ts'
 import { addExport } from './topic-export.ts'
 import { addImport } from './topic-import.ts'
 
@@ -57,17 +57,6 @@ function offset(text: string): number {
   return Number(text)
 }
 
-/** Parses `name=value`. Integers, booleans and null are converted; any other value is a string. */
-function setting(text: string, before: Readonly<Record<string, unknown>>): Record<string, unknown> {
-  const [, name, value] = /^([A-Za-z]+)=(.*)$/.exec(text) ?? []
-  if (name === undefined || value === undefined)
-    throw new InvalidArgumentError(`'${text}' is not of the form name=value.`)
-  return {
-    ...before,
-    [name]: /^(true|false|null|-?\d+)$/.test(value) ? (JSON.parse(value) as unknown) : value,
-  }
-}
-
 async function list(options: ClientOptions & { prefix: string }, output: Output): Promise<void> {
   const names = await listTopicNames(options.url, options.prefix === '' ? {} : { prefix: options.prefix })
   if (options.json === true) output.line(JSON.stringify({ topics: names }))
@@ -104,11 +93,7 @@ async function show(name: string, options: ClientOptions, output: Output): Promi
   output.line(
     table(['partition', 'leader', 'replicas', 'in sync', 'log start', 'high watermark', 'size'], rows),
   )
-  output.line(
-    Object.entries(topic.config)
-      .map(([key, value]) => `${key}=${JSON.stringify(value)}`)
-      .join('  '),
-  )
+  output.line(settingsText(topic.config))
 }
 
 async function trim(name: string, options: TrimOptions, output: Output): Promise<void> {

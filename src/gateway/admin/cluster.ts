@@ -2,9 +2,9 @@ import { SynodError } from '../../errors.ts'
 import type { Health } from '../../types/status.ts'
 import { brokerListSchema, brokerSchema, clusterSchema, healthSchema } from '../api/cluster-schemas.ts'
 import type { Endpoint, Route } from '../api/endpoint.ts'
+import { honoEndpoint } from '../api/hono-endpoint.ts'
 import { brokerParams } from '../api/parameters.ts'
 import { jsonResponse, problems, textResponse } from '../api/responses.ts'
-import { honoEndpoint } from './hono-endpoint.ts'
 import { brokerJson } from './to-json.ts'
 
 export const CLUSTER_ENDPOINTS: readonly Endpoint[] = [

@@ -5,6 +5,7 @@ import { brokerId, type BrokerId } from '../../types/ids.ts'
 import type { Operation } from '../../types/operation.ts'
 import { operationListSchema, operationSchema, replicasSchema } from '../api/cluster-schemas.ts'
 import type { Endpoint } from '../api/endpoint.ts'
+import { honoEndpoint } from '../api/hono-endpoint.ts'
 import { brokerParams, integerParameter, partitionParams } from '../api/parameters.ts'
 import {
   INVALID_BODY,
@@ -15,7 +16,6 @@ import {
   responseHeaders,
   UNREACHABLE,
 } from '../api/responses.ts'
-import { honoEndpoint } from './hono-endpoint.ts'
 import { findTopicPartition } from './partitions.ts'
 import { operationJson } from './to-json.ts'
 

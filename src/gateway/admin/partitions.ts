@@ -3,6 +3,7 @@ import { z } from '@hono/zod-openapi'
 import type { BrokerId } from '../../types/ids.ts'
 import { paxosSchema } from '../api/cluster-schemas.ts'
 import type { Endpoint } from '../api/endpoint.ts'
+import { honoEndpoint } from '../api/hono-endpoint.ts'
 import { linearizable, partitionParams, redirect } from '../api/parameters.ts'
 import {
   INVALID_BODY,
@@ -18,7 +19,6 @@ import { findTarget } from '../follow/target.ts'
 import { findPartition, findTopic } from '../records/topic-lookup.ts'
 import type { RequestContext } from '../server/context.ts'
 import { leaderAddress } from '../server/response.ts'
-import { honoEndpoint } from './hono-endpoint.ts'
 import { paxosJson } from './to-json.ts'
 
 export const PARTITION_ENDPOINTS: readonly Endpoint[] = [

@@ -2,10 +2,9 @@ import type { z } from '@hono/zod-openapi'
 
 import type { Operation } from '../../types/operation.ts'
 import type { BrokerStatus, PaxosState } from '../../types/status.ts'
-import type { TopicConfig } from '../../types/topic-settings.ts'
 import type { Topic } from '../../types/topic.ts'
 import type { brokerSchema, operationSchema, paxosSchema } from '../api/cluster-schemas.ts'
-import type { partitionSchema, topicChangeSchema, topicSchema, topicSummarySchema } from '../api/schemas.ts'
+import type { partitionSchema, topicSchema, topicSummarySchema } from '../api/schemas.ts'
 import type { PartitionState } from '../ports.ts'
 
 /** Converts to the API's JSON. Broker ids are strings, and `JSON.stringify` omits undefined fields. */
@@ -34,11 +33,6 @@ export function topicSummaryJson(topic: Topic): z.infer<typeof topicSummarySchem
     config: topic.config,
     createdAt: new Date(topic.createdAtMs).toISOString(),
   }
-}
-
-/** Drops undefined settings, so that they do not overwrite current values. */
-export function configChange(config: z.infer<typeof topicChangeSchema>['config']): Partial<TopicConfig> {
-  return Object.fromEntries(Object.entries(config ?? {}).filter(([, value]) => value !== undefined))
 }
 
 function partitionJson(state: PartitionState): z.infer<typeof partitionSchema> {

@@ -3,7 +3,9 @@ import { z } from '@hono/zod-openapi'
 import { SynodError } from '../../errors.ts'
 import { TOPIC_NAME, type Topic } from '../../types/topic.ts'
 import type { Endpoint } from '../api/endpoint.ts'
-import { integerParameter, linearizable, topicParams } from '../api/parameters.ts'
+import { honoEndpoint } from '../api/hono-endpoint.ts'
+import { decodePageToken, LIST_LIMIT, listQuery, pageTokenAfter } from '../api/paging.ts'
+import { linearizable, topicParams } from '../api/parameters.ts'
 import {
   INVALID_BODY,
   json,
@@ -13,11 +15,10 @@ import {
   TOPIC_MISSING,
   UNREACHABLE,
 } from '../api/responses.ts'
-import { topicChangeSchema, topicListSchema, topicSchema, topicSpecSchema } from '../api/schemas.ts'
+import { configChange, topicChangeSchema, topicListSchema, topicSchema, topicSpecSchema } from '../api/schemas.ts'
 import { findTopic } from '../records/topic-lookup.ts'
 import type { RequestContext } from '../server/context.ts'
-import { honoEndpoint } from './hono-endpoint.ts'
-import { configChange, etagOf, topicJson, topicSummaryJson } from './to-json.ts'
+import { etagOf, topicJson, topicSummaryJson } from './to-json.ts'
 
 const etagHeaders = responseHeaders.extend({
   ETag: z.string().describe('Identifies this revision of the topic, for If-Match.'),
@@ -30,7 +31,6 @@ const ifMatch = z.object({
 })
 const TOPIC_SPEC = { partitions: 3, config: { retentionMs: 86_400_000 } }
 const TOPIC_CHANGE = { config: { retentionMs: 604_800_000 } }
-const LIST_LIMIT = 100
 
 export const TOPIC_ENDPOINTS: readonly Endpoint[] = [
   honoEndpoint({
@@ -41,32 +41,18 @@ export const TOPIC_ENDPOINTS: readonly Endpoint[] = [
       tags: ['topics'],
       summary: 'List topics, sorted by name',
       description: 'Does not include the live state of the partitions.',
-      request: {
-        query: z.object({
-          prefix: z.string().max(249).optional().describe('List only names with this prefix.'),
-          limit: integerParameter('The maximum number of items.', {
-            min: 1,
-            max: 1_000,
-            default: LIST_LIMIT,
-          }),
-          pageToken: z.string().max(400).optional().describe('The `nextPageToken` of the previous page.'),
-        }),
-      },
+request: { query: listQuery },
       responses: {
         200: jsonResponse('A page of topics.', topicListSchema),
         ...problems('invalid-cursor'),
       },
     },
     handle: (c) => {
-      const { prefix = '', limit = LIST_LIMIT, pageToken } = c.req.valid('query')
-      const after = pageToken === undefined ? '' : decodePageToken(pageToken)
+      const { prefix = '', limit = LIST_LIMIT.default, pageToken } = c.req.valid('query')
+      const after = pageToken === undefined ? '' : decodePageToken(pageToken, TOPIC_NAME)
       const found = c.env.ports.topics.list({ prefix, after, limit: limit + 1 })
-      const last = found.length > limit ? found[limit - 1] : undefined
-      const items = found.slice(0, limit).map(topicSummaryJson)
-      return c.json(
-        last === undefined ? { items } : { items, nextPageToken: encodePageToken(last.name) },
-        200,
-      )
+const nextPageToken = pageTokenAfter(found, limit, ({ name }) => name)
+return c.json({ items: found.slice(0, limit).map(topicSummaryJson), nextPageToken }, 200)
     },
   }),
   honoEndpoint({
@@ -202,16 +188,4 @@ async function requiredRevision(context: RequestContext, name: string, header?: 
   const [, id, revision] = /^"(.+)-(\d{1,16})"$/.exec(ifMatch) ?? []
   if (id === topic.id) return Number(revision)
   throw new SynodError('etag-mismatch', `If-Match ${ifMatch.slice(0, 80)} is not an ETag of this topic.`)
-}
-
-/** The token is opaque, so that its format can change. */
-function encodePageToken(lastName: string): string {
-  return Buffer.from(lastName, 'utf8').toString('base64url')
-}
-
-/** Errors: 'invalid-cursor'. */
-function decodePageToken(token: string): string {
-  const name = Buffer.from(token, 'base64url').toString('utf8')
-  if (TOPIC_NAME.test(name) && encodePageToken(name) === token) return name
-  throw new SynodError('invalid-cursor', `'${token.slice(0, 80)}' is not a page token.`)
 }

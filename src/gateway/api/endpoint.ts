@@ -9,7 +9,7 @@ import type { Query } from '../server/request.ts'
 export type Route = RouteConfig & {
   readonly operationId: string
   /** The section of the API reference. */
-  readonly tags: ['topics' | 'records' | 'cluster' | 'operations' | 'management']
+  readonly tags: ['topics' | 'records' | 'groups' | 'cluster' | 'operations' | 'management']
   readonly summary: string
   readonly description: string
 }

@@ -60,6 +60,10 @@ export function integerParameter(
     })
 }
 
+export function durationParameter(description: string, example: string) {
+  return z.string().optional().openapi({ description, pattern: '^[0-9]+(ms|s)?$', example })
+}
+
 export function booleanParameter(description: string, byDefault: 'true' | 'false') {
   return z.enum(['true', 'false']).optional().openapi({ description, default: byDefault })
 }

@@ -1,7 +1,7 @@
 import { z } from '@hono/zod-openapi'
 
 import { ERROR_CODES } from '../../errors.ts'
-import type { Setting, Settings } from '../../types/settings.ts'
+import type { ChangeOf, Setting, Settings } from '../../types/settings.ts'
 import { topicSettings } from '../../types/topic-settings.ts'
 import { TOPIC_NAME } from '../../types/topic.ts'
 import { BATCH_RECORDS_MAX } from '../records/batch-body.ts'
@@ -80,6 +80,11 @@ function valueSchema(setting: Setting, description: string): z.ZodType {
   if (setting.kind === 'word') return z.enum(setting.words).openapi({ description })
   if (setting.kind === 'name') return z.string().regex(setting.pattern).openapi({ description })
   return count(description, setting)
+}
+
+/** Drops undefined settings, so that they do not overwrite current values. */
+export function configChange<Config>(config: ChangeOf<Config> | undefined): Partial<Config> {
+  return Object.fromEntries(Object.entries(config ?? {}).filter(([, value]) => value !== undefined)) as Partial<Config>
 }
 
 const configShape = settingsShape(topicSettings)
@@ -169,15 +174,15 @@ export const topicSummarySchema = z
   })
   .openapi('TopicSummary')
 
-export const topicListSchema = z
-  .object({
-    items: z.array(topicSummarySchema),
-    nextPageToken: z
-      .string()
-      .optional()
-      .describe('The `pageToken` for the next page. Omitted on the last page.'),
+/** One page of a list. */
+export function listSchema<Item extends z.ZodType>(item: Item) {
+  return z.object({
+    items: z.array(item),
+    nextPageToken: z.string().optional().describe('The `pageToken` for the next page. Omitted on the last page.'),
   })
-  .openapi('TopicList')
+}
+
+export const topicListSchema = listSchema(topicSummarySchema).openapi('TopicList')
 
 export const receiptSchema = z
   .object({

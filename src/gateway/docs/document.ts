@@ -24,6 +24,7 @@ const INFO = {
   tags: [
     { name: 'topics', description: 'Topics and their partitions' },
     { name: 'records', description: 'Producing and reading' },
+    { name: 'groups', description: 'Consumer groups: workers that share the records of a topic' },
     { name: 'cluster', description: 'The cluster and its brokers' },
     { name: 'operations', description: 'Long-running changes to replica placement' },
     { name: 'management', description: 'Probes, metrics and this document' },

@@ -1,12 +1,16 @@
 import { z } from '@hono/zod-openapi'
 
 import { CLUSTER_ENDPOINTS } from '../admin/cluster.ts'
-import { honoEndpoint } from '../admin/hono-endpoint.ts'
 import { OPERATION_ENDPOINTS } from '../admin/operations.ts'
 import { PARTITION_ENDPOINTS } from '../admin/partitions.ts'
 import { TOPIC_ENDPOINTS } from '../admin/topics.ts'
 import type { Endpoint } from '../api/endpoint.ts'
+import { honoEndpoint } from '../api/hono-endpoint.ts'
 import { jsonResponse, problems, textResponse } from '../api/responses.ts'
+import { GROUP_ENDPOINTS } from '../groups/groups.ts'
+import { PARKED_ENDPOINTS } from '../groups/parked.ts'
+import { SEEK_ENDPOINT } from '../groups/seek.ts'
+import { WORKER_ENDPOINTS } from '../groups/worker-endpoints.ts'
 import { PRODUCE_ENDPOINTS } from '../produce/endpoints.ts'
 import { READ_ENDPOINTS } from '../read/endpoints.ts'
 import { WEBSOCKET_ENDPOINTS } from '../ws/endpoints.ts'
@@ -26,6 +30,10 @@ export const ENDPOINTS: readonly Endpoint[] = [
   ...READ_ENDPOINTS,
   ...WEBSOCKET_ENDPOINTS,
   ...PARTITION_ENDPOINTS,
+  ...WORKER_ENDPOINTS,
+  ...GROUP_ENDPOINTS,
+  SEEK_ENDPOINT,
+  ...PARKED_ENDPOINTS,
   ...CLUSTER_ENDPOINTS,
   ...OPERATION_ENDPOINTS,
   honoEndpoint({

@@ -48,7 +48,7 @@ export const CAUSES: Readonly<Record<ErrorCode, string>> = {
   'upgrade-unfinished': 'The request needs a higher feature level than the cluster uses.',
   'offset-mismatch':
     'The next offset differs from `Expected-Offset`, usually because other records were appended first.',
-  'etag-mismatch': 'The ETag in `If-Match` is not the current ETag of the topic.',
+  'etag-mismatch': 'The ETag in `If-Match` is not the current ETag of the topic or group.',
   'offset-out-of-range':
     'No record has this offset yet. The leader confirmed this, so replica lag is not the cause. If you have ' +
     'read further before, the topic was created again or restored.',
@@ -57,7 +57,7 @@ export const CAUSES: Readonly<Record<ErrorCode, string>> = {
   'batch-too-large':
     'The body exceeds 4 MiB (64 KiB for administration), or the batch has more than 1,000 records.',
   'invalid-config':
-    'A setting is out of range, or conflicts with another setting or with the existing topic.',
+    'A setting is out of range, or conflicts with another setting or with the existing topic or group.',
   'idempotency-key-reused':
     'An earlier request had the same `Idempotency-Key`, but a different body, URL or record headers. `partition` holds its records.',
   'not-enough-brokers': 'The request needs more replicas than the available brokers can hold.',
@@ -77,7 +77,7 @@ export const CAUSES: Readonly<Record<ErrorCode, string>> = {
     'The broker is shutting down. It closes WebSockets with 1001 after a `goaway` frame, otherwise with 1012.',
   internal: 'An unexpected error occurred. The broker’s log has the details under the `requestId`.',
   'outcome-unknown':
-    'The records were sent to the leader, but no result arrived in time. They may still be stored later.',
+    'The request was sent to the leader, but no result arrived in time. It may still take effect later. Calls to a consumer group are safe to repeat.',
   'replica-behind':
     'The replica did not catch up in time with the records that `Read-After`, `from` or `consistency` require.',
   'replica-damaged':

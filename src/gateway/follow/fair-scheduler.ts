@@ -1,4 +1,5 @@
 import { invariant } from '../../types/invariant.ts'
+import { takeBytes, type ByteBudget } from '../server/byte-budget.ts'
 
 /** Bytes for all readers per event loop iteration. This is about a millisecond of work, so produces barely wait. */
 const ITERATION_BYTES_MAX = 128 * 1024
@@ -58,3 +59,14 @@ export class FairScheduler {
 
 /** A process has one event loop, so all its readers share one scheduler. */
 export const READER_SCHEDULER = new FairScheduler()
+
+/** Encodes `byteCount` bytes of records when the scheduler allows it, and reserves their memory until then. Errors: 'overloaded'. */
+export async function encodeFairly<Encoded>(responses: ByteBudget, byteCount: number, encode: () => Encoded): Promise<Encoded> {
+  takeBytes(responses, byteCount)
+  try {
+    await READER_SCHEDULER.enter(byteCount)
+    return encode()
+  } finally {
+    responses.give(byteCount)
+  }
+}

@@ -4,6 +4,7 @@ import type { Endpoint } from '../api/endpoint.ts'
 import {
   booleanParameter,
   consistency,
+durationParameter,
   from,
   integerParameter,
   partition,
@@ -22,10 +23,11 @@ import {
   responseHeaders,
   textResponse,
   TOPIC_MISSING,
+valueContent,valueHeaderShape,
 } from '../api/responses.ts'
 import { pageSchema, topicPageSchema } from '../api/schemas.ts'
+import { PAGE_BYTES, PAGE_RECORDS } from '../records/page-bounds.ts'
 import { handleEvents } from './events.ts'
-import { PAGE_BYTES, PAGE_RECORDS } from './page-bounds.ts'
 import { readPage } from './read-page.ts'
 import { readRecord } from './read-record.ts'
 import { readTopic } from './read-topic.ts'
@@ -37,12 +39,7 @@ const pageShape = {
     'The maximum size of the records. The first record is returned even if it is larger.',
     PAGE_BYTES,
   ),
-  wait: z.string().optional().openapi({
-    description:
-      'How long to wait if no record is available: `20s`, `500ms`, or a number of seconds. At most `60s`.',
-    pattern: '^[0-9]+(ms|s)?$',
-    example: '20s',
-  }),
+  wait: durationParameter('How long to wait if no record is available: `20s`, `500ms`, or a number of seconds. At most `60s`.', '20s'),
 }
 
 const cacheHeaders = responseHeaders.extend({
@@ -141,21 +138,8 @@ export const READ_ENDPOINTS: readonly Endpoint[] = [
       responses: {
         200: {
           description: 'The value.',
-          content: { 'application/octet-stream': { schema: z.string().openapi({ format: 'binary' }) } },
-          headers: cacheHeaders.extend({
-            'Record-Offset': z.string(),
-            'Record-Partition': z.string(),
-            'Record-Timestamp': z.string(),
-            'Record-Key': z.string().optional().describe('Percent-encoded.'),
-            'Record-Key-Base64': z
-              .string()
-              .optional()
-              .describe('Replaces Record-Key if the key is not UTF-8.'),
-            'Record-Headers-Base64': z
-              .string()
-              .optional()
-              .describe('Record headers whose values HTTP cannot carry, as `name=base64, name=base64`.'),
-          }),
+          content: valueContent,
+          headers: cacheHeaders.extend(valueHeaderShape),
         },
         304: notModified,
         307: redirectResponse,

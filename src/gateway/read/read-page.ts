@@ -5,19 +5,19 @@ import { invariant } from '../../types/invariant.ts'
 import type { StoredRecord } from '../../types/record.ts'
 import type { Topic } from '../../types/topic.ts'
 import { encodeCursor } from '../follow/cursor.ts'
-import { READER_SCHEDULER } from '../follow/fair-scheduler.ts'
+import { encodeFairly } from '../follow/fair-scheduler.ts'
 import { freshnessOf } from '../follow/read-level.ts'
 import { CURSOR_PREFIX, parseFrom } from '../follow/start-position.ts'
 import { findTarget } from '../follow/target.ts'
 import type { ReadResult, StartPosition } from '../ports.ts'
+import { pageBounds, PageLines, pageWaitMs, type PageBounds } from '../records/page-bounds.ts'
 import { recordJson } from '../records/record-json.ts'
-import { bytesOf, reserveUntilSent, takeBytes } from '../server/byte-budget.ts'
+import { bytesOf, reserveUntilSent } from '../server/byte-budget.ts'
 import { cacheHeaders, isNotModified, type ImmutableRange } from '../server/caching.ts'
 import type { RequestContext } from '../server/context.ts'
 import { disconnectSignal } from '../server/http-connection.ts'
 import type { Query } from '../server/request.ts'
 import { redirected, sendJson, sendResponse } from '../server/response.ts'
-import { pageBounds, PageLines, pageWaitMs, type PageBounds } from './page-bounds.ts'
 
 /** GET …/partitions/{p}/records: one page, which may be empty. */
 export async function readPage(
@@ -72,7 +72,7 @@ export async function readPage(
     const range = { fromOffset, untilOffset, isFixed: start.kind === 'offset' && end?.kind === 'offset' }
     const namesTopicId = ['from', 'until'].some((name) => query.get(name)?.startsWith(CURSOR_PREFIX))
     const caching = { clusterId: context.ports.cluster.clusterId, namesTopicId }
-    const page = await encode(context, result, () =>
+    const page = await encodeFairly(context.responses, bytesOf(result), () =>
       pageOf(topic, partition, { range, result, bounds, caching }),
     )
     if (response.destroyed) return
@@ -82,22 +82,6 @@ export async function readPage(
     sendJson(response, 200, page.body, page.headers)
   } catch (error) {
     if (!response.destroyed) throw error
-  }
-}
-
-/** Reserves memory for the read result while the page is encoded. Errors: 'overloaded'. */
-export async function encode<Encoded>(
-  context: RequestContext,
-  result: ReadResult,
-  page: () => Encoded,
-): Promise<Encoded> {
-  const byteCount = bytesOf(result)
-  takeBytes(context.responses, byteCount)
-  try {
-    await READER_SCHEDULER.enter(byteCount)
-    return page()
-  } finally {
-    context.responses.give(byteCount)
   }
 }
 

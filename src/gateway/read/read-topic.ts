@@ -3,6 +3,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http'
 import { SynodError } from '../../errors.ts'
 import { SYSTEM_CLOCK } from '../../time/clock.ts'
 import { encodeCursor } from '../follow/cursor.ts'
+import { encodeFairly } from '../follow/fair-scheduler.ts'
 import { freshnessOf, type FreshnessOf } from '../follow/read-level.ts'
 import { resolvePlan } from '../follow/resolve-plan.ts'
 import {
@@ -13,14 +14,14 @@ import {
 } from '../follow/round-robin-reads.ts'
 import { CURSOR_PREFIX } from '../follow/start-position.ts'
 import { findTarget, type ReadTarget } from '../follow/target.ts'
+import { pageBounds, PageLines, pageWaitMs, type PageBounds } from '../records/page-bounds.ts'
 import { recordJson } from '../records/record-json.ts'
-import { reserveUntilSent } from '../server/byte-budget.ts'
+import { bytesOf, reserveUntilSent } from '../server/byte-budget.ts'
 import type { RequestContext } from '../server/context.ts'
 import { disconnectSignal } from '../server/http-connection.ts'
 import type { Query } from '../server/request.ts'
 import { redirected, sendJson } from '../server/response.ts'
-import { pageBounds, PageLines, pageWaitMs, type PageBounds } from './page-bounds.ts'
-import { encode, recordsFrom } from './read-page.ts'
+import { recordsFrom } from './read-page.ts'
 
 /** GET /v1/topics/{topic}/records: a page from all partitions, visited round-robin. */
 export async function readTopic(
@@ -96,7 +97,7 @@ async function fill(
   let upToDate = true
   const room = () => ({ recordsMax: page.recordsLeft, bytesMax: page.bytesLeft })
   for await (const read of readRoundRobin(context.ports.log, reads, room)) {
-    const nextOffset = await encode(context, read.result, () => take(page, topic.name, read))
+    const nextOffset = await encodeFairly(context.responses, bytesOf(read.result), () => take(page, topic.name, read))
     positions.set(read.partition, nextOffset)
     upToDate &&= nextOffset >= read.result.highWatermark
     if (!page.isFull) continue

@@ -6,8 +6,8 @@ import type { Idempotency, RecordDraft } from '../../types/record.ts'
 import type { Topic } from '../../types/topic.ts'
 import type { AppendReceipt } from '../ports.ts'
 import type { Admission } from '../server/byte-budget.ts'
-import { choice, withoutToolParameters, type Query } from '../server/request.ts'
 import type { RequestContext } from '../server/context.ts'
+import { choice, withoutToolParameters, type Query } from '../server/request.ts'
 import { draftBytes, draftsAtLevel } from './record-draft.ts'
 import { timeText } from './timestamp.ts'
 import { namedPartition, partitionOfKey, type StickyPartitioner, type TopicCreator } from './topic-lookup.ts'
@@ -193,7 +193,7 @@ const PRODUCER_HEADERS = ['producer-id', 'producer-epoch', 'producer-seq'] as co
  * detected. Fingerprints are stored in the log: do not change how they are computed. Errors: 'invalid-parameter'.
  */
 function idempotencyOf(request: IncomingMessage, search: string, body: Buffer): Idempotency | undefined {
-  const key = single(request, 'idempotency-key')
+  const key = idempotencyKeyOf(request)
   const given = PRODUCER_HEADERS.filter((name) => request.headers[name] !== undefined)
   const gaps = single(request, 'producer-gaps') ?? 'false'
   if (gaps !== 'true' && gaps !== 'false')
@@ -238,12 +238,14 @@ export function ingestProducer(key: string): Idempotency {
   return { kind: 'producer', id, epoch: 0, seq: 0 }
 }
 
+/** Errors: 'invalid-parameter'. */
+export function idempotencyKeyOf(request: IncomingMessage): string | undefined {
+  const key = single(request, 'idempotency-key')
+  if (key === undefined || KEY.test(key)) return key
+  throw invalid(`'${key.slice(0, 80)}' is not a valid Idempotency-Key.`, 'Use 1 to 255 visible ASCII characters, such as a UUID.')
+}
+
 function keyed(request: IncomingMessage, key: string, search: string, body: Buffer): Idempotency {
-  if (!KEY.test(key))
-    throw invalid(
-      `'${key.slice(0, 80)}' is not a valid Idempotency-Key.`,
-      'Use 1 to 255 visible ASCII characters, such as a UUID.',
-    )
   const hash = createHash('sha256').update(
     `${(request.url ?? '').split('?', 1)[0]}\n${withoutToolParameters(search)}\n`,
   )

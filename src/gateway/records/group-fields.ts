@@ -8,7 +8,7 @@ import { recordJson } from './record-json.ts'
 export const MEMBER_NAME = new RegExp(`^[A-Za-z0-9_][A-Za-z0-9._-]{0,${GROUP_LIMITS.memberBytes - 1}}$`)
 /** Fifteen digits are always a safe integer. */
 export const RECORD_ID = /^(\d{1,5})@(\d{1,15})$/
-export const RECORD_ID_HINT = 'Name a record as partition@offset, such as "0@17".'
+const RECORD_ID_HINT = 'Name a record as partition@offset, such as "0@17".'
 /** The longest delay that a worker can request for a failed record: 12 hours. */
 export const DELAY_MS_MAX = 43_200_000
 
@@ -39,6 +39,16 @@ export function parseRecordId(text: string): RecordId {
 
 export function recordIdText({ partition, offset }: RecordId): string {
   return `${partition}@${offset}`
+}
+
+/** Errors: 'invalid-field' if a request names a record twice, which could give it two outcomes. */
+export function checkDistinct(records: readonly RecordId[]): void {
+  const seen = new Set<string>()
+  for (const text of records.map(recordIdText)) {
+    if (seen.has(text))
+      throw new SynodError('invalid-field', `The record ${text} is named twice.`, { hint: 'Put each record into one list.' })
+    seen.add(text)
+  }
 }
 
 /** Like `recordJson`, with `attempt`, `source` and, in ordered mode, `fence`. */

@@ -6,6 +6,8 @@ import { z } from '@hono/zod-openapi'
  */
 export function withoutUnsetFields(schema: unknown, value: unknown): unknown {
   if (schema instanceof z.ZodOptional) return withoutUnsetFields(schema.unwrap(), value)
+  if (schema instanceof z.ZodArray && schema.element instanceof z.ZodObject && Array.isArray(value))
+    return value.map((item) => withoutUnsetFields(schema.element, item))
   const isObject = typeof value === 'object' && value !== null && !Array.isArray(value)
   if (!isObject || !(schema instanceof z.ZodObject)) return value
   const shape: Readonly<Record<string, unknown>> = schema.shape

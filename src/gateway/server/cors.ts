@@ -9,6 +9,13 @@ const EXPOSED = [
   'Request-Id',
   'Synod-Broker',
   'Synod-Leader',
+  'Synod-Delivery',
+  'Synod-Attempt',
+  'Synod-Lease-Ms',
+  'Synod-Source',
+  'Synod-Fence',
+  'Synod-Lost',
+  'Synod-Why',
   'ETag',
   'Retry-After',
   'Idempotency-Replayed',
@@ -19,6 +26,7 @@ const EXPOSED = [
   'Record-Key',
   'Record-Key-Base64',
   'Record-Headers-Base64',
+  'Record-Tombstone',
   // Producers choose the names of record headers.
   '*',
 ].join(', ')

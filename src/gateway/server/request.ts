@@ -18,6 +18,10 @@ const ADDED_BY_TOOLS =
 /** Other spellings that EventSource polyfills use. */
 const ALIASES: ReadonlyMap<string, string> = new Map([['evs_last_event_id', 'lastEventId']])
 
+const GROUP_HINT =
+  'A consumer group needs acknowledgements. Use POST /v1/topics/{topic}/groups/{group}/next, or a WebSocket at ' +
+  '/v1/topics/{topic}/subscribe?group={group}.'
+
 /** The query string without the parameters that tools add. */
 export function withoutToolParameters(search: string): string {
   if (search === '') return search
@@ -38,7 +42,7 @@ export function parseQuery(search: string, known: readonly string[]): Query {
     const name = ALIASES.get(written) ?? written
     if (!known.includes(name))
       throw new SynodError('unknown-parameter', `There is no parameter '${written}' here.`, {
-        hint: unknownNameHint(name, known),
+        hint: name === 'group' ? GROUP_HINT : unknownNameHint(name, known),
       })
     if (query.has(name))
       throw new SynodError('invalid-parameter', `The parameter '${name}' appears twice.`, {

@@ -1,12 +1,15 @@
 import { z } from '@hono/zod-openapi'
 
 import { SynodError } from '../../errors.ts'
-import { unknownNameHint } from '../../types/did-you-mean.ts'
+import { unknownNameHint, unknownWordHint } from '../../types/did-you-mean.ts'
 import { parseJson, withoutBom } from '../records/json-slices.ts'
 import { withoutUnsetFields } from '../records/unset-fields.ts'
 
 /** Errors in the structure of a body are reported before errors in its values. */
 const PRIORITY = ['unknown-field', 'invalid-field', 'invalid-config'] as const
+
+/** A list in a body can have thousands of invalid items. */
+const ERRORS_MAX = 100
 
 interface FieldError {
   readonly pointer: string
@@ -18,21 +21,27 @@ export function parameterError({ issues: [issue] }: z.ZodError): SynodError {
   return new SynodError('invalid-parameter', `'${issue?.path.join('.')}' is invalid: ${issue?.message}.`)
 }
 
-/** Parses and validates a JSON body. The most important error sets the code, and the fact `errors` lists them all. */
-export function validateBody(schema: z.ZodObject, body: Buffer, isRequired: boolean): object {
-  if (body.byteLength === 0 && !isRequired) return {}
-  const result = schema.safeParse(withoutUnsetFields(schema, parseJson(withoutBom(body))))
+/** Parses and validates a JSON body. The most important error sets the code, and the fact `errors` lists them. */
+export function validateBody<Schema extends z.ZodObject>(schema: Schema, body: Buffer, isRequired: boolean): z.output<Schema> {
+  const given = body.byteLength === 0 && !isRequired ? {} : parseJson(withoutBom(body))
+  const result = schema.safeParse(withoutUnsetFields(schema, given), { reportInput: true })
   if (result.success) return result.data
-  const errors = result.error.issues.flatMap((issue) => fieldErrors(issue, 'config' in schema.shape))
+  const { issues } = result.error
+  const errors = issues.flatMap((issue) => fieldErrors(issue, 'config' in schema.shape))
   const first = errors.reduce((a, b) => (PRIORITY.indexOf(b.code) < PRIORITY.indexOf(a.code) ? b : a))
   const hint =
     first.code === 'unknown-field'
       ? unknownFieldHint(schema, first.pointer)
-      : 'See /docs for the valid values.'
-  throw new SynodError(first.code, first.detail, { hint, facts: { errors } })
+      : valueHint(issues.find(({ path }) => pointer(path.map(String)) === first.pointer))
+  throw new SynodError(first.code, first.detail, { hint, facts: { errors: errors.slice(0, ERRORS_MAX) } })
 }
 
-function fieldErrors(issue: z.core.$ZodIssue, isTopicBody: boolean): FieldError[] {
+function valueHint(issue: z.core.$ZodIssue | undefined): string {
+  if (issue?.code !== 'invalid_value' || typeof issue.input !== 'string') return 'See /docs for the valid values.'
+  return unknownWordHint(issue.path.join('.'), issue.input, issue.values.map(String))
+}
+
+function fieldErrors(issue: z.core.$ZodIssue, hasSettings: boolean): FieldError[] {
   const path = issue.path.map(String)
   if (issue.code === 'unrecognized_keys')
     return issue.keys.map((key) => {
@@ -46,7 +55,7 @@ function fieldErrors(issue: z.core.$ZodIssue, isTopicBody: boolean): FieldError[
   // A number such as 1e999 parses as Infinity, which zod reports as a wrong type.
   const isInfinite = 'received' in issue && String(issue.received).endsWith('Infinity')
   const isOutOfRange = issue.code === 'too_small' || issue.code === 'too_big' || isInfinite
-  const code = isTopicBody && isOutOfRange ? 'invalid-config' : 'invalid-field'
+  const code = hasSettings && isOutOfRange ? 'invalid-config' : 'invalid-field'
   const subject = path.length === 0 ? 'The body' : `'${path.join('.')}'`
   return [
     {
@@ -67,6 +76,7 @@ function unknownFieldHint(schema: z.ZodObject, at: string): string {
 /** The name and JSON pointer of every field, including nested fields. */
 function fieldPaths(schema: unknown, parent = ''): [name: string, path: string][] {
   if (schema instanceof z.ZodOptional) return fieldPaths(schema.unwrap(), parent)
+  if (schema instanceof z.ZodArray) return fieldPaths(schema.element, `${parent}/0`)
   if (!(schema instanceof z.ZodObject)) return []
   return Object.entries(schema.shape).flatMap(([name, field]) => [
     [name, `${parent}/${name}`],

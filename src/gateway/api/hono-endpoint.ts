@@ -4,8 +4,8 @@ import { OpenAPIHono, z, type RouteHandler } from '@hono/zod-openapi'
 import type { Handler, MiddlewareHandler } from 'hono'
 
 import { SynodError } from '../../errors.ts'
-import type { Endpoint, Route } from '../api/endpoint.ts'
 import type { RequestContext } from '../server/context.ts'
+import type { Endpoint, Route } from './endpoint.ts'
 import { parameterError, validateBody } from './validation.ts'
 
 interface Env {

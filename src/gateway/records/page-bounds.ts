@@ -2,7 +2,7 @@ import { duration, wholeNumber, type Query } from '../server/request.ts'
 
 export const PAGE_RECORDS = { min: 1, default: 100, max: 1_000 }
 export const PAGE_BYTES = { min: 1, default: 1024 * 1024, max: 4 * 1024 * 1024 }
-const WAIT_MS_MAX = 60_000
+export const WAIT_MS_MAX = 60_000
 
 export interface PageBounds {
   readonly recordsMax: number

@@ -1,0 +1,175 @@
+import { Option, type Command } from 'commander'
+import { GROUP_MODES, GROUP_SETTINGS, groupSettings } from '../../types/group-settings.ts'
+import type { ParkedRecord } from '../../types/group-status.ts'
+import { CommandError, EXIT } from '../exit-codes.ts'
+import { groupPath, listItems, type GroupInfoJson, type GroupName, type GroupStatusJson, type GroupSummaryJson, type SeekJson } from '../group/group-api.ts'
+import { failureText, listText, seekText, statusText } from '../group/group-text.ts'
+import { call, callJson, ProblemError } from '../http.ts'
+import { countText, outColors, settingsText, type Output } from '../output.ts'
+import { topicPath } from '../topic-api.ts'
+import { setting, wholeNumber, withClientOptions, type ClientOptions } from './client-options.ts'
+import { recordText } from './record-text.ts'
+
+/** The group, the options and the output of one run of a subcommand. */
+type Run<Options = unknown> = GroupName & ClientOptions & Readonly<Options> & { readonly output: Output }
+
+const POSITIONS = 'earliest, latest, -N, time:RFC3339 or 0@17,1@12'
+
+export function addCommand(program: Command, output: Output): void {
+  const group = program.command('group').description('inspect and manage consumer groups')
+  const add = subcommands(group, output)
+
+  withClientOptions(group.command('list').description('list groups and their lag'))
+    .argument('[topic]', 'only the groups of this topic')
+    .option('--prefix <prefix>', 'only names with this prefix', '')
+    .action((topic: string | undefined, options: ClientOptions & { prefix: string }) => list(topic, options, output))
+  add('show', 'show the lag, partitions and members of a group', show)
+  add('create', 'create a group', create)
+    .addOption(new Option('--mode <mode>', 'ordered (default) shares partitions, queue shares records').choices(GROUP_MODES))
+    .option('--from <position>', `where to start: ${POSITIONS} (default: earliest)`)
+    .option('--config <name=value>', 'a group setting; can be repeated', setting)
+    .addHelpText('after', settingsHelp)
+  add('set', 'change the settings of a group', set)
+    .argument('<settings...>', 'each as name=value, such as leaseMs=60000', setting)
+    .addHelpText('after', settingsHelp)
+  add('seek', 'skip records, or process them again', seek)
+    .requiredOption('--to <position>', POSITIONS)
+    .option('--partition <number>', 'move only this partition; can be repeated', (text, before: number[] = []) => [...before, wholeNumber(text)])
+    .option('--dry-run', 'show the effect, but change nothing')
+  add('pause', 'stop delivering records', (run: Run) => setPaused(run, true))
+  add('resume', 'continue delivering records', (run: Run) => setPaused(run, false))
+  add('parked', 'list, replay or dismiss parked records', parked)
+    .addOption(new Option('--replay [records...]', 'try these records (0@17) again, or all of them').conflicts('dismiss'))
+    .option('--dismiss [records...]', 'treat these records (0@17) as done, or all of them')
+  add('remove-member', 'take the partitions away from a member', removeMember).argument('<member>')
+  add('delete', 'delete a group and its positions', remove).option('--yes', 'confirm the deletion')
+}
+
+/** Returns a function that adds a subcommand whose first arguments are a topic and a group. */
+function subcommands(parent: Command, output: Output) {
+  return <Options, Third>(word: string, description: string, action: (run: Run<Options>, third: Third) => Promise<void>) => {
+    const command = withClientOptions(parent.command(word).description(description))
+    return command
+      .argument('<topic>', 'the name of the topic')
+      .argument('<group>', 'the name of the group')
+      .action((topic: string, name: string, third: Third) =>
+        action({ ...command.opts<Run<Options>>(), topic, name, output }, third).catch((error: unknown) => {
+          throw withCommandHint(error, { topic, name })
+        }),
+      )
+  }
+}
+
+/** The broker's hints name HTTP calls. */
+function withCommandHint(error: unknown, { topic, name }: GroupName): unknown {
+  if (!(error instanceof ProblemError)) return error
+  const hints: Readonly<Record<string, string>> = {
+    'group-not-found': `To see the groups: synod group list ${topic}`,
+    'group-config-differs': `The mode is fixed. To change a setting: synod group set ${topic} ${name} NAME=VALUE`,
+    'not-found': `To see the members: synod group show ${topic} ${name}`,
+    'invalid-offset': `A position is ${POSITIONS}.`,
+    'offset-out-of-range': 'Use a lower offset, or latest.',
+  }
+  const hint = hints[error.problem.code ?? '']
+  return hint === undefined ? error : new ProblemError(error.status, { ...error.problem, hint })
+}
+
+function settingsHelp({ command }: { readonly command: Command }): string {
+  const help = command.createHelp()
+  const width = Math.max(...groupSettings.names.map((name) => name.length))
+  const items = Object.entries(GROUP_SETTINGS).map(([name, row]) => help.formatItem(name, width, groupSettings.describe(row), help))
+  return ['\nSettings:', ...items].join('\n')
+}
+
+function print({ json, output }: Run, result: object, text: string): void {
+  output.line(json === true ? JSON.stringify(result) : text)
+}
+
+function title({ topic, name }: GroupName): string {
+  return `group ${name} of ${topic}`
+}
+
+async function list(topic: string | undefined, { url, json, prefix }: ClientOptions & { prefix: string }, output: Output): Promise<void> {
+  const path = `${topic === undefined ? 'v1' : topicPath(topic)}/groups`
+  const groups: GroupSummaryJson[] = []
+  for await (const item of listItems(url, path, { prefix })) groups.push(JSON.parse(item) as GroupSummaryJson)
+  if (json === true) output.line(JSON.stringify({ groups }))
+  else if (groups.length > 0) output.line(listText(groups))
+  else output.note(`No groups found. To create one: synod group create ${topic ?? 'TOPIC'} NAME`)
+}
+
+async function show(run: Run): Promise<void> {
+  const group = await callJson<GroupStatusJson>(run.url, groupPath(run))
+  print(run, group, statusText(group))
+}
+
+async function create(run: Run<{ mode?: string; from?: string; config?: object }>): Promise<void> {
+  const { mode, from, config } = run
+  const response = await call(run.url, groupPath(run), { method: 'PUT', json: { mode, from, config } })
+  const group = (await response.json()) as GroupInfoJson
+  const text =
+    response.status === 201
+      ? `Created ${title(run)} in ${group.mode} mode, starting at ${from ?? 'the earliest record'}.`
+      : `The ${title(run)} already exists in ${group.mode} mode, and keeps its position.`
+  print(run, group, text)
+}
+
+async function set(run: Run, config: object): Promise<void> {
+  const group = await callJson<GroupInfoJson>(run.url, groupPath(run), { method: 'PATCH', json: { config } })
+  print(run, group, `Changed ${title(run)}.\n${settingsText(group.config)}`)
+}
+
+async function setPaused(run: Run, paused: boolean): Promise<void> {
+  const group = await callJson<GroupInfoJson>(run.url, groupPath(run), { method: 'PATCH', json: { paused } })
+  print(run, group, paused ? `Paused ${title(run)}. Workers can finish the records that they have.` : `Resumed ${title(run)}.`)
+}
+
+async function seek(run: Run<{ to: string; partition?: number[]; dryRun?: boolean }>): Promise<void> {
+  const { to, partition: partitions, dryRun = false } = run
+  const json = { to, partitions, dryRun }
+  const result = await callJson<SeekJson>(run.url, groupPath(run, 'seek'), { method: 'POST', json })
+  print(run, result, seekText(result, dryRun))
+}
+
+async function parked(run: Run<{ replay?: string[] | true; dismiss?: string[] | true }>): Promise<void> {
+  const action = run.replay === undefined ? 'dismiss' : 'replay'
+  const records = run[action]
+  if (records === undefined) return listParked(run)
+  const request = { method: 'POST', json: records === true ? { all: action } : { [action]: records } }
+  const result = await callJson<{ replayed: number; dismissed: number }>(run.url, groupPath(run, 'parked'), request)
+  const count = result.replayed + result.dismissed
+  print(run, result, `${action === 'replay' ? 'Replayed' : 'Dismissed'} ${countText(count, 'record')}.`)
+  if (records !== true && count < records.length)
+    run.output.note(`${countText(records.length - count, 'record was', 'records were')} not parked.`)
+}
+
+/** Prints records as they arrive, like `synod tail`, because together they may not fit into memory. */
+async function listParked(run: Run): Promise<void> {
+  let count = 0
+  for await (const item of listItems(run.url, groupPath(run, 'parked'))) {
+    count++
+    run.output.line(run.json === true ? item : parkedText(item))
+    await run.output.drained()
+  }
+  if (run.json !== true) run.output.note(`The ${title(run)} has ${countText(count, 'parked record')}.`)
+}
+
+function parkedText(item: string): string {
+  const record = JSON.parse(item) as Omit<ParkedRecord, 'parkedAtMs'> & { parkedAt: string; trimmed?: boolean }
+  const content = record.trimmed === true ? `${record.partition}@${record.offset} (trimmed)` : recordText(item)
+  return `${content}\n${outColors.dim(`  parked ${record.parkedAt} ${failureText(record)}`)}`
+}
+
+async function removeMember(run: Run, member: string): Promise<void> {
+  await call(run.url, groupPath(run, 'members', member), { method: 'DELETE' })
+  print(run, { removed: member }, `Removed ${member} from ${title(run)}.`)
+}
+
+async function remove(run: Run<{ yes?: boolean }>): Promise<void> {
+  if (run.yes !== true)
+    throw new CommandError(EXIT.usage, `Deleting ${title(run)} permanently removes its positions.`, {
+      hint: `Stop its workers, or they may create it again and start over. To confirm, run: synod group delete ${run.topic} ${run.name} --yes`,
+    })
+  await call(run.url, groupPath(run), { method: 'DELETE' })
+  print(run, { deleted: run.name }, `Deleted ${title(run)}.`)
+}

@@ -1,0 +1,52 @@
+import type { GroupPartitionStatus, GroupStatus, GroupSummary } from '../../types/group-status.ts'
+import { TOPIC_NAME, TOPIC_NAME_HINT } from '../../types/topic.ts'
+import { CommandError, EXIT } from '../exit-codes.ts'
+import { call, NoResponseError } from '../http.ts'
+import { itemSources, memberSources } from '../json-members.ts'
+import { topicPath } from '../topic-api.ts'
+
+export interface GroupName {
+  readonly topic: string
+  readonly name: string
+}
+
+// The fields of the API's responses that the commands use.
+
+export type GroupInfoJson = Pick<GroupStatus, 'mode' | 'config'>
+export type GroupSummaryJson = Omit<GroupSummary, 'usedAtMs'> & { readonly usedAt: string }
+export type GroupStatusJson = Omit<GroupStatus, 'id' | 'revision' | 'usedAtMs' | 'partitions'> & {
+  readonly partitions: readonly Omit<GroupPartitionStatus, 'oldestAtMs'>[]
+}
+
+export interface SeekJson {
+  readonly positions: readonly Readonly<Record<'partition' | 'before' | 'after' | 'records', number>>[]
+  readonly withinMs: number
+}
+
+export function groupPath({ topic, name }: GroupName, ...below: readonly string[]): string {
+  // A URL resolves `..` even if it is percent-encoded, so such a name would address another resource.
+  const invalid = [topic, name, ...below].find((segment) => !TOPIC_NAME.test(segment))
+  if (invalid !== undefined) throw new CommandError(EXIT.usage, `'${invalid}' is not a valid name.`, { hint: TOPIC_NAME_HINT })
+  return [topicPath(topic), 'groups', name, ...below].join('/')
+}
+
+/** The items of all pages of a list, as JSON source text, so that the values of records stay exact. */
+export async function* listItems(url: string, path: string, parameters: Record<string, string> = {}): AsyncGenerator<string> {
+  const query = new URLSearchParams(parameters)
+  for (;;) {
+    const response = await call(url, `${path}?${query.toString()}`)
+    const { text, nextPageToken } = await readPage(url, response)
+    yield* itemSources(memberSources(text).get('items') ?? '[]')
+    if (nextPageToken === undefined) return
+    query.set('pageToken', nextPageToken)
+  }
+}
+
+async function readPage(url: string, response: Response) {
+  try {
+    const text = await response.text()
+    return { text, nextPageToken: (JSON.parse(text) as { nextPageToken?: string }).nextPageToken }
+  } catch (error) {
+    throw new NoResponseError(url, error)
+  }
+}

@@ -1,0 +1,102 @@
+import { z } from '@hono/zod-openapi'
+
+import { groupSettings } from '../../types/group-settings.ts'
+import { groupModeSchema, groupNameSchema, memberNameSchema, positionShape } from '../api/group-schemas.ts'
+import { count, listSchema, partitionNumber, settingsShape, time, topicNameSchema } from '../api/schemas.ts'
+
+const configShape = settingsShape(groupSettings)
+const configChangeSchema = z.strictObject(configShape).partial().openapi('GroupConfigChange', {
+  description: 'Omitted settings keep their values, or get their defaults in a new group.',
+})
+const paused = z.boolean().describe('A paused group delivers no records. Workers can still settle the ones they have.')
+
+export const FROM_DOC =
+  'Where a new group starts: `earliest` (the default), `latest`, or any other start position of a read. An existing group ignores it.'
+
+export const groupSpecSchema = z
+  .strictObject({
+    mode: groupModeSchema.optional(),
+    from: z.string().optional().describe(FROM_DOC),
+    config: configChangeSchema.optional(),
+  })
+  .openapi('GroupSpec')
+
+export const groupChangeSchema = z
+  .strictObject({ config: configChangeSchema.optional(), paused: paused.optional() })
+  .openapi('GroupChange')
+
+const headShape = { name: groupNameSchema, topic: topicNameSchema, mode: groupModeSchema, paused }
+const definitionShape = {
+  ...headShape,
+  id: z.string().describe('Changes if the group is deleted and created again.'),
+  config: z.object(configShape).openapi('GroupConfig'),
+}
+const progressShape = {
+  lag: count('Retained records that are neither acknowledged nor parked.'),
+  lagMs: count('The age of the oldest record that counts as lag, or 0.'),
+  parked: count('Records that have used up their attempts.'),
+  usedAt: time('When the group was last used.'),
+}
+
+export const groupInfoSchema = z
+  .object({ ...definitionShape, positions: z.array(z.object(positionShape).openapi('GroupPosition')) })
+  .openapi('GroupInfo')
+
+export const groupSummarySchema = z
+  .object({
+    ...headShape,
+    members: count('The members of an ordered group. HTTP workers and queue workers are not members.'),
+    ...progressShape,
+  })
+  .openapi('GroupSummary')
+
+export const groupListSchema = listSchema(groupSummarySchema).openapi('GroupList')
+
+const memberSchema = z
+  .object({
+    member: memberNameSchema,
+    partitions: z.array(partitionNumber).describe('Empty for a member that stands by.'),
+    heardMs: count('The time since the member’s lease was last renewed.'),
+  })
+  .openapi('GroupMember')
+
+export const failuresShape = {
+  attempts: count('How often the record was tried.'),
+  reason: z.string().optional().describe('Why the last attempt failed.'),
+}
+
+const groupPartitionSchema = z
+  .object({
+    ...positionShape,
+    highWatermark: count('The end of the partition. Omitted, like `lag`, if no replica responded.').optional(),
+    lag: progressShape.lag.optional(),
+    oldestAt: time('When the oldest record that counts as lag was appended.').optional(),
+    owner: z.string().optional().describe('The member that owns the partition.'),
+    releaseInMs: count('The time that the owner has left to hand the partition over.').optional(),
+    stuck: z
+      .object(failuresShape)
+      .openapi('StuckRecord', { description: 'The record at `nextOffset` keeps failing and holds up an ordered partition.' })
+      .optional(),
+    leased: count('Records that workers hold.'),
+    waiting: count('Records that wait for a retry, or for an earlier record with the same key.'),
+    parked: progressShape.parked,
+  })
+  .openapi('GroupPartition')
+
+export const groupStatusSchema = z
+  .object({
+    ...definitionShape,
+    ...progressShape,
+    open: count('Records that count towards `openMax`: leased, waiting or parked.'),
+    lost: count('Records that were trimmed before they were acknowledged.'),
+    blockedBy: z
+      .enum(['leased', 'waiting', 'parked', 'key', 'shard'])
+      .optional()
+      .describe(
+        'Present while too many records are open to start new ones. Names the state of most of them. `key`: they ' +
+          'wait for a busy key. `shard`: the groups that are stored together have reached their shared limit.',
+      ),
+    members: z.array(memberSchema),
+    partitions: z.array(groupPartitionSchema),
+  })
+  .openapi('GroupStatus')

@@ -1,0 +1,38 @@
+import type { z } from '@hono/zod-openapi'
+
+import type { GroupInfo, GroupStatus, GroupSummary } from '../../types/group-status.ts'
+import type { Topic } from '../../types/topic.ts'
+import { timeText } from '../records/timestamp.ts'
+import type { groupInfoSchema, groupStatusSchema, groupSummarySchema } from './schemas.ts'
+
+export function groupInfoJson(topic: Topic, group: GroupInfo): z.infer<typeof groupInfoSchema> {
+  return { ...definitionJson(topic.name, group), positions: [...group.positions] }
+}
+
+export function groupSummaryJson(group: GroupSummary): z.infer<typeof groupSummarySchema> {
+  const { name, topic, mode, paused, members } = group
+  return { name, topic, mode, paused, members, ...progressJson(group) }
+}
+
+export function groupStatusJson(group: GroupStatus): z.infer<typeof groupStatusSchema> {
+  return {
+    ...definitionJson(group.topic, group),
+    ...progressJson(group),
+    open: group.open,
+    lost: group.lost,
+    blockedBy: group.blockedBy,
+    members: group.members.map(({ member, partitions, heardMs }) => ({ member, partitions: [...partitions], heardMs: Math.round(heardMs) })),
+    partitions: group.partitions.map(({ oldestAtMs, ...partition }) => ({
+      ...partition,
+      oldestAt: oldestAtMs === undefined ? undefined : timeText(oldestAtMs),
+    })),
+  }
+}
+
+function definitionJson(topic: string, { name, id, mode, config, paused }: Omit<GroupInfo, 'positions'>) {
+  return { name, topic, id: String(id), mode, config, paused }
+}
+
+function progressJson({ lag, lagMs, parked, usedAtMs }: Omit<GroupSummary, 'members'>) {
+  return { lag, lagMs, parked, usedAt: timeText(usedAtMs) }
+}
