@@ -20,7 +20,7 @@ export function memberSources(text: string): Map<string, string> {
 /** The source text of each item of a valid JSON array of objects. */
 export function itemSources(text: string): string[] {
   const items: string[] = []
-  for (let start = text.indexOf('{'); start !== -1; ) {
+  for (let start = text.indexOf('{'); start !== -1;) {
     const end = afterValue(text, start)
     items.push(text.slice(start, end))
     start = text.indexOf('{', end)

@@ -85,9 +85,14 @@ export function durationText(ms: number): string {
 
 /** Escapes the control characters of untrusted text, except tabs and line feeds: ESC becomes `\x1b`. */
 export function printable(text: string): string {
-  return text.replaceAll(/(?![\t\n])\p{Cc}/gu, (control) => `\\x${control.charCodeAt(0).toString(16).padStart(2, '0')}`)
+  return text.replaceAll(
+    /(?![\t\n])\p{Cc}/gu,
+    (control) => `\\x${control.charCodeAt(0).toString(16).padStart(2, '0')}`,
+  )
 }
 
 export function settingsText(config: object): string {
-  return Object.entries(config).map(([name, value]) => `${name}=${JSON.stringify(value)}`).join('  ')
+  return Object.entries(config)
+    .map(([name, value]) => `${name}=${JSON.stringify(value)}`)
+    .join('  ')
 }

@@ -158,7 +158,8 @@ export class Gateway {
     const earlier = this.#connections.begin(request, response)
     // Pipelined produce requests run concurrently to share an fsync. Other requests wait for the previous response, so
     // that a connection buffers only one.
-    if (earlier === undefined || (request.method === 'POST' && !isGroupPath(request.url ?? ''))) return dispatch()
+    if (earlier === undefined || (request.method === 'POST' && !isGroupPath(request.url ?? '')))
+      return dispatch()
     void earlier.then(() => {
       const isRejected = this.#connections.isBroken(request.socket) && !request.complete
       if (!request.socket.destroyed && !isRejected) dispatch()

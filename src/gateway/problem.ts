@@ -208,7 +208,9 @@ export function toProblem(
     code,
     retryable: kind.retryable || isSafeToRetry,
     sideEffects: kind.sideEffects,
-    hint: isGroupRetry ? GROUP_RETRY_HINT : known?.hint ?? (isSafeToRetry ? IDEMPOTENT_RETRY_HINT : HINTS[code]),
+    hint: isGroupRetry
+      ? GROUP_RETRY_HINT
+      : (known?.hint ?? (isSafeToRetry ? IDEMPOTENT_RETRY_HINT : HINTS[code])),
     requestId,
     ...(retryAfterMs === undefined ? {} : { retryAfterMs }),
   }

@@ -38,18 +38,21 @@ interface Known {
   /** The topic's ETag, for If-Match. */
   readonly etag: string
   readonly operation: string
+  readonly delivery: string
 }
 
 /** Examples that are expected to fail. */
 const REFUSED: Readonly<Record<string, number>> = {
   // The operation has already finished.
   cancelOperation: 409,
+  // The group of the examples is a queue, which has no members.
+  removeGroupMember: 404,
 }
 
 /** These run first, because other examples depend on them. */
-const FIRST = ['createTopic', 'moveReplicas']
+const FIRST = ['createTopic', 'moveReplicas', 'createGroup']
 /** These run last, because they are destructive. */
-const LAST = ['drainBroker', 'undrainBroker', 'removeBroker', 'deleteTopic']
+const LAST = ['deleteGroup', 'drainBroker', 'undrainBroker', 'removeBroker', 'deleteTopic']
 
 /** The request of an operation with every example that the document has for it. */
 function requestOf(method: string, path: string, operation: Operation, known: Known) {
@@ -72,7 +75,7 @@ function requestOf(method: string, path: string, operation: Operation, known: Kn
   const body = example ?? schema.example
   assert.notEqual(body, undefined, `${operation.operationId} has no example of a body`)
   headers['content-type'] = type
-  const text = typeof body === 'string' ? body : JSON.stringify(body)
+  const text = typeof body === 'string' ? body : JSON.stringify(body).replace('DELIVERY', known.delivery)
   return { address: `${address}?${query.toString()}`, init: { method, headers, body: text } }
 }
 
@@ -81,12 +84,13 @@ test('the documented example of every operation works', async (t) => {
   const { broker } = await startDev(t, { brokers: 4 })
   const { url } = broker('4')
   let operation = 'op1'
+  let delivery = ''
 
   const ordered = operations.toSorted((one, other) => rankOf(one.operation) - rankOf(other.operation))
   for (const { method, path, operation: described } of ordered) {
     const { operationId, responses } = described
     const etag = (await call(url, '/v1/topics/orders')).headers.get('etag') ?? ''
-    const { address, init } = requestOf(method, path, described, { etag, operation })
+    const { address, init } = requestOf(method, path, described, { etag, operation, delivery })
     if (operationId === 'subscribeTopic' || operationId === 'openSession') {
       await opens(`${url.replace('http', 'ws')}${address}`, init.headers)
       continue
@@ -98,6 +102,7 @@ test('the documented example of every operation works', async (t) => {
     assert.ok(String(response.status) in responses, what)
     assert.equal(response.ok ? undefined : response.status, REFUSED[operationId], what)
     if (operationId === 'createTopic') await fill(url)
+    delivery = response.headers.get('synod-delivery') ?? delivery
     const started = /op\d+$/.exec(response.headers.get('location') ?? '')
     if (started === null) continue
     operation = started[0]

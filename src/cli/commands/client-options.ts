@@ -41,7 +41,10 @@ export function retrySecondsOption(): Option {
 }
 
 /** Parses `name=value`. Integers, booleans and null are converted; any other value is a string. */
-export function setting(text: string, before: Readonly<Record<string, unknown>> = {}): Record<string, unknown> {
+export function setting(
+  text: string,
+  before: Readonly<Record<string, unknown>> = {},
+): Record<string, unknown> {
   const [, name, value] = /^([A-Za-z]+)=(.*)$/.exec(text) ?? []
   if (name === undefined || value === undefined)
     throw new InvalidArgumentError(`'${text}' is not of the form name=value.`)
@@ -50,4 +53,3 @@ export function setting(text: string, before: Readonly<Record<string, unknown>> 
     [name]: /^(true|false|null|-?\d+)$/.test(value) ? (JSON.parse(value) as unknown) : value,
   }
 }
-

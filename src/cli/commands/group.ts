@@ -2,7 +2,15 @@ import { Option, type Command } from 'commander'
 import { GROUP_MODES, GROUP_SETTINGS, groupSettings } from '../../types/group-settings.ts'
 import type { ParkedRecord } from '../../types/group-status.ts'
 import { CommandError, EXIT } from '../exit-codes.ts'
-import { groupPath, listItems, type GroupInfoJson, type GroupName, type GroupStatusJson, type GroupSummaryJson, type SeekJson } from '../group/group-api.ts'
+import {
+  groupPath,
+  listItems,
+  type GroupInfoJson,
+  type GroupName,
+  type GroupStatusJson,
+  type GroupSummaryJson,
+  type SeekJson,
+} from '../group/group-api.ts'
 import { failureText, listText, seekText, statusText } from '../group/group-text.ts'
 import { call, callJson, ProblemError } from '../http.ts'
 import { countText, outColors, settingsText, type Output } from '../output.ts'
@@ -22,10 +30,16 @@ export function addCommand(program: Command, output: Output): void {
   withClientOptions(group.command('list').description('list groups and their lag'))
     .argument('[topic]', 'only the groups of this topic')
     .option('--prefix <prefix>', 'only names with this prefix', '')
-    .action((topic: string | undefined, options: ClientOptions & { prefix: string }) => list(topic, options, output))
+    .action((topic: string | undefined, options: ClientOptions & { prefix: string }) =>
+      list(topic, options, output),
+    )
   add('show', 'show the lag, partitions and members of a group', show)
   add('create', 'create a group', create)
-    .addOption(new Option('--mode <mode>', 'ordered (default) shares partitions, queue shares records').choices(GROUP_MODES))
+    .addOption(
+      new Option('--mode <mode>', 'ordered (default) shares partitions, queue shares records').choices(
+        GROUP_MODES,
+      ),
+    )
     .option('--from <position>', `where to start: ${POSITIONS} (default: earliest)`)
     .option('--config <name=value>', 'a group setting; can be repeated', setting)
     .addHelpText('after', settingsHelp)
@@ -34,12 +48,20 @@ export function addCommand(program: Command, output: Output): void {
     .addHelpText('after', settingsHelp)
   add('seek', 'skip records, or process them again', seek)
     .requiredOption('--to <position>', POSITIONS)
-    .option('--partition <number>', 'move only this partition; can be repeated', (text, before: number[] = []) => [...before, wholeNumber(text)])
+    .option(
+      '--partition <number>',
+      'move only this partition; can be repeated',
+      (text, before: number[] = []) => [...before, wholeNumber(text)],
+    )
     .option('--dry-run', 'show the effect, but change nothing')
   add('pause', 'stop delivering records', (run: Run) => setPaused(run, true))
   add('resume', 'continue delivering records', (run: Run) => setPaused(run, false))
   add('parked', 'list, replay or dismiss parked records', parked)
-    .addOption(new Option('--replay [records...]', 'try these records (0@17) again, or all of them').conflicts('dismiss'))
+    .addOption(
+      new Option('--replay [records...]', 'try these records (0@17) again, or all of them').conflicts(
+        'dismiss',
+      ),
+    )
     .option('--dismiss [records...]', 'treat these records (0@17) as done, or all of them')
   add('remove-member', 'take the partitions away from a member', removeMember).argument('<member>')
   add('delete', 'delete a group and its positions', remove).option('--yes', 'confirm the deletion')
@@ -47,7 +69,11 @@ export function addCommand(program: Command, output: Output): void {
 
 /** Returns a function that adds a subcommand whose first arguments are a topic and a group. */
 function subcommands(parent: Command, output: Output) {
-  return <Options, Third>(word: string, description: string, action: (run: Run<Options>, third: Third) => Promise<void>) => {
+  return <Options, Third>(
+    word: string,
+    description: string,
+    action: (run: Run<Options>, third: Third) => Promise<void>,
+  ) => {
     const command = withClientOptions(parent.command(word).description(description))
     return command
       .argument('<topic>', 'the name of the topic')
@@ -77,7 +103,9 @@ function withCommandHint(error: unknown, { topic, name }: GroupName): unknown {
 function settingsHelp({ command }: { readonly command: Command }): string {
   const help = command.createHelp()
   const width = Math.max(...groupSettings.names.map((name) => name.length))
-  const items = Object.entries(GROUP_SETTINGS).map(([name, row]) => help.formatItem(name, width, groupSettings.describe(row), help))
+  const items = Object.entries(GROUP_SETTINGS).map(([name, row]) =>
+    help.formatItem(name, width, groupSettings.describe(row), help),
+  )
   return ['\nSettings:', ...items].join('\n')
 }
 
@@ -89,7 +117,11 @@ function title({ topic, name }: GroupName): string {
   return `group ${name} of ${topic}`
 }
 
-async function list(topic: string | undefined, { url, json, prefix }: ClientOptions & { prefix: string }, output: Output): Promise<void> {
+async function list(
+  topic: string | undefined,
+  { url, json, prefix }: ClientOptions & { prefix: string },
+  output: Output,
+): Promise<void> {
   const path = `${topic === undefined ? 'v1' : topicPath(topic)}/groups`
   const groups: GroupSummaryJson[] = []
   for await (const item of listItems(url, path, { prefix })) groups.push(JSON.parse(item) as GroupSummaryJson)
@@ -121,7 +153,13 @@ async function set(run: Run, config: object): Promise<void> {
 
 async function setPaused(run: Run, paused: boolean): Promise<void> {
   const group = await callJson<GroupInfoJson>(run.url, groupPath(run), { method: 'PATCH', json: { paused } })
-  print(run, group, paused ? `Paused ${title(run)}. Workers can finish the records that they have.` : `Resumed ${title(run)}.`)
+  print(
+    run,
+    group,
+    paused
+      ? `Paused ${title(run)}. Workers can finish the records that they have.`
+      : `Resumed ${title(run)}.`,
+  )
 }
 
 async function seek(run: Run<{ to: string; partition?: number[]; dryRun?: boolean }>): Promise<void> {
@@ -136,7 +174,11 @@ async function parked(run: Run<{ replay?: string[] | true; dismiss?: string[] | 
   const records = run[action]
   if (records === undefined) return listParked(run)
   const request = { method: 'POST', json: records === true ? { all: action } : { [action]: records } }
-  const result = await callJson<{ replayed: number; dismissed: number }>(run.url, groupPath(run, 'parked'), request)
+  const result = await callJson<{ replayed: number; dismissed: number }>(
+    run.url,
+    groupPath(run, 'parked'),
+    request,
+  )
   const count = result.replayed + result.dismissed
   print(run, result, `${action === 'replay' ? 'Replayed' : 'Dismissed'} ${countText(count, 'record')}.`)
   if (records !== true && count < records.length)
@@ -155,8 +197,12 @@ async function listParked(run: Run): Promise<void> {
 }
 
 function parkedText(item: string): string {
-  const record = JSON.parse(item) as Omit<ParkedRecord, 'parkedAtMs'> & { parkedAt: string; trimmed?: boolean }
-  const content = record.trimmed === true ? `${record.partition}@${record.offset} (trimmed)` : recordText(item)
+  const record = JSON.parse(item) as Omit<ParkedRecord, 'parkedAtMs'> & {
+    parkedAt: string
+    trimmed?: boolean
+  }
+  const content =
+    record.trimmed === true ? `${record.partition}@${record.offset} (trimmed)` : recordText(item)
   return `${content}\n${outColors.dim(`  parked ${record.parkedAt} ${failureText(record)}`)}`
 }
 

@@ -26,12 +26,17 @@ export interface SeekJson {
 export function groupPath({ topic, name }: GroupName, ...below: readonly string[]): string {
   // A URL resolves `..` even if it is percent-encoded, so such a name would address another resource.
   const invalid = [topic, name, ...below].find((segment) => !TOPIC_NAME.test(segment))
-  if (invalid !== undefined) throw new CommandError(EXIT.usage, `'${invalid}' is not a valid name.`, { hint: TOPIC_NAME_HINT })
+  if (invalid !== undefined)
+    throw new CommandError(EXIT.usage, `'${invalid}' is not a valid name.`, { hint: TOPIC_NAME_HINT })
   return [topicPath(topic), 'groups', name, ...below].join('/')
 }
 
 /** The items of all pages of a list, as JSON source text, so that the values of records stay exact. */
-export async function* listItems(url: string, path: string, parameters: Record<string, string> = {}): AsyncGenerator<string> {
+export async function* listItems(
+  url: string,
+  path: string,
+  parameters: Record<string, string> = {},
+): AsyncGenerator<string> {
   const query = new URLSearchParams(parameters)
   for (;;) {
     const response = await call(url, `${path}?${query.toString()}`)

@@ -45,7 +45,8 @@ function lagText({ lag, lagMs, partitions }: GroupStatusJson): string {
 
 function partitionTable({ mode, partitions }: GroupStatusJson): string {
   const rows = partitions.map((each) => {
-    const handover = each.releaseInMs === undefined ? '' : ` (hands over within ${durationText(each.releaseInMs)})`
+    const handover =
+      each.releaseInMs === undefined ? '' : ` (hands over within ${durationText(each.releaseInMs)})`
     return [
       ...[each.partition, each.nextOffset, each.highWatermark ?? '?'].map(String),
       ...[each.lag, each.leased, each.parked].map(numberText),
@@ -57,7 +58,15 @@ function partitionTable({ mode, partitions }: GroupStatusJson): string {
 }
 
 /** What needs attention, and what to do about it. */
-function* warnings({ topic, name, paused, blockedBy, parked, lost, partitions }: GroupStatusJson): Generator<string> {
+function* warnings({
+  topic,
+  name,
+  paused,
+  blockedBy,
+  parked,
+  lost,
+  partitions,
+}: GroupStatusJson): Generator<string> {
   if (paused) yield `The group is paused. To continue: synod group resume ${topic} ${name}`
   if (blockedBy !== undefined) yield `The group starts no new records: ${BLOCKED_BY[blockedBy]}.`
   for (const { partition, nextOffset, stuck } of partitions) {
@@ -65,11 +74,19 @@ function* warnings({ topic, name, paused, blockedBy, parked, lost, partitions }:
     yield `Partition ${partition} is stuck at offset ${nextOffset} ${failureText(stuck)}`
     yield `  To park such records: synod group set ${topic} ${name} attemptsMax=${Math.min(stuck.attempts, 5)}`
   }
-  if (parked > 0) yield `${countText(parked, 'record is', 'records are')} parked. See: synod group parked ${topic} ${name}`
-  if (lost > 0) yield `${countText(lost, 'record was', 'records were')} trimmed before being processed. Check the topic’s retention.`
+  if (parked > 0)
+    yield `${countText(parked, 'record is', 'records are')} parked. See: synod group parked ${topic} ${name}`
+  if (lost > 0)
+    yield `${countText(lost, 'record was', 'records were')} trimmed before being processed. Check the topic’s retention.`
 }
 
-export function failureText({ attempts, reason }: { readonly attempts: number; readonly reason: string | undefined }): string {
+export function failureText({
+  attempts,
+  reason,
+}: {
+  readonly attempts: number
+  readonly reason: string | undefined
+}): string {
   const why = reason === undefined ? '' : `: ${printable(reason).replaceAll('\n', ' ')}`
   return `after ${countText(attempts, 'attempt')}${why}`
 }
@@ -77,9 +94,14 @@ export function failureText({ attempts, reason }: { readonly attempts: number; r
 export function seekText({ positions, withinMs }: SeekJson, isDryRun: boolean): string {
   const rows = positions.map(({ partition, before, after, records }) => [
     ...[partition, before, after].map(String),
-    records === 0 ? 'same position' : `${records < 0 ? 'repeats' : 'skips'} ${countText(Math.abs(records), 'record')}`,
+    records === 0
+      ? 'same position'
+      : `${records < 0 ? 'repeats' : 'skips'} ${countText(Math.abs(records), 'record')}`,
   ])
-  const moved = withinMs === 0 ? 'Moved the group.' : `The group moves within ${durationText(withinMs)}, when its running leases have ended.`
+  const moved =
+    withinMs === 0
+      ? 'Moved the group.'
+      : `The group moves within ${durationText(withinMs)}, when its running leases have ended.`
   const result = isDryRun ? 'This was a dry run. Nothing has changed.' : moved
   return `${table(['partition', 'before', 'after', 'effect'], rows)}\n\n${result}`
 }

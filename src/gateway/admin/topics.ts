@@ -15,7 +15,13 @@ import {
   TOPIC_MISSING,
   UNREACHABLE,
 } from '../api/responses.ts'
-import { configChange, topicChangeSchema, topicListSchema, topicSchema, topicSpecSchema } from '../api/schemas.ts'
+import {
+  configChange,
+  topicChangeSchema,
+  topicListSchema,
+  topicSchema,
+  topicSpecSchema,
+} from '../api/schemas.ts'
 import { findTopic } from '../records/topic-lookup.ts'
 import type { RequestContext } from '../server/context.ts'
 import { etagOf, topicJson, topicSummaryJson } from './to-json.ts'
@@ -41,7 +47,7 @@ export const TOPIC_ENDPOINTS: readonly Endpoint[] = [
       tags: ['topics'],
       summary: 'List topics, sorted by name',
       description: 'Does not include the live state of the partitions.',
-request: { query: listQuery },
+      request: { query: listQuery },
       responses: {
         200: jsonResponse('A page of topics.', topicListSchema),
         ...problems('invalid-cursor'),
@@ -51,8 +57,8 @@ request: { query: listQuery },
       const { prefix = '', limit = LIST_LIMIT.default, pageToken } = c.req.valid('query')
       const after = pageToken === undefined ? '' : decodePageToken(pageToken, TOPIC_NAME)
       const found = c.env.ports.topics.list({ prefix, after, limit: limit + 1 })
-const nextPageToken = pageTokenAfter(found, limit, ({ name }) => name)
-return c.json({ items: found.slice(0, limit).map(topicSummaryJson), nextPageToken }, 200)
+      const nextPageToken = pageTokenAfter(found, limit, ({ name }) => name)
+      return c.json({ items: found.slice(0, limit).map(topicSummaryJson), nextPageToken }, 200)
     },
   }),
   honoEndpoint({

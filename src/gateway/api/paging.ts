@@ -16,7 +16,11 @@ export const listQuery = z.object({
 })
 
 /** The token for the items after the first `count`, if `found` has any. It is opaque, so that its format can change. */
-export function pageTokenAfter<Item>(found: readonly Item[], count: number, keyOf: (item: Item) => string): string | undefined {
+export function pageTokenAfter<Item>(
+  found: readonly Item[],
+  count: number,
+  keyOf: (item: Item) => string,
+): string | undefined {
   return found.length > count ? encode(keyOf(found[count - 1]!)) : undefined
 }
 

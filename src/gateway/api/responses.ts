@@ -91,18 +91,17 @@ export function textResponse<Type extends string>(description: string, type: Typ
 }
 
 /** A record's value as the body, and the rest of the record as headers. */
-export const valueContent = { 'application/octet-stream': { schema: z.string().openapi({ format: 'binary' }) } }
+export const valueContent = {
+  'application/octet-stream': { schema: z.string().openapi({ format: 'binary' }) },
+}
 export const valueHeaderShape = {
-            'Record-Offset': z.string(),
-            'Record-Partition': z.string(),
-            'Record-Timestamp': z.string(),
-            'Record-Key': z.string().optional().describe('Percent-encoded.'),
-            'Record-Key-Base64': z
-              .string()
-              .optional()
-              .describe('Replaces Record-Key if the key is not UTF-8.'),
-            'Record-Headers-Base64': z
-              .string()
-              .optional()
-              .describe('Record headers whose values HTTP cannot carry, as `name=base64, name=base64`.'),
+  'Record-Offset': z.string(),
+  'Record-Partition': z.string(),
+  'Record-Timestamp': z.string(),
+  'Record-Key': z.string().optional().describe('Percent-encoded.'),
+  'Record-Key-Base64': z.string().optional().describe('Replaces Record-Key if the key is not UTF-8.'),
+  'Record-Headers-Base64': z
+    .string()
+    .optional()
+    .describe('Record headers whose values HTTP cannot carry, as `name=base64, name=base64`.'),
 }

@@ -84,7 +84,9 @@ function valueSchema(setting: Setting, description: string): z.ZodType {
 
 /** Drops undefined settings, so that they do not overwrite current values. */
 export function configChange<Config>(config: ChangeOf<Config> | undefined): Partial<Config> {
-  return Object.fromEntries(Object.entries(config ?? {}).filter(([, value]) => value !== undefined)) as Partial<Config>
+  return Object.fromEntries(
+    Object.entries(config ?? {}).filter(([, value]) => value !== undefined),
+  ) as Partial<Config>
 }
 
 const configShape = settingsShape(topicSettings)
@@ -178,7 +180,10 @@ export const topicSummarySchema = z
 export function listSchema<Item extends z.ZodType>(item: Item) {
   return z.object({
     items: z.array(item),
-    nextPageToken: z.string().optional().describe('The `pageToken` for the next page. Omitted on the last page.'),
+    nextPageToken: z
+      .string()
+      .optional()
+      .describe('The `pageToken` for the next page. Omitted on the last page.'),
   })
 }
 

@@ -22,7 +22,11 @@ export function parameterError({ issues: [issue] }: z.ZodError): SynodError {
 }
 
 /** Parses and validates a JSON body. The most important error sets the code, and the fact `errors` lists them. */
-export function validateBody<Schema extends z.ZodObject>(schema: Schema, body: Buffer, isRequired: boolean): z.output<Schema> {
+export function validateBody<Schema extends z.ZodObject>(
+  schema: Schema,
+  body: Buffer,
+  isRequired: boolean,
+): z.output<Schema> {
   const given = body.byteLength === 0 && !isRequired ? {} : parseJson(withoutBom(body))
   const result = schema.safeParse(withoutUnsetFields(schema, given), { reportInput: true })
   if (result.success) return result.data
@@ -37,7 +41,8 @@ export function validateBody<Schema extends z.ZodObject>(schema: Schema, body: B
 }
 
 function valueHint(issue: z.core.$ZodIssue | undefined): string {
-  if (issue?.code !== 'invalid_value' || typeof issue.input !== 'string') return 'See /docs for the valid values.'
+  if (issue?.code !== 'invalid_value' || typeof issue.input !== 'string')
+    return 'See /docs for the valid values.'
   return unknownWordHint(issue.path.join('.'), issue.input, issue.values.map(String))
 }
 

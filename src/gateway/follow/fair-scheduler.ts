@@ -61,7 +61,11 @@ export class FairScheduler {
 export const READER_SCHEDULER = new FairScheduler()
 
 /** Encodes `byteCount` bytes of records when the scheduler allows it, and reserves their memory until then. Errors: 'overloaded'. */
-export async function encodeFairly<Encoded>(responses: ByteBudget, byteCount: number, encode: () => Encoded): Promise<Encoded> {
+export async function encodeFairly<Encoded>(
+  responses: ByteBudget,
+  byteCount: number,
+  encode: () => Encoded,
+): Promise<Encoded> {
   takeBytes(responses, byteCount)
   try {
     await READER_SCHEDULER.enter(byteCount)

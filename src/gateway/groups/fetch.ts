@@ -28,7 +28,12 @@ export const fetchNext = fetchHandler(1, valueResponse)
 export const fetchRecords = fetchHandler(FETCH_RECORDS.default, jsonResponse)
 
 function fetchHandler(defaultLimit: number, format: (fetched: Fetched, topicName: string) => FullResponse) {
-  return async (request: IncomingMessage, response: ServerResponse, context: RequestContext, { query }: { readonly query: Query }): Promise<void> => {
+  return async (
+    request: IncomingMessage,
+    response: ServerResponse,
+    context: RequestContext,
+    { query }: { readonly query: Query },
+  ): Promise<void> => {
     const wanted = parseFetch(request, query, defaultLimit, disconnectSignal(response, context.closing))
     const ref = await groupRef(context)
     if (context.closing.aborted) throw draining()
@@ -47,7 +52,12 @@ function fetchHandler(defaultLimit: number, format: (fetched: Fetched, topicName
   }
 }
 
-function parseFetch(request: IncomingMessage, query: Query, defaultLimit: number, signal: AbortSignal): FetchRequest {
+function parseFetch(
+  request: IncomingMessage,
+  query: Query,
+  defaultLimit: number,
+  signal: AbortSignal,
+): FetchRequest {
   // Some clients cannot send a POST without `{}` or `null`. A longer body has options that would be silently ignored.
   if (Number(request.headers['content-length']) > 'null'.length)
     throw new SynodError('invalid-parameter', 'This request takes no body.', {
@@ -82,7 +92,12 @@ function parseSettlements(query: Query): Settlement[] | undefined {
 }
 
 /** Fetches first, so that only the first use of a group costs more than one call. */
-async function fetchOrCreate(context: RequestContext, ref: GroupRef, wanted: FetchRequest, from: string | undefined): Promise<Fetched> {
+async function fetchOrCreate(
+  context: RequestContext,
+  ref: GroupRef,
+  wanted: FetchRequest,
+  from: string | undefined,
+): Promise<Fetched> {
   try {
     return await context.ports.groups.fetch(ref, wanted)
   } catch (error) {
@@ -96,7 +111,8 @@ async function fetchOrCreate(context: RequestContext, ref: GroupRef, wanted: Fet
 
 /** Frees records that were never sent. If that fails, their lease expires. */
 async function release({ ports }: RequestContext, ref: GroupRef, { delivery }: Fetched): Promise<void> {
-  if (delivery !== undefined) await ports.groups.settle(ref, { delivery, rest: { as: 'released' } }).catch(() => undefined)
+  if (delivery !== undefined)
+    await ports.groups.settle(ref, { delivery, rest: { as: 'released' } }).catch(() => undefined)
 }
 
 function valueResponse(fetched: Fetched): FullResponse {
@@ -104,7 +120,10 @@ function valueResponse(fetched: Fetched): FullResponse {
   const headers = deliveryHeaders(fetched)
   if (leased === undefined) return { status: 204, headers, body: '' }
   const { partition, record, attempt, source, fence } = leased
-  Object.assign(headers, valueHeaders(partition, record), { 'Synod-Attempt': attempt, 'Synod-Source': source })
+  Object.assign(headers, valueHeaders(partition, record), {
+    'Synod-Attempt': attempt,
+    'Synod-Source': source,
+  })
   if (fence !== undefined) headers['Synod-Fence'] = fence
   // A plain read returns 204 for a tombstone. Here that status means that there is nothing to settle.
   if (record.form === 'tombstone') headers['Record-Tombstone'] = 'true'
@@ -114,7 +133,12 @@ function valueResponse(fetched: Fetched): FullResponse {
 
 function jsonResponse(fetched: Fetched, topicName: string): FullResponse {
   const { delivery, leaseMs, why, lost, records } = fetched
-  const head = JSON.stringify({ delivery, leaseMs, why, lost: lost.length > 0 ? lost.map(recordIdText) : undefined })
+  const head = JSON.stringify({
+    delivery,
+    leaseMs,
+    why,
+    lost: lost.length > 0 ? lost.map(recordIdText) : undefined,
+  })
   const lines = records.map((record) => leasedRecordJson(topicName, record))
   const headers = { ...deliveryHeaders(fetched), 'Content-Type': 'application/json' }
   return { status: 200, headers, body: `${head.slice(0, -1)},"records":[${lines.join(',')}]}` }

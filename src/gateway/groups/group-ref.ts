@@ -15,12 +15,31 @@ import type { RequestContext } from '../server/context.ts'
 export const GROUP_PATH = '/v1/topics/{topic}/groups/{group}'
 export const groupParams = topicParams.extend({ group: groupNameSchema })
 /** The errors of every call to a group. */
-export const GROUP_CODES = [...TOPIC_MISSING, 'group-not-found', 'not-enough-in-sync', ...UNREACHABLE] as const
-export const POSITION_CODES = ['invalid-offset', 'invalid-cursor', 'offset-trimmed', 'offset-out-of-range', 'replica-behind', 'replica-damaged'] as const
-export const CREATE_CODES = [...POSITION_CODES, 'group-config-differs', 'too-many-groups', 'upgrade-unfinished'] as const
+export const GROUP_CODES = [
+  ...TOPIC_MISSING,
+  'group-not-found',
+  'not-enough-in-sync',
+  ...UNREACHABLE,
+] as const
+export const POSITION_CODES = [
+  'invalid-offset',
+  'invalid-cursor',
+  'offset-trimmed',
+  'offset-out-of-range',
+  'replica-behind',
+  'replica-damaged',
+] as const
+export const CREATE_CODES = [
+  ...POSITION_CODES,
+  'group-config-differs',
+  'too-many-groups',
+  'upgrade-unfinished',
+] as const
 
 export const etagHeaders = responseHeaders.extend({
-  ETag: z.string().describe('Identifies this revision of the group, for If-Match. Consuming does not change it.'),
+  ETag: z
+    .string()
+    .describe('Identifies this revision of the group, for If-Match. Consuming does not change it.'),
 })
 export const ifMatch = z.object({
   'if-match': z.string().optional().describe('Apply the request only if the group still has this ETag.'),
@@ -52,6 +71,9 @@ export async function groupToChange(
     throw new SynodError('group-not-found', `Topic '${ref.topic.name}' has no group '${ref.name}'.`)
   const isConditional = ifMatchHeader !== '*'
   if (isConditional && ifMatchHeader !== etagOf(ref, group))
-    throw new SynodError('etag-mismatch', `If-Match ${ifMatchHeader.slice(0, 80)} is not the current ETag of group '${ref.name}'.`)
+    throw new SynodError(
+      'etag-mismatch',
+      `If-Match ${ifMatchHeader.slice(0, 80)} is not the current ETag of group '${ref.name}'.`,
+    )
   return { ref: { ...ref, id: group.id }, group, ifRevision: isConditional ? group.revision : undefined }
 }

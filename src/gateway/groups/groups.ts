@@ -9,13 +9,37 @@ import { memberNameSchema } from '../api/group-schemas.ts'
 import { honoEndpoint } from '../api/hono-endpoint.ts'
 import { decodePageToken, LIST_LIMIT, listQuery, pageTokenAfter } from '../api/paging.ts'
 import { topicParams } from '../api/parameters.ts'
-import { INVALID_BODY, json, jsonResponse, problems, responseHeaders, TOPIC_MISSING, UNREACHABLE } from '../api/responses.ts'
+import {
+  INVALID_BODY,
+  json,
+  jsonResponse,
+  problems,
+  responseHeaders,
+  TOPIC_MISSING,
+  UNREACHABLE,
+} from '../api/responses.ts'
 import { configChange } from '../api/schemas.ts'
 import { resolvePositions } from '../follow/group-lookup.ts'
 import { findTopic, topicNotFound } from '../records/topic-lookup.ts'
 import type { RequestContext } from '../server/context.ts'
-import { CREATE_CODES, etagHeaders, etagOf, GROUP_CODES, GROUP_PATH, groupParams, groupRef, groupToChange, ifMatch } from './group-ref.ts'
-import { groupChangeSchema, groupInfoSchema, groupListSchema, groupSpecSchema, groupStatusSchema } from './schemas.ts'
+import {
+  CREATE_CODES,
+  etagHeaders,
+  etagOf,
+  GROUP_CODES,
+  GROUP_PATH,
+  groupParams,
+  groupRef,
+  groupToChange,
+  ifMatch,
+} from './group-ref.ts'
+import {
+  groupChangeSchema,
+  groupInfoSchema,
+  groupListSchema,
+  groupSpecSchema,
+  groupStatusSchema,
+} from './schemas.ts'
 import { groupInfoJson, groupStatusJson, groupSummaryJson } from './to-json.ts'
 
 const GROUP_SPEC = { mode: 'queue', from: 'earliest', config: { leaseMs: 60_000 } }
@@ -24,98 +48,166 @@ const GROUP_CHANGE = { config: { attemptsMax: 10 } }
 const PAGE_KEY = /^[\w.-]+\/[\w.-]+$/
 
 export const GROUP_ENDPOINTS: readonly Endpoint[] = [
-honoEndpoint({
-route: {
-method: 'get', path: '/v1/groups', operationId: 'listGroups', tags: ['groups'], summary: 'List the consumer groups of all topics', description: 'Sorted by topic, then by name. `prefix` applies to the name of the group.',
-request: { query: listQuery },
-responses: {
-200: jsonResponse('A page of groups.', groupListSchema), ...problems('invalid-cursor', ...UNREACHABLE)},
-},
-handle: async (c) => c.json(await list(c.env, undefined, c.req.valid('query')), 200),
-}),
-honoEndpoint({
-route: {
-method: 'get', path: '/v1/topics/{topic}/groups', operationId: 'listTopicGroups', tags: ['groups'], summary: 'List the consumer groups of a topic', description: 'Sorted by name.',
-request: { params: topicParams, query: listQuery },
-responses: {
-200: jsonResponse('A page of groups.', groupListSchema), ...problems(...TOPIC_MISSING, 'invalid-cursor', ...UNREACHABLE)},
-},
-handle: async (c) => {
-const topic = await findTopic(c.env, c.req.valid('param').topic)
-return c.json(await list(c.env, topic, c.req.valid('query')), 200) },
-}),
-honoEndpoint({
-route: {
-method: 'put', path: GROUP_PATH, operationId: 'createGroup', tags: ['groups'], summary: 'Create a consumer group', description: 'The default mode is `ordered`. Does nothing if the group exists and matches the body. Omitted fields and' +
-' `from` are not compared.',
-request: { params: groupParams, body: { content: json(groupSpecSchema, GROUP_SPEC), required: false } },
-responses: {
-200: jsonResponse('A matching group already exists.', groupInfoSchema, etagHeaders), 201: jsonResponse('Created.', groupInfoSchema, etagHeaders), ...problems(...GROUP_CODES, ...INVALID_BODY, ...CREATE_CODES, 'invalid-config')},
-},
-handle: async (c) => {
-const { groups, log } = c.env.ports
-const { mode, from, config } = c.req.valid('json')
-const ref = await groupRef(c.env)
-// An existing group ignores `from`, whose records may have been trimmed by now.
-const starts = (await groups.find(ref))?.positions ?? (await resolvePositions(log, ref.topic, from))
-const spec = { mode, starts, config: await checkedConfig(c.env, ref.topic, config) }
-const { group, created } = await groups.create(ref, spec)
-c.header('ETag', etagOf(ref, group))
-const body = groupInfoJson(ref.topic, group)
-return created ? c.json(body, 201) : c.json(body, 200) },
-}),
-honoEndpoint({
-route: {
-method: 'get', path: GROUP_PATH, operationId: 'getGroup', tags: ['groups'], summary: 'Show a consumer group with its lag, members and partitions', description: 'If a group makes no progress, look at `paused`, `blockedBy`, and `stuck` in its partitions.',
-request: { params: groupParams },
-responses: {
-200: jsonResponse('The group.', groupStatusSchema, etagHeaders), ...problems(...GROUP_CODES)},
-},
-handle: async (c) => {
-const ref = await groupRef(c.env)
-const status = await c.env.ports.groups.describe(ref)
-c.header('ETag', etagOf(ref, status))
-return c.json(groupStatusJson(status), 200) },
-}),
-honoEndpoint({
-route: {
-method: 'patch', path: GROUP_PATH, operationId: 'alterGroup', tags: ['groups'], summary: 'Pause or resume a consumer group, or change its settings', description: 'A JSON merge patch: omitted fields are unchanged. `null` is a value for settings that allow it.',
-request: { params: groupParams, headers: ifMatch, body: { content: { 'application/merge-patch+json': { schema: groupChangeSchema, example: GROUP_CHANGE } }, required: true } },
-responses: {
-200: jsonResponse('Changed.', groupInfoSchema, etagHeaders), ...problems(...GROUP_CODES, ...INVALID_BODY, 'etag-mismatch', 'invalid-config')},
-},
-handle: async (c) => {
-const { config, paused } = c.req.valid('json')
-const { ref, ifRevision } = await groupToChange(c.env, c.req.header('if-match'))
-const change = { paused, config: await checkedConfig(c.env, ref.topic, config) }
-const { group } = await c.env.ports.groups.alter(ref, change, ifRevision)
-c.header('ETag', etagOf(ref, group))
-return c.json(groupInfoJson(ref.topic, group), 200) },
-}),
-honoEndpoint({
-route: {
-method: 'delete', path: GROUP_PATH, operationId: 'deleteGroup', tags: ['groups'], summary: 'Delete a consumer group and its positions', description: 'The topic keeps its records. Running workers get `group-not-found`. Stop them first: a worker that ' +
-'starts over creates the group again, unless `autoCreateGroups` is off.',
-request: { params: groupParams, headers: ifMatch },
-responses: {
-204: { description: 'Deleted.', headers: responseHeaders }, ...problems(...GROUP_CODES, 'etag-mismatch')},
-},
-handle: async (c) => {
-const { ref, ifRevision } = await groupToChange(c.env, c.req.header('if-match'))
-await c.env.ports.groups.delete(ref, ifRevision)
-return c.body(null, 204) },
-}),
-honoEndpoint({
-route: {
-method: 'delete', path: `${GROUP_PATH}/members/{member}`, operationId: 'removeGroupMember', tags: ['groups'], summary: 'Remove a member from an ordered group', description: 'Its partitions go to the other members. A member that is still running can join again.',
-request: { params: groupParams.extend({ member: memberNameSchema }) },
-responses: {
-204: { description: 'Removed.', headers: responseHeaders }, ...problems(...GROUP_CODES, 'not-found')},
-},
-handle: async (c) => {
-await c.env.ports.groups.removeMember(await groupRef(c.env), c.req.valid('param').member)
-return c.body(null, 204) },
-})]
+  honoEndpoint({
+    route: {
+      method: 'get',
+      path: '/v1/groups',
+      operationId: 'listGroups',
+      tags: ['groups'],
+      summary: 'List the consumer groups of all topics',
+      description: 'Sorted by topic, then by name. `prefix` applies to the name of the group.',
+      request: { query: listQuery },
+      responses: {
+        200: jsonResponse('A page of groups.', groupListSchema),
+        ...problems('invalid-cursor', ...UNREACHABLE),
+      },
+    },
+    handle: async (c) => c.json(await list(c.env, undefined, c.req.valid('query')), 200),
+  }),
+  honoEndpoint({
+    route: {
+      method: 'get',
+      path: '/v1/topics/{topic}/groups',
+      operationId: 'listTopicGroups',
+      tags: ['groups'],
+      summary: 'List the consumer groups of a topic',
+      description: 'Sorted by name.',
+      request: { params: topicParams, query: listQuery },
+      responses: {
+        200: jsonResponse('A page of groups.', groupListSchema),
+        ...problems(...TOPIC_MISSING, 'invalid-cursor', ...UNREACHABLE),
+      },
+    },
+    handle: async (c) => {
+      const topic = await findTopic(c.env, c.req.valid('param').topic)
+      return c.json(await list(c.env, topic, c.req.valid('query')), 200)
+    },
+  }),
+  honoEndpoint({
+    route: {
+      method: 'put',
+      path: GROUP_PATH,
+      operationId: 'createGroup',
+      tags: ['groups'],
+      summary: 'Create a consumer group',
+      description:
+        'The default mode is `ordered`. Does nothing if the group exists and matches the body. Omitted fields and' +
+        ' `from` are not compared.',
+      request: { params: groupParams, body: { content: json(groupSpecSchema, GROUP_SPEC), required: false } },
+      responses: {
+        200: jsonResponse('A matching group already exists.', groupInfoSchema, etagHeaders),
+        201: jsonResponse('Created.', groupInfoSchema, etagHeaders),
+        ...problems(...GROUP_CODES, ...INVALID_BODY, ...CREATE_CODES, 'invalid-config'),
+      },
+    },
+    handle: async (c) => {
+      const { groups, log } = c.env.ports
+      const { mode, from, config } = c.req.valid('json')
+      const ref = await groupRef(c.env)
+      // An existing group ignores `from`, whose records may have been trimmed by now.
+      const starts = (await groups.find(ref))?.positions ?? (await resolvePositions(log, ref.topic, from))
+      const spec = { mode, starts, config: await checkedConfig(c.env, ref.topic, config) }
+      const { group, created } = await groups.create(ref, spec)
+      c.header('ETag', etagOf(ref, group))
+      const body = groupInfoJson(ref.topic, group)
+      return created ? c.json(body, 201) : c.json(body, 200)
+    },
+  }),
+  honoEndpoint({
+    route: {
+      method: 'get',
+      path: GROUP_PATH,
+      operationId: 'getGroup',
+      tags: ['groups'],
+      summary: 'Show a consumer group with its lag, members and partitions',
+      description:
+        'If a group makes no progress, look at `paused`, `blockedBy`, and `stuck` in its partitions.',
+      request: { params: groupParams },
+      responses: {
+        200: jsonResponse('The group.', groupStatusSchema, etagHeaders),
+        ...problems(...GROUP_CODES),
+      },
+    },
+    handle: async (c) => {
+      const ref = await groupRef(c.env)
+      const status = await c.env.ports.groups.describe(ref)
+      c.header('ETag', etagOf(ref, status))
+      return c.json(groupStatusJson(status), 200)
+    },
+  }),
+  honoEndpoint({
+    route: {
+      method: 'patch',
+      path: GROUP_PATH,
+      operationId: 'alterGroup',
+      tags: ['groups'],
+      summary: 'Pause or resume a consumer group, or change its settings',
+      description:
+        'A JSON merge patch: omitted fields are unchanged. `null` is a value for settings that allow it.',
+      request: {
+        params: groupParams,
+        headers: ifMatch,
+        body: {
+          content: { 'application/merge-patch+json': { schema: groupChangeSchema, example: GROUP_CHANGE } },
+          required: true,
+        },
+      },
+      responses: {
+        200: jsonResponse('Changed.', groupInfoSchema, etagHeaders),
+        ...problems(...GROUP_CODES, ...INVALID_BODY, 'etag-mismatch', 'invalid-config'),
+      },
+    },
+    handle: async (c) => {
+      const { config, paused } = c.req.valid('json')
+      const { ref, ifRevision } = await groupToChange(c.env, c.req.header('if-match'))
+      const change = { paused, config: await checkedConfig(c.env, ref.topic, config) }
+      const { group } = await c.env.ports.groups.alter(ref, change, ifRevision)
+      c.header('ETag', etagOf(ref, group))
+      return c.json(groupInfoJson(ref.topic, group), 200)
+    },
+  }),
+  honoEndpoint({
+    route: {
+      method: 'delete',
+      path: GROUP_PATH,
+      operationId: 'deleteGroup',
+      tags: ['groups'],
+      summary: 'Delete a consumer group and its positions',
+      description:
+        'The topic keeps its records. Running workers get `group-not-found`. Stop them first: a worker that ' +
+        'starts over creates the group again, unless `autoCreateGroups` is off.',
+      request: { params: groupParams, headers: ifMatch },
+      responses: {
+        204: { description: 'Deleted.', headers: responseHeaders },
+        ...problems(...GROUP_CODES, 'etag-mismatch'),
+      },
+    },
+    handle: async (c) => {
+      const { ref, ifRevision } = await groupToChange(c.env, c.req.header('if-match'))
+      await c.env.ports.groups.delete(ref, ifRevision)
+      return c.body(null, 204)
+    },
+  }),
+  honoEndpoint({
+    route: {
+      method: 'delete',
+      path: `${GROUP_PATH}/members/{member}`,
+      operationId: 'removeGroupMember',
+      tags: ['groups'],
+      summary: 'Remove a member from an ordered group',
+      description: 'Its partitions go to the other members. A member that is still running can join again.',
+      request: { params: groupParams.extend({ member: memberNameSchema }) },
+      responses: {
+        204: { description: 'Removed.', headers: responseHeaders },
+        ...problems(...GROUP_CODES, 'not-found'),
+      },
+    },
+    handle: async (c) => {
+      await c.env.ports.groups.removeMember(await groupRef(c.env), c.req.valid('param').member)
+      return c.body(null, 204)
+    },
+  }),
+]
 
 async function list({ ports }: RequestContext, topic: Topic | undefined, query: z.infer<typeof listQuery>) {
   const { prefix = '', limit = LIST_LIMIT.default, pageToken } = query
@@ -127,7 +219,11 @@ async function list({ ports }: RequestContext, topic: Topic | undefined, query: 
 }
 
 /** A shard knows nothing about other topics, so the gateway checks `deadLetterTopic`. Errors: 'invalid-config'. */
-async function checkedConfig({ ports, host }: RequestContext, topic: Topic, config: ChangeOf<GroupConfig> = {}): Promise<Partial<GroupConfig>> {
+async function checkedConfig(
+  { ports, host }: RequestContext,
+  topic: Topic,
+  config: ChangeOf<GroupConfig> = {},
+): Promise<Partial<GroupConfig>> {
   const field = 'deadLetterTopic'
   const name = config[field]
   if (name === topic.name) {

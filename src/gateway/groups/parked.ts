@@ -14,7 +14,13 @@ import { count, listSchema, recordSchema, time } from '../api/schemas.ts'
 import { encodeFairly } from '../follow/fair-scheduler.ts'
 import { trimmedTo } from '../follow/resolve-plan.ts'
 import type { Log } from '../ports.ts'
-import { checkDistinct, parseRecordId, RECORD_ID, recordIdText, withMembers } from '../records/group-fields.ts'
+import {
+  checkDistinct,
+  parseRecordId,
+  RECORD_ID,
+  recordIdText,
+  withMembers,
+} from '../records/group-fields.ts'
 import { PAGE_BYTES, PageLines } from '../records/page-bounds.ts'
 import { recordJson } from '../records/record-json.ts'
 import { timeText } from '../records/timestamp.ts'
@@ -29,7 +35,10 @@ const parkedRecordSchema = z
   .object({
     ...recordSchema.shape,
     timestamp: recordSchema.shape.timestamp.optional(),
-    trimmed: z.boolean().optional().describe('The topic no longer has the record, so its timestamp and content are omitted.'),
+    trimmed: z
+      .boolean()
+      .optional()
+      .describe('The topic no longer has the record, so its timestamp and content are omitted.'),
     ...failuresShape,
     parkedAt: time('When the record was parked.'),
   })
@@ -39,37 +48,66 @@ const unparkSchema = z
   .strictObject({
     replay: recordIdsSchema('Deliver these records again, starting at attempt 1.').optional(),
     dismiss: recordIdsSchema('Treat these records as done.').optional(),
-    all: z.enum(['replay', 'dismiss']).optional().describe('Instead of the lists: what to do with all parked records.'),
+    all: z
+      .enum(['replay', 'dismiss'])
+      .optional()
+      .describe('Instead of the lists: what to do with all parked records.'),
   })
   .openapi('Unpark')
 
 const unparkedSchema = z
-  .object({ replayed: count('The number of replayed records.'), dismissed: count('The number of dismissed records.') })
+  .object({
+    replayed: count('The number of replayed records.'),
+    dismissed: count('The number of dismissed records.'),
+  })
   .openapi('Unparked')
 
 export const PARKED_ENDPOINTS: readonly Endpoint[] = [
-{
-route: {
-method: 'get', path: `${GROUP_PATH}/parked`, operationId: 'listParkedRecords', tags: ['groups'], summary: 'List the records that have used up their attempts', description: 'Sorted by partition, then by offset. A page ends early when its records reach 1 MiB.',
-request: { params: groupParams, query: pageQuery },
-responses: {
-200: jsonResponse('A page of parked records.', listSchema(parkedRecordSchema).openapi('ParkedRecordList')), ...problems(...GROUP_CODES, 'invalid-cursor', 'replica-behind', 'replica-damaged')},
-},
-handle: listParked,
-},
-honoEndpoint({
-route: {
-method: 'post', path: `${GROUP_PATH}/parked`, operationId: 'unparkRecords', tags: ['groups'], summary: 'Replay or dismiss parked records', description: 'Ignores records that are not parked. Only a queue can replay records: in an ordered group they would ' +
-'arrive out of order.',
-request: { params: groupParams, body: { content: json(unparkSchema, { replay: ['0@17'] }), required: true } },
-responses: {
-200: jsonResponse('Done.', unparkedSchema), ...problems(...GROUP_CODES, ...INVALID_BODY)},
-},
-handle: async (c) => {
-const selection = selectionOf(c.req.valid('json'))
-const { replayed, dismissed } = await c.env.ports.groups.unpark(await groupRef(c.env), selection)
-return c.json({ replayed, dismissed }, 200) },
-})]
+  {
+    route: {
+      method: 'get',
+      path: `${GROUP_PATH}/parked`,
+      operationId: 'listParkedRecords',
+      tags: ['groups'],
+      summary: 'List the records that have used up their attempts',
+      description: 'Sorted by partition, then by offset. A page ends early when its records reach 1 MiB.',
+      request: { params: groupParams, query: pageQuery },
+      responses: {
+        200: jsonResponse(
+          'A page of parked records.',
+          listSchema(parkedRecordSchema).openapi('ParkedRecordList'),
+        ),
+        ...problems(...GROUP_CODES, 'invalid-cursor', 'replica-behind', 'replica-damaged'),
+      },
+    },
+    handle: listParked,
+  },
+  honoEndpoint({
+    route: {
+      method: 'post',
+      path: `${GROUP_PATH}/parked`,
+      operationId: 'unparkRecords',
+      tags: ['groups'],
+      summary: 'Replay or dismiss parked records',
+      description:
+        'Ignores records that are not parked. Only a queue can replay records: in an ordered group they would ' +
+        'arrive out of order.',
+      request: {
+        params: groupParams,
+        body: { content: json(unparkSchema, { replay: ['0@17'] }), required: true },
+      },
+      responses: {
+        200: jsonResponse('Done.', unparkedSchema),
+        ...problems(...GROUP_CODES, ...INVALID_BODY),
+      },
+    },
+    handle: async (c) => {
+      const selection = selectionOf(c.req.valid('json'))
+      const { replayed, dismissed } = await c.env.ports.groups.unpark(await groupRef(c.env), selection)
+      return c.json({ replayed, dismissed }, 200)
+    },
+  }),
+]
 
 function selectionOf({ replay, dismiss, all }: z.infer<typeof unparkSchema>) {
   // Generated clients send empty lists for fields that are not set.
@@ -83,7 +121,12 @@ function selectionOf({ replay, dismiss, all }: z.infer<typeof unparkSchema>) {
   })
 }
 
-async function listParked(_: IncomingMessage, response: ServerResponse, context: RequestContext, { query }: { readonly query: Query }): Promise<void> {
+async function listParked(
+  _: IncomingMessage,
+  response: ServerResponse,
+  context: RequestContext,
+  { query }: { readonly query: Query },
+): Promise<void> {
   const limit = wholeNumber(query, 'limit', LIST_LIMIT) ?? LIST_LIMIT.default
   const token = query.get('pageToken')
   const after = token === undefined ? undefined : parseRecordId(decodePageToken(token, RECORD_ID))
@@ -126,6 +169,9 @@ function recordReader(log: Log, topic: Topic): (id: RecordId) => Promise<StoredR
 
 function parkedJson(topic: string, parked: ParkedRecord, record: StoredRecord | undefined): string {
   const { partition, offset, attempts, reason, parkedAtMs } = parked
-  const content = record === undefined ? JSON.stringify({ topic, partition, offset, trimmed: true }) : recordJson(topic, partition, record)
+  const content =
+    record === undefined
+      ? JSON.stringify({ topic, partition, offset, trimmed: true })
+      : recordJson(topic, partition, record)
   return withMembers(content, { attempts, reason, parkedAt: timeText(parkedAtMs) })
 }

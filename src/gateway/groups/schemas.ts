@@ -8,7 +8,9 @@ const configShape = settingsShape(groupSettings)
 const configChangeSchema = z.strictObject(configShape).partial().openapi('GroupConfigChange', {
   description: 'Omitted settings keep their values, or get their defaults in a new group.',
 })
-const paused = z.boolean().describe('A paused group delivers no records. Workers can still settle the ones they have.')
+const paused = z
+  .boolean()
+  .describe('A paused group delivers no records. Workers can still settle the ones they have.')
 
 export const FROM_DOC =
   'Where a new group starts: `earliest` (the default), `latest`, or any other start position of a read. An existing group ignores it.'
@@ -68,14 +70,18 @@ export const failuresShape = {
 const groupPartitionSchema = z
   .object({
     ...positionShape,
-    highWatermark: count('The end of the partition. Omitted, like `lag`, if no replica responded.').optional(),
+    highWatermark: count(
+      'The end of the partition. Omitted, like `lag`, if no replica responded.',
+    ).optional(),
     lag: progressShape.lag.optional(),
     oldestAt: time('When the oldest record that counts as lag was appended.').optional(),
     owner: z.string().optional().describe('The member that owns the partition.'),
     releaseInMs: count('The time that the owner has left to hand the partition over.').optional(),
     stuck: z
       .object(failuresShape)
-      .openapi('StuckRecord', { description: 'The record at `nextOffset` keeps failing and holds up an ordered partition.' })
+      .openapi('StuckRecord', {
+        description: 'The record at `nextOffset` keeps failing and holds up an ordered partition.',
+      })
       .optional(),
     leased: count('Records that workers hold.'),
     waiting: count('Records that wait for a retry, or for an earlier record with the same key.'),

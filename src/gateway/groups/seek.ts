@@ -8,14 +8,28 @@ import { bounded, count, partitionNumber } from '../api/schemas.ts'
 import { resolvePositions } from '../follow/group-lookup.ts'
 import type { Log } from '../ports.ts'
 import { namedPartition } from '../records/topic-lookup.ts'
-import { etagHeaders, etagOf, GROUP_CODES, GROUP_PATH, groupParams, groupToChange, ifMatch, POSITION_CODES } from './group-ref.ts'
+import {
+  etagHeaders,
+  etagOf,
+  GROUP_CODES,
+  GROUP_PATH,
+  groupParams,
+  groupToChange,
+  ifMatch,
+  POSITION_CODES,
+} from './group-ref.ts'
 
 const seekSchema = z
   .strictObject({
-    to: z.string().describe(
-      '`earliest`, `latest`, `-N`, `time:RFC3339`, `cursor:…`, an offset (single partition only), or `0@17,1@12`, ' +
-      'which moves only the partitions that it names.'),
-    partitions: bounded(z.array(partitionNumber).min(1).max(1_000)).optional().describe('Move only these partitions.'),
+    to: z
+      .string()
+      .describe(
+        '`earliest`, `latest`, `-N`, `time:RFC3339`, `cursor:…`, an offset (single partition only), or `0@17,1@12`, ' +
+          'which moves only the partitions that it names.',
+      ),
+    partitions: bounded(z.array(partitionNumber).min(1).max(1_000))
+      .optional()
+      .describe('Move only these partitions.'),
     dryRun: z.boolean().optional().describe('Show the result, but change nothing.'),
   })
   .openapi('GroupSeek')
@@ -25,41 +39,64 @@ const moveSchema = z
     partition: partitionNumber,
     before: count('The group’s next offset just before the seek.'),
     after: count('The group’s next offset after the seek.'),
-    records: count('`after` minus `before`. Positive: records are skipped. Negative: records are delivered again.', { min: Number.MIN_SAFE_INTEGER }),
+    records: count(
+      '`after` minus `before`. Positive: records are skipped. Negative: records are delivered again.',
+      { min: Number.MIN_SAFE_INTEGER },
+    ),
   })
   .openapi('GroupSeekPosition')
 
 const resultSchema = z
   .object({
     positions: z.array(moveSchema),
-    withinMs: count('The seek takes effect within this time, because a queue waits for running leases. 0 in a dry run.'),
+    withinMs: count(
+      'The seek takes effect within this time, because a queue waits for running leases. 0 in a dry run.',
+    ),
   })
   .openapi('GroupSeekResult')
 
 export const SEEK_ENDPOINT = honoEndpoint({
-route: {
-method: 'post', path: `${GROUP_PATH}/seek`, operationId: 'seekGroup', tags: ['groups'], summary: 'Move a consumer group to another position', description: 'Skips records, or delivers them again. Workers can keep running. The group forgets the retries and ' +
-'parked records of the partitions that it moves.',
-request: { params: groupParams, headers: ifMatch, body: { content: json(seekSchema, { to: 'earliest', dryRun: true }), required: true } },
-responses: {
-200: jsonResponse('The old and new positions.', resultSchema, etagHeaders), ...problems(...GROUP_CODES, ...INVALID_BODY, ...POSITION_CODES, 'partition-not-found', 'etag-mismatch')},
-},
-handle: async (c) => {
-const { groups, log } = c.env.ports
-const body = c.req.valid('json')
-const { ref, group, ifRevision } = await groupToChange(c.env, c.req.header('if-match'))
-const seek = await targetsOf(log, ref.topic, body)
-const altered = body.dryRun === true ? { group, withinMs: 0 } : await groups.alter(ref, { seek }, ifRevision)
-const positions = seek.map(({ partition, nextOffset: after }) => {
-  // A partition that was just added starts at 0.
-  const before = group.positions[partition]?.nextOffset ?? 0
-  return { partition, before, after, records: after - before }
-})
-c.header('ETag', etagOf(ref, altered.group))
-return c.json({ positions, withinMs: altered.withinMs }, 200) },
+  route: {
+    method: 'post',
+    path: `${GROUP_PATH}/seek`,
+    operationId: 'seekGroup',
+    tags: ['groups'],
+    summary: 'Move a consumer group to another position',
+    description:
+      'Skips records, or delivers them again. Workers can keep running. The group forgets the retries and ' +
+      'parked records of the partitions that it moves.',
+    request: {
+      params: groupParams,
+      headers: ifMatch,
+      body: { content: json(seekSchema, { to: 'earliest', dryRun: true }), required: true },
+    },
+    responses: {
+      200: jsonResponse('The old and new positions.', resultSchema, etagHeaders),
+      ...problems(...GROUP_CODES, ...INVALID_BODY, ...POSITION_CODES, 'partition-not-found', 'etag-mismatch'),
+    },
+  },
+  handle: async (c) => {
+    const { groups, log } = c.env.ports
+    const body = c.req.valid('json')
+    const { ref, group, ifRevision } = await groupToChange(c.env, c.req.header('if-match'))
+    const seek = await targetsOf(log, ref.topic, body)
+    const altered =
+      body.dryRun === true ? { group, withinMs: 0 } : await groups.alter(ref, { seek }, ifRevision)
+    const positions = seek.map(({ partition, nextOffset: after }) => {
+      // A partition that was just added starts at 0.
+      const before = group.positions[partition]?.nextOffset ?? 0
+      return { partition, before, after, records: after - before }
+    })
+    c.header('ETag', etagOf(ref, altered.group))
+    return c.json({ positions, withinMs: altered.withinMs }, 200)
+  },
 })
 
-async function targetsOf(log: Log, topic: Topic, { to, partitions }: z.infer<typeof seekSchema>): Promise<GroupPosition[]> {
+async function targetsOf(
+  log: Log,
+  topic: Topic,
+  { to, partitions }: z.infer<typeof seekSchema>,
+): Promise<GroupPosition[]> {
   const chosen = partitions?.map((partition) => namedPartition(topic, partition))
   const positions = await resolvePositions(log, topic, to, chosen)
   if (!to.includes('@')) return positions

@@ -18,15 +18,27 @@ export const settlementSchema = z
   .strictObject({
     delivery: deliverySchema,
     done: recordIdsSchema('Records that were processed.').optional(),
-    failed: bounded(z.array(failureSchema).max(GROUP_LIMITS.recordsPerDelivery)).optional().describe('Records to try again, or to park after their last attempt.'),
-    released: recordIdsSchema('Records whose work never began. This does not count as an attempt.').optional(),
-    rest: z.enum(['done', 'failed', 'released']).optional().describe('The outcome of all records that neither this nor an earlier request names.'),
+    failed: bounded(z.array(failureSchema).max(GROUP_LIMITS.recordsPerDelivery))
+      .optional()
+      .describe('Records to try again, or to park after their last attempt.'),
+    released: recordIdsSchema(
+      'Records whose work never began. This does not count as an attempt.',
+    ).optional(),
+    rest: z
+      .enum(['done', 'failed', 'released'])
+      .optional()
+      .describe('The outcome of all records that neither this nor an earlier request names.'),
     extend: z.boolean().optional().describe('Restart the lease of the remaining records.'),
   })
   .openapi('Settlement')
 
 /** POST …/settle */
-export async function settleDelivery(_: IncomingMessage, response: ServerResponse, context: RequestContext, { body }: { readonly body: Buffer }): Promise<void> {
+export async function settleDelivery(
+  _: IncomingMessage,
+  response: ServerResponse,
+  context: RequestContext,
+  { body }: { readonly body: Buffer },
+): Promise<void> {
   const settlement = parseSettlement(body)
   const { settled, lost, leaseMs } = await context.ports.groups.settle(await groupRef(context), settlement)
   sendJson(response, 200, JSON.stringify({ settled, lost: lost.map(recordIdText), leaseMs }))
@@ -40,7 +52,8 @@ function parseSettlement(body: Buffer): Settlement {
       hint: 'Add "rest":"done" to acknowledge all its records, or "extend":true to keep working on them.',
     })
   const done = given.done?.map(parseRecordId) ?? []
-  const failed = given.failed?.map(({ record, ...failure }) => ({ ...parseRecordId(record), ...failure })) ?? []
+  const failed =
+    given.failed?.map(({ record, ...failure }) => ({ ...parseRecordId(record), ...failure })) ?? []
   const released = given.released?.map(parseRecordId) ?? []
   checkDistinct([...done, ...failed, ...released])
   return { delivery, done, failed, released, rest: given.rest && { as: given.rest }, extend: given.extend }

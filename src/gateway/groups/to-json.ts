@@ -21,7 +21,11 @@ export function groupStatusJson(group: GroupStatus): z.infer<typeof groupStatusS
     open: group.open,
     lost: group.lost,
     blockedBy: group.blockedBy,
-    members: group.members.map(({ member, partitions, heardMs }) => ({ member, partitions: [...partitions], heardMs: Math.round(heardMs) })),
+    members: group.members.map(({ member, partitions, heardMs }) => ({
+      member,
+      partitions: [...partitions],
+      heardMs: Math.round(heardMs),
+    })),
     partitions: group.partitions.map(({ oldestAtMs, ...partition }) => ({
       ...partition,
       oldestAt: oldestAtMs === undefined ? undefined : timeText(oldestAtMs),

@@ -2,9 +2,24 @@ import { z } from '@hono/zod-openapi'
 
 import { GROUP_MODES } from '../../types/group-settings.ts'
 import type { Endpoint } from '../api/endpoint.ts'
-import { attemptSchema, deliverySchema, failureShape, fenceSchema, recordIdSchema, sourceSchema } from '../api/group-schemas.ts'
+import {
+  attemptSchema,
+  deliverySchema,
+  failureShape,
+  fenceSchema,
+  recordIdSchema,
+  sourceSchema,
+} from '../api/group-schemas.ts'
 import { durationParameter, integerParameter } from '../api/parameters.ts'
-import { INVALID_BODY, json, jsonResponse, problems, responseHeaders, valueContent, valueHeaderShape } from '../api/responses.ts'
+import {
+  INVALID_BODY,
+  json,
+  jsonResponse,
+  problems,
+  responseHeaders,
+  valueContent,
+  valueHeaderShape,
+} from '../api/responses.ts'
 import { count, recordSchema } from '../api/schemas.ts'
 import { PAGE_BYTES } from '../records/page-bounds.ts'
 import { FETCH_RECORDS, fetchNext, fetchRecords, LOST_IN_HEADER_MAX } from './fetch.ts'
@@ -13,13 +28,20 @@ import { FROM_DOC } from './schemas.ts'
 import { settleDelivery, settlementSchema } from './settle.ts'
 
 const nextQuery = z.object({
-  done: z.string().optional().describe('An earlier delivery whose remaining records were processed. May be empty.'),
+  done: z
+    .string()
+    .optional()
+    .describe('An earlier delivery whose remaining records were processed. May be empty.'),
   failed: z.string().optional().describe('An earlier delivery whose remaining records failed. May be empty.'),
-  delay: durationParameter('With `failed`: the time until the next attempt, at most 12 hours. Default: the group’s backoff.', '10s'),
+  delay: durationParameter(
+    'With `failed`: the time until the next attempt, at most 12 hours. Default: the group’s backoff.',
+    '10s',
+  ),
   reason: failureShape.reason,
   wait: durationParameter('How long to wait for a record. Default: `20s`. At most `60s`.', '20s'),
   mode: z.enum(GROUP_MODES).optional().openapi({
-    description: 'The mode of a new group (`ordered` if omitted). An existing group with another mode is an error.',
+    description:
+      'The mode of a new group (`ordered` if omitted). An existing group with another mode is an error.',
     example: 'queue',
   }),
   from: z.string().optional().describe(FROM_DOC),
@@ -27,23 +49,39 @@ const nextQuery = z.object({
 
 const fetchQuery = nextQuery.extend({
   limit: integerParameter('The maximum number of records.', FETCH_RECORDS),
-  maxBytes: integerParameter('The maximum size of the keys and values. The first record is returned even if it is larger.', PAGE_BYTES),
+  maxBytes: integerParameter(
+    'The maximum size of the keys and values. The first record is returned even if it is larger.',
+    PAGE_BYTES,
+  ),
 })
 
 const idempotencyKey = z.object({
-  'idempotency-key': z.string().optional().describe(
-    'A retry with the same key gets the same records while they are leased. Without a key, the records of a ' +
-    'lost response return when their lease expires. Use a new key for each fetch.'),
+  'idempotency-key': z
+    .string()
+    .optional()
+    .describe(
+      'A retry with the same key gets the same records while they are leased. Without a key, the records of a ' +
+        'lost response return when their lease expires. Use a new key for each fetch.',
+    ),
 })
 
 const leaseMs = count('The time that is left to settle the records or to extend their lease.')
-const why = z.enum(['no-records', 'paused', 'owned-by-members', 'open-full']).describe(
-  'Why there is no record. `owned-by-members`: WebSocket members own the partitions. `open-full`: the group has reached `openMax`.')
-const lost = z.array(recordIdSchema).describe('Records that the worker no longer held. Another worker may process them.')
+const why = z
+  .enum(['no-records', 'paused', 'owned-by-members', 'open-full'])
+  .describe(
+    'Why there is no record. `owned-by-members`: WebSocket members own the partitions. `open-full`: the group has reached `openMax`.',
+  )
+const lost = z
+  .array(recordIdSchema)
+  .describe('Records that the worker no longer held. Another worker may process them.')
 
 const lostHeaders = responseHeaders.extend({
-  'Synod-Lost': z.string().optional().describe(
-    `The first ${LOST_IN_HEADER_MAX} records of \`done\` and \`failed\` that the worker no longer held, as \`0@17,0@18\`.`),
+  'Synod-Lost': z
+    .string()
+    .optional()
+    .describe(
+      `The first ${LOST_IN_HEADER_MAX} records of \`done\` and \`failed\` that the worker no longer held, as \`0@17,0@18\`.`,
+    ),
 })
 const nextHeaders = lostHeaders.extend({
   'Synod-Delivery': deliverySchema,
@@ -61,49 +99,102 @@ const fetchHeaders = lostHeaders.extend({
 })
 
 const leasedRecordSchema = z
-  .object({ ...recordSchema.shape, attempt: attemptSchema, source: sourceSchema, fence: fenceSchema.optional() })
+  .object({
+    ...recordSchema.shape,
+    attempt: attemptSchema,
+    source: sourceSchema,
+    fence: fenceSchema.optional(),
+  })
   .openapi('LeasedRecord')
 
 const fetchedSchema = z
-  .object({ delivery: deliverySchema.optional(), leaseMs, records: z.array(leasedRecordSchema), why: why.optional(), lost: lost.optional() })
+  .object({
+    delivery: deliverySchema.optional(),
+    leaseMs,
+    records: z.array(leasedRecordSchema),
+    why: why.optional(),
+    lost: lost.optional(),
+  })
   .openapi('Fetched')
 
 const settledSchema = z
-  .object({ settled: count('The number of settled records.'), lost, leaseMs: count('The new lease, if it was extended.').optional() })
+  .object({
+    settled: count('The number of settled records.'),
+    lost,
+    leaseMs: count('The new lease, if it was extended.').optional(),
+  })
   .openapi('Settled')
 
 const SETTLEMENT = { delivery: 'DELIVERY', rest: 'done' }
 const fetchProblems = problems(...GROUP_CODES, ...CREATE_CODES, 'invalid-delivery')
 
 export const WORKER_ENDPOINTS: readonly Endpoint[] = [
-{
-route: {
-method: 'post', path: `${GROUP_PATH}/next`, operationId: 'fetchNext', tags: ['groups'], summary: 'Settle the previous record and lease the next one', description: 'A worker needs only this call: process the body, then call again with `Synod-Delivery` as `done` or ' +
-'`failed`. A record that is not settled within its lease is delivered again. The first call creates the ' +
-'group, unless `autoCreateGroups` is off.',
-request: { params: groupParams, headers: idempotencyKey, query: nextQuery },
-responses: {
-200: { description: 'The value, with the producer’s content type.', content: valueContent, headers: nextHeaders }, 204: { description: 'No record became available.', headers: lostHeaders.extend({ 'Synod-Why': why }) }, ...fetchProblems},
-},
-handle: fetchNext,
-},
-{
-route: {
-method: 'post', path: `${GROUP_PATH}/fetch`, operationId: 'fetchRecords', tags: ['groups'], summary: 'Settle the previous delivery and lease several records', description: 'Like `next`, with the records as JSON. Returns as soon as any record is available. In an ordered group, ' +
-'all records come from one partition, which no other worker gets until they are settled.',
-request: { params: groupParams, headers: idempotencyKey, query: fetchQuery },
-responses: {
-200: jsonResponse('The records. If there are none, `why` replaces `delivery`.', fetchedSchema, fetchHeaders), ...fetchProblems},
-},
-handle: fetchRecords,
-},
-{
-route: {
-method: 'post', path: `${GROUP_PATH}/settle`, operationId: 'settleDelivery', tags: ['groups'], summary: 'Report the outcome of leased records, or extend their lease', description: '`done` still counts after the lease has expired, unless another worker has received the record. In an ' +
-'ordered group, it counts only up to the first record that is not done. The body is limited to 64 KiB.',
-request: { params: groupParams, body: { content: json(settlementSchema, SETTLEMENT), required: true } },
-responses: {
-200: jsonResponse('The outcome is stored.', settledSchema), ...problems(...GROUP_CODES, ...INVALID_BODY, 'invalid-delivery')},
-},
-body: 'admin', handle: settleDelivery,
-}]
+  {
+    route: {
+      method: 'post',
+      path: `${GROUP_PATH}/next`,
+      operationId: 'fetchNext',
+      tags: ['groups'],
+      summary: 'Settle the previous record and lease the next one',
+      description:
+        'A worker needs only this call: process the body, then call again with `Synod-Delivery` as `done` or ' +
+        '`failed`. A record that is not settled within its lease is delivered again. The first call creates the ' +
+        'group, unless `autoCreateGroups` is off.',
+      request: { params: groupParams, headers: idempotencyKey, query: nextQuery },
+      responses: {
+        200: {
+          description: 'The value, with the producer’s content type.',
+          content: valueContent,
+          headers: nextHeaders,
+        },
+        204: {
+          description: 'No record became available.',
+          headers: lostHeaders.extend({ 'Synod-Why': why }),
+        },
+        ...fetchProblems,
+      },
+    },
+    handle: fetchNext,
+  },
+  {
+    route: {
+      method: 'post',
+      path: `${GROUP_PATH}/fetch`,
+      operationId: 'fetchRecords',
+      tags: ['groups'],
+      summary: 'Settle the previous delivery and lease several records',
+      description:
+        'Like `next`, with the records as JSON. Returns as soon as any record is available. In an ordered group, ' +
+        'all records come from one partition, which no other worker gets until they are settled.',
+      request: { params: groupParams, headers: idempotencyKey, query: fetchQuery },
+      responses: {
+        200: jsonResponse(
+          'The records. If there are none, `why` replaces `delivery`.',
+          fetchedSchema,
+          fetchHeaders,
+        ),
+        ...fetchProblems,
+      },
+    },
+    handle: fetchRecords,
+  },
+  {
+    route: {
+      method: 'post',
+      path: `${GROUP_PATH}/settle`,
+      operationId: 'settleDelivery',
+      tags: ['groups'],
+      summary: 'Report the outcome of leased records, or extend their lease',
+      description:
+        '`done` still counts after the lease has expired, unless another worker has received the record. In an ' +
+        'ordered group, it counts only up to the first record that is not done. The body is limited to 64 KiB.',
+      request: { params: groupParams, body: { content: json(settlementSchema, SETTLEMENT), required: true } },
+      responses: {
+        200: jsonResponse('The outcome is stored.', settledSchema),
+        ...problems(...GROUP_CODES, ...INVALID_BODY, 'invalid-delivery'),
+      },
+    },
+    body: 'admin',
+    handle: settleDelivery,
+  },
+]

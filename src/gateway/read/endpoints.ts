@@ -4,7 +4,7 @@ import type { Endpoint } from '../api/endpoint.ts'
 import {
   booleanParameter,
   consistency,
-durationParameter,
+  durationParameter,
   from,
   integerParameter,
   partition,
@@ -23,7 +23,8 @@ import {
   responseHeaders,
   textResponse,
   TOPIC_MISSING,
-valueContent,valueHeaderShape,
+  valueContent,
+  valueHeaderShape,
 } from '../api/responses.ts'
 import { pageSchema, topicPageSchema } from '../api/schemas.ts'
 import { PAGE_BYTES, PAGE_RECORDS } from '../records/page-bounds.ts'
@@ -39,7 +40,10 @@ const pageShape = {
     'The maximum size of the records. The first record is returned even if it is larger.',
     PAGE_BYTES,
   ),
-  wait: durationParameter('How long to wait if no record is available: `20s`, `500ms`, or a number of seconds. At most `60s`.', '20s'),
+  wait: durationParameter(
+    'How long to wait if no record is available: `20s`, `500ms`, or a number of seconds. At most `60s`.',
+    '20s',
+  ),
 }
 
 const cacheHeaders = responseHeaders.extend({

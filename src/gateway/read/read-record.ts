@@ -54,4 +54,3 @@ function offsetOf(text: string): number {
     hint: 'Records are numbered from 0 in each partition.',
   })
 }
-

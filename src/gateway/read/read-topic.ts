@@ -97,7 +97,9 @@ async function fill(
   let upToDate = true
   const room = () => ({ recordsMax: page.recordsLeft, bytesMax: page.bytesLeft })
   for await (const read of readRoundRobin(context.ports.log, reads, room)) {
-    const nextOffset = await encodeFairly(context.responses, bytesOf(read.result), () => take(page, topic.name, read))
+    const nextOffset = await encodeFairly(context.responses, bytesOf(read.result), () =>
+      take(page, topic.name, read),
+    )
     positions.set(read.partition, nextOffset)
     upToDate &&= nextOffset >= read.result.highWatermark
     if (!page.isFull) continue

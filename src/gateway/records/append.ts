@@ -242,7 +242,10 @@ export function ingestProducer(key: string): Idempotency {
 export function idempotencyKeyOf(request: IncomingMessage): string | undefined {
   const key = single(request, 'idempotency-key')
   if (key === undefined || KEY.test(key)) return key
-  throw invalid(`'${key.slice(0, 80)}' is not a valid Idempotency-Key.`, 'Use 1 to 255 visible ASCII characters, such as a UUID.')
+  throw invalid(
+    `'${key.slice(0, 80)}' is not a valid Idempotency-Key.`,
+    'Use 1 to 255 visible ASCII characters, such as a UUID.',
+  )
 }
 
 function keyed(request: IncomingMessage, key: string, search: string, body: Buffer): Idempotency {

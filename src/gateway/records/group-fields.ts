@@ -46,7 +46,9 @@ export function checkDistinct(records: readonly RecordId[]): void {
   const seen = new Set<string>()
   for (const text of records.map(recordIdText)) {
     if (seen.has(text))
-      throw new SynodError('invalid-field', `The record ${text} is named twice.`, { hint: 'Put each record into one list.' })
+      throw new SynodError('invalid-field', `The record ${text} is named twice.`, {
+        hint: 'Put each record into one list.',
+      })
     seen.add(text)
   }
 }

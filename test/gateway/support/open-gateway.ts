@@ -94,7 +94,12 @@ export async function openGateway(
     assert.equal(problem.status, answer.status)
     return problem
   }
-  const api = supertest.agent(url).use((request: supertest.Test) => {
+  return { api: checkedApi(url), gateway, ports, port, url, logged, call, refused }
+}
+
+/** supertest against a broker or gateway. Every response is checked against the OpenAPI document. */
+export function checkedApi(url: string): supertest.Agent {
+  return supertest.agent(url).use((request: supertest.Test) => {
     void request.buffer(true).expect(({ status, headers, text }: supertest.Response) =>
       checkAgainstDocument(request.method, request.url.slice(url.length), {
         status,
@@ -103,7 +108,6 @@ export async function openGateway(
       }),
     )
   })
-  return { api, gateway, ports, port, url, logged, call, refused }
 }
 
 /** For `expect`: the JSON body has these fields, and possibly others. A RegExp matches a string. */
