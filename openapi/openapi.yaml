@@ -17,6 +17,8 @@ tags:
     description: Topics and their partitions
   - name: records
     description: Producing and reading
+  - name: groups
+    description: "Consumer groups: workers that share the records of a topic"
   - name: cluster
     description: The cluster and its brokers
   - name: operations
@@ -1659,6 +1661,848 @@ components:
       required:
         - beforeOffset
       additionalProperties: false
+    Fetched:
+      type: object
+      properties:
+        delivery:
+          type: string
+          description: An opaque token for records that were leased together. At most 200 characters.
+        leaseMs:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: The time that is left to settle the records or to extend their lease.
+          format: int64
+        records:
+          type: array
+          items:
+            $ref: "#/components/schemas/LeasedRecord"
+        why:
+          type: string
+          enum:
+            - no-records
+            - paused
+            - owned-by-members
+            - open-full
+          description: "Why there is no record. `owned-by-members`: WebSocket members own the partitions. `open-full`: the group has reached `openMax`."
+        lost:
+          type: array
+          items:
+            type: string
+            pattern: ^(\d{1,5})@(\d{1,15})$
+            description: A record, as partition@offset.
+            example: 0@17
+          description: Records that the worker no longer held. Another worker may process them.
+      required:
+        - leaseMs
+        - records
+    LeasedRecord:
+      type: object
+      properties:
+        topic:
+          type: string
+          pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
+          description: The name of a topic.
+          example: orders
+        partition:
+          type: integer
+          minimum: 0
+          maximum: 99999
+          description: The partition number, starting at 0.
+          format: int64
+        offset:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: The position of a record in its partition. Offsets start at 0 and have no gaps.
+          format: int64
+        timestamp:
+          type: string
+          format: date-time
+          description: The producer’s timestamp, or else the time of the append.
+          example: 2026-01-31T12:00:00.000Z
+        key:
+          type: string
+        keyBase64:
+          type: string
+          description: Replaces `key` if the key is not UTF-8.
+        value:
+          description: The value, if it was produced as JSON.
+        text:
+          type: string
+          description: The value, if it is text.
+        base64:
+          type: string
+          description: The value, if it is binary.
+        contentType:
+          type: string
+          description: The content type that the producer sent.
+        headers:
+          type: object
+          additionalProperties:
+            type: string
+          description: Names keep their case.
+          example:
+            trace: abc
+        headersBase64:
+          type: object
+          additionalProperties:
+            type: string
+          description: The headers whose values are not UTF-8, in base64.
+        attempt:
+          type: integer
+          minimum: 1
+          maximum: 9007199254740991
+          description: Counts the attempts to process this record, starting at 1.
+          format: int64
+        source:
+          type: string
+          description: Identifies the group and partition, to deduplicate outputs. Only a seek changes it.
+        fence:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: Grows whenever a partition of an ordered group changes hands.
+          format: int64
+      required:
+        - topic
+        - partition
+        - offset
+        - timestamp
+        - attempt
+        - source
+    Settled:
+      type: object
+      properties:
+        settled:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: The number of settled records.
+          format: int64
+        lost:
+          type: array
+          items:
+            type: string
+            pattern: ^(\d{1,5})@(\d{1,15})$
+            description: A record, as partition@offset.
+            example: 0@17
+          description: Records that the worker no longer held. Another worker may process them.
+        leaseMs:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: The new lease, if it was extended.
+          format: int64
+      required:
+        - settled
+        - lost
+    Settlement:
+      type: object
+      properties:
+        delivery:
+          type: string
+          description: An opaque token for records that were leased together. At most 200 characters.
+        done:
+          type: array
+          items:
+            type: string
+            pattern: ^(\d{1,5})@(\d{1,15})$
+            description: A record, as partition@offset.
+            example: 0@17
+          maxItems: 1000
+          description: Records that were processed.
+        failed:
+          type: array
+          items:
+            $ref: "#/components/schemas/SettlementFailure"
+          maxItems: 1000
+          description: Records to try again, or to park after their last attempt.
+        released:
+          type: array
+          items:
+            type: string
+            pattern: ^(\d{1,5})@(\d{1,15})$
+            description: A record, as partition@offset.
+            example: 0@17
+          maxItems: 1000
+          description: Records whose work never began. This does not count as an attempt.
+        rest:
+          type: string
+          enum:
+            - done
+            - failed
+            - released
+          description: The outcome of all records that neither this nor an earlier request names.
+        extend:
+          type: boolean
+          description: Restart the lease of the remaining records.
+      required:
+        - delivery
+      additionalProperties: false
+    SettlementFailure:
+      type: object
+      properties:
+        record:
+          type: string
+          pattern: ^(\d{1,5})@(\d{1,15})$
+          description: A record, as partition@offset.
+          example: 0@17
+        delayMs:
+          type: integer
+          minimum: 0
+          maximum: 43200000
+          description: "The time until the next attempt. Default: the group’s backoff."
+          format: int64
+        reason:
+          type: string
+          description: Shown if the record is parked. The broker keeps the first 200 bytes.
+      required:
+        - record
+      additionalProperties: false
+    GroupList:
+      type: object
+      properties:
+        items:
+          type: array
+          items:
+            $ref: "#/components/schemas/GroupSummary"
+        nextPageToken:
+          type: string
+          description: The `pageToken` for the next page. Omitted on the last page.
+      required:
+        - items
+    GroupSummary:
+      type: object
+      properties:
+        name:
+          type: string
+          pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
+          description: The name of a consumer group.
+          example: mailer
+        topic:
+          type: string
+          pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
+          description: The name of a topic.
+          example: orders
+        mode:
+          $ref: "#/components/schemas/GroupMode"
+        paused:
+          type: boolean
+          description: A paused group delivers no records. Workers can still settle the ones they have.
+        members:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: The members of an ordered group. HTTP workers and queue workers are not members.
+          format: int64
+        lag:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: Retained records that are neither acknowledged nor parked.
+          format: int64
+        lagMs:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: The age of the oldest record that counts as lag, or 0.
+          format: int64
+        parked:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: Records that have used up their attempts.
+          format: int64
+        usedAt:
+          type: string
+          format: date-time
+          description: When the group was last used.
+          example: 2026-01-31T12:00:00.000Z
+      required:
+        - name
+        - topic
+        - mode
+        - paused
+        - members
+        - lag
+        - lagMs
+        - parked
+        - usedAt
+    GroupMode:
+      type: string
+      enum:
+        - ordered
+        - queue
+      description: "`ordered`: each partition has one owner at a time. `queue`: each record is leased to one worker at a time."
+    GroupInfo:
+      type: object
+      properties:
+        name:
+          type: string
+          pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
+          description: The name of a consumer group.
+          example: mailer
+        topic:
+          type: string
+          pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
+          description: The name of a topic.
+          example: orders
+        mode:
+          $ref: "#/components/schemas/GroupMode"
+        paused:
+          type: boolean
+          description: A paused group delivers no records. Workers can still settle the ones they have.
+        id:
+          type: string
+          description: Changes if the group is deleted and created again.
+        config:
+          $ref: "#/components/schemas/GroupConfig"
+        positions:
+          type: array
+          items:
+            $ref: "#/components/schemas/GroupPosition"
+      required:
+        - name
+        - topic
+        - mode
+        - paused
+        - id
+        - config
+        - positions
+    GroupConfig:
+      type: object
+      properties:
+        leaseMs:
+          type: integer
+          minimum: 5000
+          maximum: 43200000
+          description: How long a silent worker keeps its records or partitions.
+          format: int64
+        attemptsMax:
+          type:
+            - integer
+            - "null"
+          minimum: 1
+          maximum: 1000
+          description: "How often a record is tried before it is parked. null: no limit."
+          format: int64
+        retryMs:
+          type: integer
+          minimum: 0
+          maximum: 300000
+          description: The delay before a failed record is tried again. It doubles with each attempt, up to 5 minutes.
+          format: int64
+        order:
+          type: string
+          enum:
+            - none
+            - key
+          description: "`key` makes a queue deliver the records of each key one at a time, in order. Cannot be changed once the group exists."
+        openMax:
+          type: integer
+          minimum: 1
+          maximum: 100000
+          description: The most records that may be leased, waiting for a retry or parked. At the limit, a queue starts no new records.
+          format: int64
+        deadLetterTopic:
+          type:
+            - string
+            - "null"
+          pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
+          description: "The topic to which parked records are copied before they are dismissed. null: they stay parked."
+      required:
+        - leaseMs
+        - attemptsMax
+        - retryMs
+        - order
+        - openMax
+        - deadLetterTopic
+    GroupPosition:
+      type: object
+      properties:
+        partition:
+          type: integer
+          minimum: 0
+          maximum: 99999
+          description: The partition number, starting at 0.
+          format: int64
+        nextOffset:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: The offset at which the group continues.
+          format: int64
+      required:
+        - partition
+        - nextOffset
+    GroupSpec:
+      type: object
+      properties:
+        mode:
+          $ref: "#/components/schemas/GroupMode"
+        from:
+          type: string
+          description: "Where a new group starts: `earliest` (the default), `latest`, or any other start position of a read. An existing group ignores it."
+        config:
+          $ref: "#/components/schemas/GroupConfigChange"
+      additionalProperties: false
+    GroupConfigChange:
+      type: object
+      properties:
+        leaseMs:
+          type: integer
+          minimum: 5000
+          maximum: 43200000
+          description: How long a silent worker keeps its records or partitions.
+          format: int64
+        attemptsMax:
+          type:
+            - integer
+            - "null"
+          minimum: 1
+          maximum: 1000
+          description: "How often a record is tried before it is parked. null: no limit."
+          format: int64
+        retryMs:
+          type: integer
+          minimum: 0
+          maximum: 300000
+          description: The delay before a failed record is tried again. It doubles with each attempt, up to 5 minutes.
+          format: int64
+        order:
+          type: string
+          enum:
+            - none
+            - key
+          description: "`key` makes a queue deliver the records of each key one at a time, in order. Cannot be changed once the group exists."
+        openMax:
+          type: integer
+          minimum: 1
+          maximum: 100000
+          description: The most records that may be leased, waiting for a retry or parked. At the limit, a queue starts no new records.
+          format: int64
+        deadLetterTopic:
+          type:
+            - string
+            - "null"
+          pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
+          description: "The topic to which parked records are copied before they are dismissed. null: they stay parked."
+      additionalProperties: false
+      description: Omitted settings keep their values, or get their defaults in a new group.
+    GroupStatus:
+      type: object
+      properties:
+        name:
+          type: string
+          pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
+          description: The name of a consumer group.
+          example: mailer
+        topic:
+          type: string
+          pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
+          description: The name of a topic.
+          example: orders
+        mode:
+          $ref: "#/components/schemas/GroupMode"
+        paused:
+          type: boolean
+          description: A paused group delivers no records. Workers can still settle the ones they have.
+        id:
+          type: string
+          description: Changes if the group is deleted and created again.
+        config:
+          $ref: "#/components/schemas/GroupConfig"
+        lag:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: Retained records that are neither acknowledged nor parked.
+          format: int64
+        lagMs:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: The age of the oldest record that counts as lag, or 0.
+          format: int64
+        parked:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: Records that have used up their attempts.
+          format: int64
+        usedAt:
+          type: string
+          format: date-time
+          description: When the group was last used.
+          example: 2026-01-31T12:00:00.000Z
+        open:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: "Records that count towards `openMax`: leased, waiting or parked."
+          format: int64
+        lost:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: Records that were trimmed before they were acknowledged.
+          format: int64
+        blockedBy:
+          type: string
+          enum:
+            - leased
+            - waiting
+            - parked
+            - key
+            - shard
+          description: "Present while too many records are open to start new ones. Names the state of most of them. `key`: they wait for a busy key. `shard`: the groups that are stored together have reached their shared limit."
+        members:
+          type: array
+          items:
+            $ref: "#/components/schemas/GroupMember"
+        partitions:
+          type: array
+          items:
+            $ref: "#/components/schemas/GroupPartition"
+      required:
+        - name
+        - topic
+        - mode
+        - paused
+        - id
+        - config
+        - lag
+        - lagMs
+        - parked
+        - usedAt
+        - open
+        - lost
+        - members
+        - partitions
+    GroupMember:
+      type: object
+      properties:
+        member:
+          type: string
+          pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,63}$
+          description: The name of a member of an ordered group.
+          example: worker-1
+        partitions:
+          type: array
+          items:
+            type: integer
+            minimum: 0
+            maximum: 99999
+            description: The partition number, starting at 0.
+            format: int64
+          description: Empty for a member that stands by.
+        heardMs:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: The time since the member’s lease was last renewed.
+          format: int64
+      required:
+        - member
+        - partitions
+        - heardMs
+    GroupPartition:
+      type: object
+      properties:
+        partition:
+          type: integer
+          minimum: 0
+          maximum: 99999
+          description: The partition number, starting at 0.
+          format: int64
+        nextOffset:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: The offset at which the group continues.
+          format: int64
+        highWatermark:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: The end of the partition. Omitted, like `lag`, if no replica responded.
+          format: int64
+        lag:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: Retained records that are neither acknowledged nor parked.
+          format: int64
+        oldestAt:
+          type: string
+          format: date-time
+          description: When the oldest record that counts as lag was appended.
+          example: 2026-01-31T12:00:00.000Z
+        owner:
+          type: string
+          description: The member that owns the partition.
+        releaseInMs:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: The time that the owner has left to hand the partition over.
+          format: int64
+        stuck:
+          $ref: "#/components/schemas/StuckRecord"
+        leased:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: Records that workers hold.
+          format: int64
+        waiting:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: Records that wait for a retry, or for an earlier record with the same key.
+          format: int64
+        parked:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: Records that have used up their attempts.
+          format: int64
+      required:
+        - partition
+        - nextOffset
+        - leased
+        - waiting
+        - parked
+    StuckRecord:
+      type: object
+      properties:
+        attempts:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: How often the record was tried.
+          format: int64
+        reason:
+          type: string
+          description: Why the last attempt failed.
+      required:
+        - attempts
+      description: The record at `nextOffset` keeps failing and holds up an ordered partition.
+    GroupChange:
+      type: object
+      properties:
+        config:
+          $ref: "#/components/schemas/GroupConfigChange"
+        paused:
+          type: boolean
+          description: A paused group delivers no records. Workers can still settle the ones they have.
+      additionalProperties: false
+    GroupSeekResult:
+      type: object
+      properties:
+        positions:
+          type: array
+          items:
+            $ref: "#/components/schemas/GroupSeekPosition"
+        withinMs:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: The seek takes effect within this time, because a queue waits for running leases. 0 in a dry run.
+          format: int64
+      required:
+        - positions
+        - withinMs
+    GroupSeekPosition:
+      type: object
+      properties:
+        partition:
+          type: integer
+          minimum: 0
+          maximum: 99999
+          description: The partition number, starting at 0.
+          format: int64
+        before:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: The group’s next offset just before the seek.
+          format: int64
+        after:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: The group’s next offset after the seek.
+          format: int64
+        records:
+          type: integer
+          minimum: -9007199254740991
+          maximum: 9007199254740991
+          description: "`after` minus `before`. Positive: records are skipped. Negative: records are delivered again."
+          format: int64
+      required:
+        - partition
+        - before
+        - after
+        - records
+    GroupSeek:
+      type: object
+      properties:
+        to:
+          type: string
+          description: "`earliest`, `latest`, `-N`, `time:RFC3339`, `cursor:…`, an offset (single partition only), or `0@17,1@12`, which moves only the partitions that it names."
+        partitions:
+          type: array
+          items:
+            type: integer
+            minimum: 0
+            maximum: 99999
+            description: The partition number, starting at 0.
+            format: int64
+          minItems: 1
+          maxItems: 1000
+          description: Move only these partitions.
+        dryRun:
+          type: boolean
+          description: Show the result, but change nothing.
+      required:
+        - to
+      additionalProperties: false
+    ParkedRecordList:
+      type: object
+      properties:
+        items:
+          type: array
+          items:
+            $ref: "#/components/schemas/ParkedRecord"
+        nextPageToken:
+          type: string
+          description: The `pageToken` for the next page. Omitted on the last page.
+      required:
+        - items
+    ParkedRecord:
+      type: object
+      properties:
+        topic:
+          type: string
+          pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
+          description: The name of a topic.
+          example: orders
+        partition:
+          type: integer
+          minimum: 0
+          maximum: 99999
+          description: The partition number, starting at 0.
+          format: int64
+        offset:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: The position of a record in its partition. Offsets start at 0 and have no gaps.
+          format: int64
+        timestamp:
+          type: string
+          format: date-time
+          description: The producer’s timestamp, or else the time of the append.
+          example: 2026-01-31T12:00:00.000Z
+        key:
+          type: string
+        keyBase64:
+          type: string
+          description: Replaces `key` if the key is not UTF-8.
+        value:
+          description: The value, if it was produced as JSON.
+        text:
+          type: string
+          description: The value, if it is text.
+        base64:
+          type: string
+          description: The value, if it is binary.
+        contentType:
+          type: string
+          description: The content type that the producer sent.
+        headers:
+          type: object
+          additionalProperties:
+            type: string
+          description: Names keep their case.
+          example:
+            trace: abc
+        headersBase64:
+          type: object
+          additionalProperties:
+            type: string
+          description: The headers whose values are not UTF-8, in base64.
+        trimmed:
+          type: boolean
+          description: The topic no longer has the record, so its timestamp and content are omitted.
+        attempts:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: How often the record was tried.
+          format: int64
+        reason:
+          type: string
+          description: Why the last attempt failed.
+        parkedAt:
+          type: string
+          format: date-time
+          description: When the record was parked.
+          example: 2026-01-31T12:00:00.000Z
+      required:
+        - topic
+        - partition
+        - offset
+        - attempts
+        - parkedAt
+    Unparked:
+      type: object
+      properties:
+        replayed:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: The number of replayed records.
+          format: int64
+        dismissed:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: The number of dismissed records.
+          format: int64
+      required:
+        - replayed
+        - dismissed
+    Unpark:
+      type: object
+      properties:
+        replay:
+          type: array
+          items:
+            type: string
+            pattern: ^(\d{1,5})@(\d{1,15})$
+            description: A record, as partition@offset.
+            example: 0@17
+          maxItems: 1000
+          description: Deliver these records again, starting at attempt 1.
+        dismiss:
+          type: array
+          items:
+            type: string
+            pattern: ^(\d{1,5})@(\d{1,15})$
+            description: A record, as partition@offset.
+            example: 0@17
+          maxItems: 1000
+          description: Treat these records as done.
+        all:
+          type: string
+          enum:
+            - replay
+            - dismiss
+          description: "Instead of the lists: what to do with all parked records."
+      additionalProperties: false
     Cluster:
       type: object
       properties:
@@ -1966,7 +2810,7 @@ paths:
           in: query
         - schema:
             type: string
-            maxLength: 400
+            maxLength: 700
             description: The `nextPageToken` of the previous page.
           required: false
           description: The `nextPageToken` of the previous page.
@@ -4881,6 +5725,1726 @@ paths:
                 $ref: "#/components/schemas/Problem"
         "503":
           description: "`not-enough-in-sync`, `overloaded`, `draining`, `replica-damaged`, `no-leader`, `no-quorum`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "504":
+          description: "`outcome-unknown`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        default:
+          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `draining`, `internal`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+  /v1/topics/{topic}/groups/{group}/next:
+    post:
+      operationId: fetchNext
+      tags:
+        - groups
+      summary: Settle the previous record and lease the next one
+      description: "A worker needs only this call: process the body, then call again with `Synod-Delivery` as `done` or `failed`. A record that is not settled within its lease is delivered again. The first call creates the group, unless `autoCreateGroups` is off."
+      parameters:
+        - schema:
+            type: string
+            pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
+            description: The name of a topic.
+            example: orders
+          required: true
+          description: The name of a topic.
+          name: topic
+          in: path
+        - schema:
+            type: string
+            pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
+            description: The name of a consumer group.
+            example: mailer
+          required: true
+          description: The name of a consumer group.
+          name: group
+          in: path
+        - schema:
+            type: string
+            description: An earlier delivery whose remaining records were processed. May be empty.
+          required: false
+          description: An earlier delivery whose remaining records were processed. May be empty.
+          name: done
+          in: query
+        - schema:
+            type: string
+            description: An earlier delivery whose remaining records failed. May be empty.
+          required: false
+          description: An earlier delivery whose remaining records failed. May be empty.
+          name: failed
+          in: query
+        - schema:
+            type: string
+            pattern: ^[0-9]+(ms|s)?$
+            description: "With `failed`: the time until the next attempt, at most 12 hours. Default: the group’s backoff."
+            example: 10s
+          required: false
+          description: "With `failed`: the time until the next attempt, at most 12 hours. Default: the group’s backoff."
+          name: delay
+          in: query
+        - schema:
+            type: string
+            description: Shown if the record is parked. The broker keeps the first 200 bytes.
+          required: false
+          description: Shown if the record is parked. The broker keeps the first 200 bytes.
+          name: reason
+          in: query
+        - schema:
+            type: string
+            pattern: ^[0-9]+(ms|s)?$
+            description: "How long to wait for a record. Default: `20s`. At most `60s`."
+            example: 20s
+          required: false
+          description: "How long to wait for a record. Default: `20s`. At most `60s`."
+          name: wait
+          in: query
+        - schema:
+            type: string
+            enum:
+              - ordered
+              - queue
+            description: The mode of a new group (`ordered` if omitted). An existing group with another mode is an error.
+            example: queue
+          required: false
+          description: The mode of a new group (`ordered` if omitted). An existing group with another mode is an error.
+          name: mode
+          in: query
+        - schema:
+            type: string
+            description: "Where a new group starts: `earliest` (the default), `latest`, or any other start position of a read. An existing group ignores it."
+          required: false
+          description: "Where a new group starts: `earliest` (the default), `latest`, or any other start position of a read. An existing group ignores it."
+          name: from
+          in: query
+        - schema:
+            type: string
+            description: A retry with the same key gets the same records while they are leased. Without a key, the records of a lost response return when their lease expires. Use a new key for each fetch.
+          required: false
+          description: A retry with the same key gets the same records while they are leased. Without a key, the records of a lost response return when their lease expires. Use a new key for each fetch.
+          name: idempotency-key
+          in: header
+      responses:
+        "200":
+          description: The value, with the producer’s content type.
+          headers:
+            Request-Id:
+              schema:
+                type: string
+                description: Identifies this request in the broker’s log.
+              required: true
+              description: Identifies this request in the broker’s log.
+            Synod-Broker:
+              schema:
+                type: string
+                description: The responding broker.
+              required: true
+              description: The responding broker.
+            Synod-Lost:
+              schema:
+                type: string
+                description: The first 100 records of `done` and `failed` that the worker no longer held, as `0@17,0@18`.
+              required: false
+              description: The first 100 records of `done` and `failed` that the worker no longer held, as `0@17,0@18`.
+            Synod-Delivery:
+              schema:
+                type: string
+                description: An opaque token for records that were leased together. At most 200 characters.
+              required: true
+              description: An opaque token for records that were leased together. At most 200 characters.
+            Synod-Lease-Ms:
+              schema:
+                type: integer
+                minimum: 0
+                maximum: 9007199254740991
+                description: The time that is left to settle the records or to extend their lease.
+                format: int64
+              required: true
+              description: The time that is left to settle the records or to extend their lease.
+            Synod-Attempt:
+              schema:
+                type: integer
+                minimum: 1
+                maximum: 9007199254740991
+                description: Counts the attempts to process this record, starting at 1.
+                format: int64
+              required: true
+              description: Counts the attempts to process this record, starting at 1.
+            Synod-Source:
+              schema:
+                type: string
+                description: Identifies the group and partition, to deduplicate outputs. Only a seek changes it.
+              required: true
+              description: Identifies the group and partition, to deduplicate outputs. Only a seek changes it.
+            Synod-Fence:
+              schema:
+                type: integer
+                minimum: 0
+                maximum: 9007199254740991
+                description: Grows whenever a partition of an ordered group changes hands.
+                format: int64
+              required: false
+              description: Grows whenever a partition of an ordered group changes hands.
+            Record-Offset:
+              schema:
+                type: string
+              required: true
+            Record-Partition:
+              schema:
+                type: string
+              required: true
+            Record-Timestamp:
+              schema:
+                type: string
+              required: true
+            Record-Key:
+              schema:
+                type: string
+                description: Percent-encoded.
+              required: false
+              description: Percent-encoded.
+            Record-Key-Base64:
+              schema:
+                type: string
+                description: Replaces Record-Key if the key is not UTF-8.
+              required: false
+              description: Replaces Record-Key if the key is not UTF-8.
+            Record-Headers-Base64:
+              schema:
+                type: string
+                description: Record headers whose values HTTP cannot carry, as `name=base64, name=base64`.
+              required: false
+              description: Record headers whose values HTTP cannot carry, as `name=base64, name=base64`.
+            Record-Tombstone:
+              schema:
+                type: string
+                description: "`true` if the record has no value."
+              required: false
+              description: "`true` if the record has no value."
+          content:
+            application/octet-stream:
+              schema:
+                type: string
+                format: binary
+        "204":
+          description: No record became available.
+          headers:
+            Request-Id:
+              schema:
+                type: string
+                description: Identifies this request in the broker’s log.
+              required: true
+              description: Identifies this request in the broker’s log.
+            Synod-Broker:
+              schema:
+                type: string
+                description: The responding broker.
+              required: true
+              description: The responding broker.
+            Synod-Lost:
+              schema:
+                type: string
+                description: The first 100 records of `done` and `failed` that the worker no longer held, as `0@17,0@18`.
+              required: false
+              description: The first 100 records of `done` and `failed` that the worker no longer held, as `0@17,0@18`.
+            Synod-Why:
+              schema:
+                type: string
+                enum:
+                  - no-records
+                  - paused
+                  - owned-by-members
+                  - open-full
+                description: "Why there is no record. `owned-by-members`: WebSocket members own the partitions. `open-full`: the group has reached `openMax`."
+              required: true
+              description: "Why there is no record. `owned-by-members`: WebSocket members own the partitions. `open-full`: the group has reached `openMax`."
+        "400":
+          description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`, `invalid-offset`, `invalid-cursor`, `invalid-delivery`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "403":
+          description: "`origin-not-allowed`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "404":
+          description: "`topic-not-found`, `group-not-found`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "409":
+          description: "`group-config-differs`, `too-many-groups`, `upgrade-unfinished`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "410":
+          description: "`topic-deleted`, `offset-trimmed`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "416":
+          description: "`offset-out-of-range`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "503":
+          description: "`not-enough-in-sync`, `no-leader`, `no-quorum`, `replica-damaged`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "504":
+          description: "`outcome-unknown`, `replica-behind`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        default:
+          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `draining`, `internal`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+  /v1/topics/{topic}/groups/{group}/fetch:
+    post:
+      operationId: fetchRecords
+      tags:
+        - groups
+      summary: Settle the previous delivery and lease several records
+      description: Like `next`, with the records as JSON. Returns as soon as any record is available. In an ordered group, all records come from one partition, which no other worker gets until they are settled.
+      parameters:
+        - schema:
+            type: string
+            pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
+            description: The name of a topic.
+            example: orders
+          required: true
+          description: The name of a topic.
+          name: topic
+          in: path
+        - schema:
+            type: string
+            pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
+            description: The name of a consumer group.
+            example: mailer
+          required: true
+          description: The name of a consumer group.
+          name: group
+          in: path
+        - schema:
+            type: string
+            description: An earlier delivery whose remaining records were processed. May be empty.
+          required: false
+          description: An earlier delivery whose remaining records were processed. May be empty.
+          name: done
+          in: query
+        - schema:
+            type: string
+            description: An earlier delivery whose remaining records failed. May be empty.
+          required: false
+          description: An earlier delivery whose remaining records failed. May be empty.
+          name: failed
+          in: query
+        - schema:
+            type: string
+            pattern: ^[0-9]+(ms|s)?$
+            description: "With `failed`: the time until the next attempt, at most 12 hours. Default: the group’s backoff."
+            example: 10s
+          required: false
+          description: "With `failed`: the time until the next attempt, at most 12 hours. Default: the group’s backoff."
+          name: delay
+          in: query
+        - schema:
+            type: string
+            description: Shown if the record is parked. The broker keeps the first 200 bytes.
+          required: false
+          description: Shown if the record is parked. The broker keeps the first 200 bytes.
+          name: reason
+          in: query
+        - schema:
+            type: string
+            pattern: ^[0-9]+(ms|s)?$
+            description: "How long to wait for a record. Default: `20s`. At most `60s`."
+            example: 20s
+          required: false
+          description: "How long to wait for a record. Default: `20s`. At most `60s`."
+          name: wait
+          in: query
+        - schema:
+            type: string
+            enum:
+              - ordered
+              - queue
+            description: The mode of a new group (`ordered` if omitted). An existing group with another mode is an error.
+            example: queue
+          required: false
+          description: The mode of a new group (`ordered` if omitted). An existing group with another mode is an error.
+          name: mode
+          in: query
+        - schema:
+            type: string
+            description: "Where a new group starts: `earliest` (the default), `latest`, or any other start position of a read. An existing group ignores it."
+          required: false
+          description: "Where a new group starts: `earliest` (the default), `latest`, or any other start position of a read. An existing group ignores it."
+          name: from
+          in: query
+        - schema:
+            type: integer
+            format: int64
+            minimum: 1
+            maximum: 1000
+            default: 10
+            description: The maximum number of records.
+          required: false
+          description: The maximum number of records.
+          name: limit
+          in: query
+        - schema:
+            type: integer
+            format: int64
+            minimum: 1
+            maximum: 4194304
+            default: 1048576
+            description: The maximum size of the keys and values. The first record is returned even if it is larger.
+          required: false
+          description: The maximum size of the keys and values. The first record is returned even if it is larger.
+          name: maxBytes
+          in: query
+        - schema:
+            type: string
+            description: A retry with the same key gets the same records while they are leased. Without a key, the records of a lost response return when their lease expires. Use a new key for each fetch.
+          required: false
+          description: A retry with the same key gets the same records while they are leased. Without a key, the records of a lost response return when their lease expires. Use a new key for each fetch.
+          name: idempotency-key
+          in: header
+      responses:
+        "200":
+          description: The records. If there are none, `why` replaces `delivery`.
+          headers:
+            Request-Id:
+              schema:
+                type: string
+                description: Identifies this request in the broker’s log.
+              required: true
+              description: Identifies this request in the broker’s log.
+            Synod-Broker:
+              schema:
+                type: string
+                description: The responding broker.
+              required: true
+              description: The responding broker.
+            Synod-Lost:
+              schema:
+                type: string
+                description: The first 100 records of `done` and `failed` that the worker no longer held, as `0@17,0@18`.
+              required: false
+              description: The first 100 records of `done` and `failed` that the worker no longer held, as `0@17,0@18`.
+            Synod-Delivery:
+              schema:
+                type: string
+                description: An opaque token for records that were leased together. At most 200 characters.
+              required: false
+              description: An opaque token for records that were leased together. At most 200 characters.
+            Synod-Lease-Ms:
+              schema:
+                type: integer
+                minimum: 0
+                maximum: 9007199254740991
+                description: The time that is left to settle the records or to extend their lease.
+                format: int64
+              required: false
+              description: The time that is left to settle the records or to extend their lease.
+            Synod-Why:
+              schema:
+                type: string
+                enum:
+                  - no-records
+                  - paused
+                  - owned-by-members
+                  - open-full
+                description: "Why there is no record. `owned-by-members`: WebSocket members own the partitions. `open-full`: the group has reached `openMax`."
+              required: false
+              description: "Why there is no record. `owned-by-members`: WebSocket members own the partitions. `open-full`: the group has reached `openMax`."
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/Fetched"
+        "400":
+          description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`, `invalid-offset`, `invalid-cursor`, `invalid-delivery`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "403":
+          description: "`origin-not-allowed`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "404":
+          description: "`topic-not-found`, `group-not-found`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "409":
+          description: "`group-config-differs`, `too-many-groups`, `upgrade-unfinished`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "410":
+          description: "`topic-deleted`, `offset-trimmed`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "416":
+          description: "`offset-out-of-range`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "503":
+          description: "`not-enough-in-sync`, `no-leader`, `no-quorum`, `replica-damaged`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "504":
+          description: "`outcome-unknown`, `replica-behind`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        default:
+          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `draining`, `internal`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+  /v1/topics/{topic}/groups/{group}/settle:
+    post:
+      operationId: settleDelivery
+      tags:
+        - groups
+      summary: Report the outcome of leased records, or extend their lease
+      description: "`done` still counts after the lease has expired, unless another worker has received the record. In an ordered group, it counts only up to the first record that is not done. The body is limited to 64 KiB."
+      parameters:
+        - schema:
+            type: string
+            pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
+            description: The name of a topic.
+            example: orders
+          required: true
+          description: The name of a topic.
+          name: topic
+          in: path
+        - schema:
+            type: string
+            pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
+            description: The name of a consumer group.
+            example: mailer
+          required: true
+          description: The name of a consumer group.
+          name: group
+          in: path
+      requestBody:
+        required: true
+        content:
+          application/json:
+            example:
+              delivery: DELIVERY
+              rest: done
+            schema:
+              $ref: "#/components/schemas/Settlement"
+      responses:
+        "200":
+          description: The outcome is stored.
+          headers:
+            Request-Id:
+              schema:
+                type: string
+                description: Identifies this request in the broker’s log.
+              required: true
+              description: Identifies this request in the broker’s log.
+            Synod-Broker:
+              schema:
+                type: string
+                description: The responding broker.
+              required: true
+              description: The responding broker.
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/Settled"
+        "400":
+          description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`, `malformed-json`, `unknown-field`, `invalid-field`, `invalid-delivery`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "403":
+          description: "`origin-not-allowed`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "404":
+          description: "`topic-not-found`, `group-not-found`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "410":
+          description: "`topic-deleted`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "413":
+          description: "`batch-too-large`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "415":
+          description: "`unsupported-media-type`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "503":
+          description: "`not-enough-in-sync`, `no-leader`, `no-quorum`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "504":
+          description: "`outcome-unknown`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        default:
+          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `draining`, `internal`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+  /v1/groups:
+    get:
+      operationId: listGroups
+      tags:
+        - groups
+      summary: List the consumer groups of all topics
+      description: Sorted by topic, then by name. `prefix` applies to the name of the group.
+      parameters:
+        - schema:
+            type: string
+            maxLength: 249
+            description: List only names with this prefix.
+          required: false
+          description: List only names with this prefix.
+          name: prefix
+          in: query
+        - schema:
+            type: integer
+            format: int64
+            minimum: 1
+            maximum: 1000
+            default: 100
+            description: The maximum number of items.
+          required: false
+          description: The maximum number of items.
+          name: limit
+          in: query
+        - schema:
+            type: string
+            maxLength: 700
+            description: The `nextPageToken` of the previous page.
+          required: false
+          description: The `nextPageToken` of the previous page.
+          name: pageToken
+          in: query
+      responses:
+        "200":
+          description: A page of groups.
+          headers:
+            Request-Id:
+              schema:
+                type: string
+                description: Identifies this request in the broker’s log.
+              required: true
+              description: Identifies this request in the broker’s log.
+            Synod-Broker:
+              schema:
+                type: string
+                description: The responding broker.
+              required: true
+              description: The responding broker.
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/GroupList"
+        "400":
+          description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`, `invalid-cursor`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "403":
+          description: "`origin-not-allowed`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "503":
+          description: "`no-leader`, `no-quorum`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "504":
+          description: "`outcome-unknown`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        default:
+          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `draining`, `internal`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+  /v1/topics/{topic}/groups:
+    get:
+      operationId: listTopicGroups
+      tags:
+        - groups
+      summary: List the consumer groups of a topic
+      description: Sorted by name.
+      parameters:
+        - schema:
+            type: string
+            pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
+            description: The name of a topic.
+            example: orders
+          required: true
+          description: The name of a topic.
+          name: topic
+          in: path
+        - schema:
+            type: string
+            maxLength: 249
+            description: List only names with this prefix.
+          required: false
+          description: List only names with this prefix.
+          name: prefix
+          in: query
+        - schema:
+            type: integer
+            format: int64
+            minimum: 1
+            maximum: 1000
+            default: 100
+            description: The maximum number of items.
+          required: false
+          description: The maximum number of items.
+          name: limit
+          in: query
+        - schema:
+            type: string
+            maxLength: 700
+            description: The `nextPageToken` of the previous page.
+          required: false
+          description: The `nextPageToken` of the previous page.
+          name: pageToken
+          in: query
+      responses:
+        "200":
+          description: A page of groups.
+          headers:
+            Request-Id:
+              schema:
+                type: string
+                description: Identifies this request in the broker’s log.
+              required: true
+              description: Identifies this request in the broker’s log.
+            Synod-Broker:
+              schema:
+                type: string
+                description: The responding broker.
+              required: true
+              description: The responding broker.
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/GroupList"
+        "400":
+          description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`, `invalid-cursor`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "403":
+          description: "`origin-not-allowed`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "404":
+          description: "`topic-not-found`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "410":
+          description: "`topic-deleted`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "503":
+          description: "`no-leader`, `no-quorum`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "504":
+          description: "`outcome-unknown`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        default:
+          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `draining`, `internal`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+  /v1/topics/{topic}/groups/{group}:
+    put:
+      operationId: createGroup
+      tags:
+        - groups
+      summary: Create a consumer group
+      description: The default mode is `ordered`. Does nothing if the group exists and matches the body. Omitted fields and `from` are not compared.
+      parameters:
+        - schema:
+            type: string
+            pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
+            description: The name of a topic.
+            example: orders
+          required: true
+          description: The name of a topic.
+          name: topic
+          in: path
+        - schema:
+            type: string
+            pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
+            description: The name of a consumer group.
+            example: mailer
+          required: true
+          description: The name of a consumer group.
+          name: group
+          in: path
+      requestBody:
+        required: false
+        content:
+          application/json:
+            example:
+              mode: queue
+              from: earliest
+              config:
+                leaseMs: 60000
+            schema:
+              $ref: "#/components/schemas/GroupSpec"
+      responses:
+        "200":
+          description: A matching group already exists.
+          headers:
+            Request-Id:
+              schema:
+                type: string
+                description: Identifies this request in the broker’s log.
+              required: true
+              description: Identifies this request in the broker’s log.
+            Synod-Broker:
+              schema:
+                type: string
+                description: The responding broker.
+              required: true
+              description: The responding broker.
+            ETag:
+              schema:
+                type: string
+                description: Identifies this revision of the group, for If-Match. Consuming does not change it.
+              required: true
+              description: Identifies this revision of the group, for If-Match. Consuming does not change it.
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/GroupInfo"
+        "201":
+          description: Created.
+          headers:
+            Request-Id:
+              schema:
+                type: string
+                description: Identifies this request in the broker’s log.
+              required: true
+              description: Identifies this request in the broker’s log.
+            Synod-Broker:
+              schema:
+                type: string
+                description: The responding broker.
+              required: true
+              description: The responding broker.
+            ETag:
+              schema:
+                type: string
+                description: Identifies this revision of the group, for If-Match. Consuming does not change it.
+              required: true
+              description: Identifies this revision of the group, for If-Match. Consuming does not change it.
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/GroupInfo"
+        "400":
+          description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`, `malformed-json`, `unknown-field`, `invalid-field`, `invalid-offset`, `invalid-cursor`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "403":
+          description: "`origin-not-allowed`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "404":
+          description: "`topic-not-found`, `group-not-found`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "409":
+          description: "`group-config-differs`, `too-many-groups`, `upgrade-unfinished`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "410":
+          description: "`topic-deleted`, `offset-trimmed`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "413":
+          description: "`batch-too-large`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "415":
+          description: "`unsupported-media-type`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "416":
+          description: "`offset-out-of-range`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "422":
+          description: "`invalid-config`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "503":
+          description: "`not-enough-in-sync`, `no-leader`, `no-quorum`, `replica-damaged`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "504":
+          description: "`outcome-unknown`, `replica-behind`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        default:
+          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `draining`, `internal`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+    get:
+      operationId: getGroup
+      tags:
+        - groups
+      summary: Show a consumer group with its lag, members and partitions
+      description: If a group makes no progress, look at `paused`, `blockedBy`, and `stuck` in its partitions.
+      parameters:
+        - schema:
+            type: string
+            pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
+            description: The name of a topic.
+            example: orders
+          required: true
+          description: The name of a topic.
+          name: topic
+          in: path
+        - schema:
+            type: string
+            pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
+            description: The name of a consumer group.
+            example: mailer
+          required: true
+          description: The name of a consumer group.
+          name: group
+          in: path
+      responses:
+        "200":
+          description: The group.
+          headers:
+            Request-Id:
+              schema:
+                type: string
+                description: Identifies this request in the broker’s log.
+              required: true
+              description: Identifies this request in the broker’s log.
+            Synod-Broker:
+              schema:
+                type: string
+                description: The responding broker.
+              required: true
+              description: The responding broker.
+            ETag:
+              schema:
+                type: string
+                description: Identifies this revision of the group, for If-Match. Consuming does not change it.
+              required: true
+              description: Identifies this revision of the group, for If-Match. Consuming does not change it.
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/GroupStatus"
+        "400":
+          description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "403":
+          description: "`origin-not-allowed`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "404":
+          description: "`topic-not-found`, `group-not-found`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "410":
+          description: "`topic-deleted`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "503":
+          description: "`not-enough-in-sync`, `no-leader`, `no-quorum`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "504":
+          description: "`outcome-unknown`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        default:
+          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `draining`, `internal`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+    patch:
+      operationId: alterGroup
+      tags:
+        - groups
+      summary: Pause or resume a consumer group, or change its settings
+      description: "A JSON merge patch: omitted fields are unchanged. `null` is a value for settings that allow it."
+      parameters:
+        - schema:
+            type: string
+            pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
+            description: The name of a topic.
+            example: orders
+          required: true
+          description: The name of a topic.
+          name: topic
+          in: path
+        - schema:
+            type: string
+            pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
+            description: The name of a consumer group.
+            example: mailer
+          required: true
+          description: The name of a consumer group.
+          name: group
+          in: path
+        - schema:
+            type: string
+            description: Apply the request only if the group still has this ETag.
+          required: false
+          description: Apply the request only if the group still has this ETag.
+          name: if-match
+          in: header
+      requestBody:
+        required: true
+        content:
+          application/merge-patch+json:
+            example:
+              config:
+                attemptsMax: 10
+            schema:
+              $ref: "#/components/schemas/GroupChange"
+      responses:
+        "200":
+          description: Changed.
+          headers:
+            Request-Id:
+              schema:
+                type: string
+                description: Identifies this request in the broker’s log.
+              required: true
+              description: Identifies this request in the broker’s log.
+            Synod-Broker:
+              schema:
+                type: string
+                description: The responding broker.
+              required: true
+              description: The responding broker.
+            ETag:
+              schema:
+                type: string
+                description: Identifies this revision of the group, for If-Match. Consuming does not change it.
+              required: true
+              description: Identifies this revision of the group, for If-Match. Consuming does not change it.
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/GroupInfo"
+        "400":
+          description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`, `malformed-json`, `unknown-field`, `invalid-field`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "403":
+          description: "`origin-not-allowed`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "404":
+          description: "`topic-not-found`, `group-not-found`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "410":
+          description: "`topic-deleted`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "412":
+          description: "`etag-mismatch`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "413":
+          description: "`batch-too-large`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "415":
+          description: "`unsupported-media-type`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "422":
+          description: "`invalid-config`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "503":
+          description: "`not-enough-in-sync`, `no-leader`, `no-quorum`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "504":
+          description: "`outcome-unknown`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        default:
+          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `draining`, `internal`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+    delete:
+      operationId: deleteGroup
+      tags:
+        - groups
+      summary: Delete a consumer group and its positions
+      description: "The topic keeps its records. Running workers get `group-not-found`. Stop them first: a worker that starts over creates the group again, unless `autoCreateGroups` is off."
+      parameters:
+        - schema:
+            type: string
+            pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
+            description: The name of a topic.
+            example: orders
+          required: true
+          description: The name of a topic.
+          name: topic
+          in: path
+        - schema:
+            type: string
+            pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
+            description: The name of a consumer group.
+            example: mailer
+          required: true
+          description: The name of a consumer group.
+          name: group
+          in: path
+        - schema:
+            type: string
+            description: Apply the request only if the group still has this ETag.
+          required: false
+          description: Apply the request only if the group still has this ETag.
+          name: if-match
+          in: header
+      responses:
+        "204":
+          description: Deleted.
+          headers:
+            Request-Id:
+              schema:
+                type: string
+                description: Identifies this request in the broker’s log.
+              required: true
+              description: Identifies this request in the broker’s log.
+            Synod-Broker:
+              schema:
+                type: string
+                description: The responding broker.
+              required: true
+              description: The responding broker.
+        "400":
+          description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "403":
+          description: "`origin-not-allowed`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "404":
+          description: "`topic-not-found`, `group-not-found`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "410":
+          description: "`topic-deleted`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "412":
+          description: "`etag-mismatch`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "503":
+          description: "`not-enough-in-sync`, `no-leader`, `no-quorum`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "504":
+          description: "`outcome-unknown`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        default:
+          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `draining`, `internal`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+  /v1/topics/{topic}/groups/{group}/members/{member}:
+    delete:
+      operationId: removeGroupMember
+      tags:
+        - groups
+      summary: Remove a member from an ordered group
+      description: Its partitions go to the other members. A member that is still running can join again.
+      parameters:
+        - schema:
+            type: string
+            pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
+            description: The name of a topic.
+            example: orders
+          required: true
+          description: The name of a topic.
+          name: topic
+          in: path
+        - schema:
+            type: string
+            pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
+            description: The name of a consumer group.
+            example: mailer
+          required: true
+          description: The name of a consumer group.
+          name: group
+          in: path
+        - schema:
+            type: string
+            pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,63}$
+            description: The name of a member of an ordered group.
+            example: worker-1
+          required: true
+          description: The name of a member of an ordered group.
+          name: member
+          in: path
+      responses:
+        "204":
+          description: Removed.
+          headers:
+            Request-Id:
+              schema:
+                type: string
+                description: Identifies this request in the broker’s log.
+              required: true
+              description: Identifies this request in the broker’s log.
+            Synod-Broker:
+              schema:
+                type: string
+                description: The responding broker.
+              required: true
+              description: The responding broker.
+        "400":
+          description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "403":
+          description: "`origin-not-allowed`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "404":
+          description: "`topic-not-found`, `group-not-found`, `not-found`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "410":
+          description: "`topic-deleted`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "503":
+          description: "`not-enough-in-sync`, `no-leader`, `no-quorum`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "504":
+          description: "`outcome-unknown`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        default:
+          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `draining`, `internal`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+  /v1/topics/{topic}/groups/{group}/seek:
+    post:
+      operationId: seekGroup
+      tags:
+        - groups
+      summary: Move a consumer group to another position
+      description: Skips records, or delivers them again. Workers can keep running. The group forgets the retries and parked records of the partitions that it moves.
+      parameters:
+        - schema:
+            type: string
+            pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
+            description: The name of a topic.
+            example: orders
+          required: true
+          description: The name of a topic.
+          name: topic
+          in: path
+        - schema:
+            type: string
+            pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
+            description: The name of a consumer group.
+            example: mailer
+          required: true
+          description: The name of a consumer group.
+          name: group
+          in: path
+        - schema:
+            type: string
+            description: Apply the request only if the group still has this ETag.
+          required: false
+          description: Apply the request only if the group still has this ETag.
+          name: if-match
+          in: header
+      requestBody:
+        required: true
+        content:
+          application/json:
+            example:
+              to: earliest
+              dryRun: true
+            schema:
+              $ref: "#/components/schemas/GroupSeek"
+      responses:
+        "200":
+          description: The old and new positions.
+          headers:
+            Request-Id:
+              schema:
+                type: string
+                description: Identifies this request in the broker’s log.
+              required: true
+              description: Identifies this request in the broker’s log.
+            Synod-Broker:
+              schema:
+                type: string
+                description: The responding broker.
+              required: true
+              description: The responding broker.
+            ETag:
+              schema:
+                type: string
+                description: Identifies this revision of the group, for If-Match. Consuming does not change it.
+              required: true
+              description: Identifies this revision of the group, for If-Match. Consuming does not change it.
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/GroupSeekResult"
+        "400":
+          description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`, `malformed-json`, `unknown-field`, `invalid-field`, `invalid-offset`, `invalid-cursor`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "403":
+          description: "`origin-not-allowed`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "404":
+          description: "`topic-not-found`, `group-not-found`, `partition-not-found`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "410":
+          description: "`topic-deleted`, `offset-trimmed`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "412":
+          description: "`etag-mismatch`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "413":
+          description: "`batch-too-large`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "415":
+          description: "`unsupported-media-type`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "416":
+          description: "`offset-out-of-range`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "503":
+          description: "`not-enough-in-sync`, `no-leader`, `no-quorum`, `replica-damaged`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "504":
+          description: "`outcome-unknown`, `replica-behind`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        default:
+          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `draining`, `internal`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+  /v1/topics/{topic}/groups/{group}/parked:
+    get:
+      operationId: listParkedRecords
+      tags:
+        - groups
+      summary: List the records that have used up their attempts
+      description: Sorted by partition, then by offset. A page ends early when its records reach 1 MiB.
+      parameters:
+        - schema:
+            type: string
+            pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
+            description: The name of a topic.
+            example: orders
+          required: true
+          description: The name of a topic.
+          name: topic
+          in: path
+        - schema:
+            type: string
+            pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
+            description: The name of a consumer group.
+            example: mailer
+          required: true
+          description: The name of a consumer group.
+          name: group
+          in: path
+        - schema:
+            type: integer
+            format: int64
+            minimum: 1
+            maximum: 1000
+            default: 100
+            description: The maximum number of items.
+          required: false
+          description: The maximum number of items.
+          name: limit
+          in: query
+        - schema:
+            type: string
+            maxLength: 700
+            description: The `nextPageToken` of the previous page.
+          required: false
+          description: The `nextPageToken` of the previous page.
+          name: pageToken
+          in: query
+      responses:
+        "200":
+          description: A page of parked records.
+          headers:
+            Request-Id:
+              schema:
+                type: string
+                description: Identifies this request in the broker’s log.
+              required: true
+              description: Identifies this request in the broker’s log.
+            Synod-Broker:
+              schema:
+                type: string
+                description: The responding broker.
+              required: true
+              description: The responding broker.
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/ParkedRecordList"
+        "400":
+          description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`, `invalid-cursor`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "403":
+          description: "`origin-not-allowed`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "404":
+          description: "`topic-not-found`, `group-not-found`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "410":
+          description: "`topic-deleted`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "503":
+          description: "`not-enough-in-sync`, `no-leader`, `no-quorum`, `replica-damaged`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "504":
+          description: "`outcome-unknown`, `replica-behind`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        default:
+          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `draining`, `internal`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+    post:
+      operationId: unparkRecords
+      tags:
+        - groups
+      summary: Replay or dismiss parked records
+      description: "Ignores records that are not parked. Only a queue can replay records: in an ordered group they would arrive out of order."
+      parameters:
+        - schema:
+            type: string
+            pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
+            description: The name of a topic.
+            example: orders
+          required: true
+          description: The name of a topic.
+          name: topic
+          in: path
+        - schema:
+            type: string
+            pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
+            description: The name of a consumer group.
+            example: mailer
+          required: true
+          description: The name of a consumer group.
+          name: group
+          in: path
+      requestBody:
+        required: true
+        content:
+          application/json:
+            example:
+              replay:
+                - 0@17
+            schema:
+              $ref: "#/components/schemas/Unpark"
+      responses:
+        "200":
+          description: Done.
+          headers:
+            Request-Id:
+              schema:
+                type: string
+                description: Identifies this request in the broker’s log.
+              required: true
+              description: Identifies this request in the broker’s log.
+            Synod-Broker:
+              schema:
+                type: string
+                description: The responding broker.
+              required: true
+              description: The responding broker.
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/Unparked"
+        "400":
+          description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`, `malformed-json`, `unknown-field`, `invalid-field`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "403":
+          description: "`origin-not-allowed`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "404":
+          description: "`topic-not-found`, `group-not-found`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "410":
+          description: "`topic-deleted`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "413":
+          description: "`batch-too-large`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "415":
+          description: "`unsupported-media-type`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "503":
+          description: "`not-enough-in-sync`, `no-leader`, `no-quorum`"
           content:
             application/problem+json:
               schema:

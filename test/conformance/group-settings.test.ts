@@ -11,5 +11,8 @@ test('the manual shows every group setting as it is defined', () => {
     return `| \`${name}\` | ${setting.default}${inQueue} | ${range} | ${groupSettings.describe(setting)} |\n`
   })
   const table = `| group setting | default | range | meaning |\n|---|---|---|---|\n${rows.join('')}\n`
-  assert.ok(readFileSync('docs/groups-http.md', 'utf8').includes(table), `docs/groups-http.md needs this table:\n${table}`)
+  assert.ok(
+    readFileSync('docs/groups-http.md', 'utf8').includes(table),
+    `docs/groups-http.md needs this table:\n${table}`,
+  )
 })

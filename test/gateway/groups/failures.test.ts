@@ -15,20 +15,47 @@ const GROUP = '/v1/topics/t/groups/g'
 const NEXT = `POST ${GROUP}/next HTTP/1.1\r\nHost: localhost\r\n\r\n`
 const RELEASE = { delivery: 'd', rest: { as: 'released' } }
 
-const record = { offset: 0, form: 'text', key: undefined, value: Buffer.alloc(100, 'x'), contentType: undefined, timestampMs: 0, headers: [] } as const
-const batch = { baseOffset: 0, recordCount: 1, appendedAtMs: 0, byteLength: 100, idempotency: undefined, records: [record] }
-const FETCHED: Fetched = { delivery: 'd', leaseMs: 30_000, records: [{ partition: 0, batch, record, attempt: 1, source: 's', fence: undefined }], why: undefined, lost: [], isIsolated: false }
+const record = {
+  offset: 0,
+  form: 'text',
+  key: undefined,
+  value: Buffer.alloc(100, 'x'),
+  contentType: undefined,
+  timestampMs: 0,
+  headers: [],
+} as const
+const batch = {
+  baseOffset: 0,
+  recordCount: 1,
+  appendedAtMs: 0,
+  byteLength: 100,
+  idempotency: undefined,
+  records: [record],
+}
+const FETCHED: Fetched = {
+  delivery: 'd',
+  leaseMs: 30_000,
+  records: [{ partition: 0, batch, record, attempt: 1, source: 's', fence: undefined }],
+  why: undefined,
+  lost: [],
+  isIsolated: false,
+}
 
 async function open(t: TestContext, script: Partial<ConsumerGroups>, options: Partial<GatewayOptions> = {}) {
   const settlements: Settlement[] = []
-  const settle: ConsumerGroups['settle'] = (_, settlement) => Promise.resolve({ settled: settlements.push(settlement), lost: [], leaseMs: undefined })
+  const settle: ConsumerGroups['settle'] = (_, settlement) =>
+    Promise.resolve({ settled: settlements.push(settlement), lost: [], leaseMs: undefined })
   const ports = { ...fakePorts(), groups: { settle, ...script } as ConsumerGroups }
   ports.topics.add('t')
   return { ...(await openGateway(t, options, ports)), settlements }
 }
 
 test('records that do not fit the memory budget are released, unless a retry may hold them', async (t) => {
-  const { api, settlements } = await open(t, { fetch: () => Promise.resolve(FETCHED) }, { responseBytesMax: 150 })
+  const { api, settlements } = await open(
+    t,
+    { fetch: () => Promise.resolve(FETCHED) },
+    { responseBytesMax: 150 },
+  )
   await api.post(`${GROUP}/next`).expect(200)
   await api.post(`${GROUP}/fetch`).expect(problem('overloaded'))
   await api.post(`${GROUP}/fetch`).set('Idempotency-Key', 'k').expect(problem('overloaded'))
@@ -37,7 +64,9 @@ test('records that do not fit the memory budget are released, unless a retry may
 })
 
 test('pipelined fetches run one at a time, and records that arrive after a disconnect are released', async (t) => {
-  const fetch = t.mock.fn<ConsumerGroups['fetch']>((_, { signal }) => once(signal!, 'abort').then(() => FETCHED))
+  const fetch = t.mock.fn<ConsumerGroups['fetch']>((_, { signal }) =>
+    once(signal!, 'abort').then(() => FETCHED),
+  )
   const { port, settlements } = await open(t, { fetch })
   const { socket } = await rawConnection(t, port)
   socket.write(NEXT.repeat(3))
@@ -47,8 +76,12 @@ test('pipelined fetches run one at a time, and records that arrive after a disco
 })
 
 test('an unknown outcome is retryable without idempotency headers', async (t) => {
-  const { api } = await open(t, { fetch: () => Promise.reject(new SynodError('outcome-unknown', 'Timed out.')) })
-  await api.post(`${GROUP}/next`).expect(problem('outcome-unknown', { retryable: true, hint: /safe to repeat/ }))
+  const { api } = await open(t, {
+    fetch: () => Promise.reject(new SynodError('outcome-unknown', 'Timed out.')),
+  })
+  await api
+    .post(`${GROUP}/next`)
+    .expect(problem('outcome-unknown', { retryable: true, hint: /safe to repeat/ }))
 })
 
 test('a group that was deleted during the wait is not created again', async (t) => {
@@ -67,6 +100,12 @@ test('Synod-Lost stays short, and the body lists all lost records', async (t) =>
 test('a parked record that was trimmed is listed without content', async (t) => {
   const parked = { partition: 0, offset: 0, attempts: 5, reason: 'bad' }
   const { api, ports } = await open(t, { parked: () => Promise.resolve([{ ...parked, parkedAtMs: 0 }]) })
-  t.mock.method(ports.log, 'read', () => Promise.reject(new SynodError('offset-trimmed', 'Trimmed.', { facts: { logStart: 1 } })))
-  await api.get(`${GROUP}/parked`).expect(fields({ items: [{ topic: 't', ...parked, trimmed: true, parkedAt: new Date(0).toISOString() }] }))
+  t.mock.method(ports.log, 'read', () =>
+    Promise.reject(new SynodError('offset-trimmed', 'Trimmed.', { facts: { logStart: 1 } })),
+  )
+  await api
+    .get(`${GROUP}/parked`)
+    .expect(
+      fields({ items: [{ topic: 't', ...parked, trimmed: true, parkedAt: new Date(0).toISOString() }] }),
+    )
 })

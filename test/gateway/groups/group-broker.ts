@@ -11,7 +11,14 @@ import { checkedApi } from '../support/open-gateway.ts'
 export async function startGroupBroker(t: TestContext, more: Record<string, string | boolean> = {}) {
   const started: RunningBroker[] = []
   t.after(() => started[0]?.stop())
-  const flags = { brokerId: '1', dataFolder: tempDir(t), 'public.port': '0', 'internal.port': '0', logLevel: 'error', ...more }
+  const flags = {
+    brokerId: '1',
+    dataFolder: tempDir(t),
+    'public.port': '0',
+    'internal.port': '0',
+    logLevel: 'error',
+    ...more,
+  }
   const broker = await startBroker(loadConfig({ file: undefined, env: {}, flags }).config)
   started.push(broker)
   await broker.ready
@@ -27,7 +34,8 @@ export async function startGroupBroker(t: TestContext, more: Record<string, stri
     const produce = (...records: object[]) => api.post(`${topic}/batches`).send({ records }).expect(201)
     await api.put(topic).send({ partitions: counts.length }).expect(201)
     for (const [partition, length] of counts.entries())
-      if (length > 0) await produce(...Array.from({ length }, (_, offset) => ({ partition, text: `job ${offset}` })))
+      if (length > 0)
+        await produce(...Array.from({ length }, (_, offset) => ({ partition, text: `job ${offset}` })))
     if (spec !== undefined) await api.put(group).send(spec).expect(201)
     const fetch = async (query = 'wait=10s') => {
       const { body } = await api.post(`${group}/fetch?${query}`).expect(200)

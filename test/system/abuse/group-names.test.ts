@@ -11,7 +11,9 @@ test('a flood of group names stops at the limit of its topic, and disturbs no ot
   let groupCount = 1
   const flood = async (): Promise<void> => {
     while (names.length > 0) {
-      const { status, body } = await call(url, `${flooded.topic}/groups/${names.pop()}/next?wait=0`, { method: 'POST' })
+      const { status, body } = await call(url, `${flooded.topic}/groups/${names.pop()}/next?wait=0`, {
+        method: 'POST',
+      })
       if (status === 200) groupCount++
       else assert.equal(body['code'], 'too-many-groups')
     }
