@@ -1,7 +1,6 @@
 import type { ControllerCalls } from '../controller/controller-calls.ts'
 import type { Metadata } from '../controller/metadata/metadata.ts'
 import type { TopicDirectory } from '../controller/topics.ts'
-import { SynodError } from '../errors.ts'
 import type { Heartbeats } from '../partition/hosting/heartbeats.ts'
 import type { Registry } from '../partition/hosting/registry.ts'
 import type { Router } from '../partition/routing/router.ts'
@@ -18,6 +17,7 @@ import type { CoordinatorHost } from './coordinator/leadership.ts'
 import type { ShardTopic } from './coordinator/shard.ts'
 import { Deliveries } from './deliveries.ts'
 import { groupLister } from './group-list.ts'
+import { Members } from './members/members.ts'
 import { ShardRouter } from './shard-router.ts'
 
 interface Parts extends Pick<CoordinatorHost, 'clock' | 'wallMs' | 'newId' | 'logger' | 'log'> {
@@ -49,6 +49,7 @@ export function groupService(parts: Parts): GroupService {
   const createShards = sharedRun(() => parts.directory.internal(shardTopic))
   const admin = new Administration(shards, host, createShards)
   const deliveries = new Deliveries(shards, host)
+  const members = new Members(shards, host)
   // The metadata can report thousands of changes in one turn.
   const followTopics = new Ticker(clock, Infinity, () => {
     ends.forgetDeleted()
@@ -66,14 +67,15 @@ export function groupService(parts: Parts): GroupService {
     unpark: (...call) => admin.unpark(...call),
     fetch: (...call) => deliveries.fetch(...call),
     settle: (...call) => deliveries.settle(...call),
-    join: () => Promise.reject(new SynodError('internal', 'Members are not supported yet.')),
-    removeMember: () => Promise.reject(new SynodError('not-found', 'The group has no such member.')),
+    join: (...call) => members.join(...call),
+    removeMember: (...call) => members.remove(...call),
     topicsChanged() {
       if (parts.metadata.topic(shardTopic.name) !== undefined) followTopics.start(0)
     },
     stop() {
       followTopics.stop()
       deliveries.stop()
+      members.stop()
       coordinators.stop()
     },
   }

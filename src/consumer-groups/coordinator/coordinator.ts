@@ -1,6 +1,7 @@
 import { DeadLetters } from './dead-letters.ts'
 import { Fetches } from './fetches.ts'
 import type { Leadership } from './leadership.ts'
+import { MemberRequests } from './member-requests.ts'
 import { proposeTicks } from './ticks.ts'
 import { TopicSync } from './topic-sync.ts'
 
@@ -8,11 +9,13 @@ import { TopicSync } from './topic-sync.ts'
 export class Coordinator {
   readonly leadership: Leadership
   readonly fetches: Fetches
+  readonly members: MemberRequests
   readonly topicSync: TopicSync
 
   constructor(leadership: Leadership) {
     this.leadership = leadership
     this.fetches = new Fetches(leadership)
+    this.members = new MemberRequests(leadership)
     this.topicSync = new TopicSync(leadership)
     new DeadLetters(leadership).start()
     proposeTicks(leadership)

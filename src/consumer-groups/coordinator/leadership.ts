@@ -94,6 +94,16 @@ export class Leadership {
     this.signal.throwIfAborted()
   })
 
+  /** Like `confirm`, but also waits until the entries that were already stamped are applied. */
+  readonly flush = sharedRun(async () => {
+    await this.confirm()
+    if (this.#shard.replica.paxos.lastSlot > this.appliedSlot) await this.submit({ kind: 'tick' })
+  })
+
+  get appliedSlot(): number {
+    return this.#shard.replica.appliedSlot
+  }
+
   find({ topicId, name, id }: GroupKey): Group | undefined {
     const group = this.machine.find(topicId, name)
     return id === undefined || group?.id === id ? group : undefined

@@ -24,7 +24,10 @@ export async function describeGroup(coordinator: Coordinator, key: GroupKey): Pr
   await recordTrims(leadership, group, ranges.known())?.catch(ignoreExpected)
   const { id, config, revision, open, lost } = group
   const blockedBy = leadership.machine.blockedBy(group)
-  const members = memberPartitions(group).map((member) => ({ ...member, heardMs: 0 }))
+  const members = memberPartitions(group).map((member) => ({
+    ...member,
+    heardMs: coordinator.members.leases.heardMs(id, member.member),
+  }))
   const { summary, partitions } = await measure(leadership, group, topic)
   const { self } = leadership.host
   return { ...summary, id, config, revision, open, lost, blockedBy, members, partitions, coordinator: self }

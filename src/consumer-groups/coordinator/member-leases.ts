@@ -1,0 +1,124 @@
+import { memberView } from '../machine/queries.ts'
+import type { Group } from '../machine/state.ts'
+import { ignoreExpected } from './errors.ts'
+import type { Leadership } from './leadership.ts'
+import type { MemberBeat, MemberId, MemberState } from './member-messages.ts'
+import type { Alarm } from './shard-time.ts'
+
+/** Members that expire within this time share a command. A failed command is repeated after it. */
+const SWEEP_MS_MIN = 100
+
+interface Lease {
+  readonly instance: string
+  /** In the coordinator's `ranMs`. */
+  heardAtMs: number
+  isProven: boolean
+  /** Final, because a proposal that timed out can still be chosen. */
+  isExpiring: boolean
+}
+
+interface GroupLeases {
+  readonly byMember: Map<string, Lease>
+  readonly alarm: Alarm
+  leaseMs: number
+  isSweeping: boolean
+}
+
+/** When the coordinator last heard from each member. It removes the members that stay silent for a lease. */
+export class MemberLeases {
+  readonly #leadership: Leadership
+  readonly #onChange: (group: number) => void
+  readonly #groups = new Map<number, GroupLeases>()
+
+  /** `onChange`: the state of some members of the group may have changed. */
+  constructor(leadership: Leadership, onChange: (group: number) => void) {
+    this.#leadership = leadership
+    this.#onChange = onChange
+    for (const group of leadership.machine.groups()) this.#track(group)
+    leadership.events.on('applied', ({ reassigned }) => {
+      for (const group of reassigned) {
+        this.#track(group)
+        onChange(group.id)
+      }
+    })
+  }
+
+  hear(beats: readonly Omit<MemberBeat, 'seen'>[]): void {
+    const ranMs = this.#leadership.time.ranMs()
+    const proven = new Set<number>()
+    for (const { group, member, instance, client } of beats) {
+      const lease = this.#find(group, member)
+      if (lease?.instance !== instance || lease.isExpiring || client === 'silent') continue
+      lease.heardAtMs = ranMs
+      if (client !== 'proven' || lease.isProven) continue
+      lease.isProven = true
+      proven.add(group)
+    }
+    for (const group of proven) this.#onChange(group)
+  }
+
+  /** The time since the member was last heard, or 0 if it is unknown. */
+  heardMs(group: number, member: string): number {
+    const ranMs = this.#leadership.time.ranMs()
+    return Math.floor(ranMs - (this.#find(group, member)?.heardAtMs ?? ranMs))
+  }
+
+  stateOf(id: MemberId): MemberState {
+    const { machine, time } = this.#leadership
+    const group = machine.group(id.group)
+    if (group === undefined) return 'deleted'
+    const lease = this.#find(id.group, id.member)
+    if (lease === undefined) return 'gone'
+    if (lease.instance !== id.instance) return lease.isProven ? 'fenced' : 'replaced'
+    return lease.isExpiring ? 'expiring' : memberView(group, id, time.atMs())
+  }
+
+  #find(group: number, member: string): Lease | undefined {
+    return this.#groups.get(group)?.byMember.get(member)
+  }
+
+  /** Follows the machine, not the callers, because a join can be applied after its caller has given up. */
+  #track(group: Group): void {
+    let leases = this.#groups.get(group.id)
+    if (group.isDeleted || group.members.size === 0) {
+      leases?.alarm.clear()
+      this.#groups.delete(group.id)
+      return
+    }
+    if (leases === undefined) {
+      const alarm = this.#leadership.alarm(() => void this.#sweep(group.id))
+      this.#groups.set(group.id, (leases = { byMember: new Map(), alarm, leaseMs: 0, isSweeping: false }))
+    }
+    const { byMember } = leases
+    const heardAtMs = this.#leadership.time.ranMs()
+    for (const name of byMember.keys()) if (!group.members.has(name)) byMember.delete(name)
+    for (const { name, instance } of group.members.values())
+      if (byMember.get(name)?.instance !== instance)
+        byMember.set(name, { instance, heardAtMs, isProven: false, isExpiring: false })
+    if (leases.leaseMs === group.config.leaseMs) return
+    // The last heartbeat of a live member can be older than a shortened lease.
+    for (const lease of byMember.values()) lease.heardAtMs = heardAtMs
+    leases.leaseMs = group.config.leaseMs
+    leases.alarm.setIn(leases.leaseMs)
+  }
+
+  async #sweep(group: number): Promise<void> {
+    const leases = this.#groups.get(group)
+    if (leases === undefined) return
+    const ranMs = this.#leadership.time.ranMs()
+    const members = []
+    let nextMs = leases.leaseMs
+    for (const [member, lease] of leases.byMember) {
+      const leftMs = lease.isExpiring ? 0 : lease.heardAtMs + leases.leaseMs - ranMs
+      lease.isExpiring = leftMs <= 0
+      if (lease.isExpiring) members.push({ member, instance: lease.instance })
+      nextMs = Math.min(nextMs, leftMs)
+    }
+    // The alarm is always set, because pauses of this process are detected only then.
+    leases.alarm.setIn(Math.max(SWEEP_MS_MIN, nextMs))
+    if (members.length === 0 || leases.isSweeping) return
+    leases.isSweeping = true
+    await this.#leadership.submit({ kind: 'leave', group, members, why: 'expired' }).catch(ignoreExpected)
+    leases.isSweeping = false
+  }
+}

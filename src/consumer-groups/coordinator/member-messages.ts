@@ -1,0 +1,59 @@
+// What the broker of a member and the coordinator exchange. See ../members/DESIGN.md.
+import { crc32 } from 'node:zlib'
+import type { MemberInstance } from '../machine/commands.ts'
+import type { MemberView } from '../machine/views.ts'
+
+export interface MemberId extends MemberInstance {
+  /** The id of the group. */
+  readonly group: number
+}
+
+/**
+ * Only a view renews a lease.
+ * - `expiring`: the coordinator has proposed to remove the member.
+ * - `gone`: the member was removed, and its name is free.
+ * - `replaced`: another instance has the name, but its client may be dead.
+ * - `fenced`: another instance has the name, and its client is alive.
+ * - `deleted`: the group no longer exists.
+ */
+export type MemberState = MemberView | 'expiring' | 'gone' | 'replaced' | 'fenced' | 'deleted'
+
+export interface MemberBeat extends MemberId {
+  /** The `digestOf` the last state that the member got. */
+  readonly seen: number
+  /** A silent client only learns of changes. A proven one has given a sign of life well after it joined. */
+  readonly client: 'silent' | 'new' | 'proven'
+}
+
+export interface Heartbeat {
+  readonly broker: number
+  /** The coordinator that sent the last reply. Any other one replies at once, because a failover has used up time. */
+  readonly coordinator: string | undefined
+  readonly waitMs: number
+  readonly members: readonly MemberBeat[]
+}
+
+export interface MemberReply {
+  readonly coordinator: string
+  /** The last applied slot. It orders replies, also those of different coordinators. */
+  readonly slot: number
+  /** How long the request waited at the coordinator. */
+  readonly heldMs: number
+  /** In the order of the request. */
+  readonly states: readonly MemberState[]
+}
+
+export interface Joined extends MemberReply, Pick<MemberView, 'paused' | 'leaseMs'> {
+  readonly group: number
+}
+
+/** Covers the changes that a member must learn of early. A collision only delays them until the regular reply. */
+export function digestOf(state: MemberState): number {
+  if (typeof state === 'string') return crc32(state)
+  const partitions = state.partitions.map((own) => [
+    own.fence,
+    own.isBackingOff,
+    own.releaseInMs === undefined,
+  ])
+  return crc32(JSON.stringify([state.paused, state.leaseMs, partitions]))
+}
