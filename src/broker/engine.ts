@@ -117,7 +117,7 @@ export function buildEngine(environment: Environment, fatal: (error: unknown) =>
     fatal,
   }
   const shardTopic = new ShardTopic({
-    partitions: 16,
+    partitions: config.groupShards,
     wallMs: () => time.nowMs(),
     checkpointEntries: config.overrides?.checkpointEntries,
   })

@@ -61,6 +61,12 @@ export const SCHEMA = z.strictObject({
     ),
   autoCreateTopics: z.boolean().default(false).describe('Whether producing to an unknown topic creates it.'),
   autoCreateGroups: z.boolean().default(true).describe('Whether consuming with an unknown group creates it.'),
+  groupShards: z
+    .int()
+    .min(1)
+    .max(256)
+    .default(16)
+    .describe('How many shards store the consumer groups. Read once, when the first group is created.'),
   allowedOrigins: z
     .array(z.string())
     .max(100)

@@ -1,7 +1,12 @@
 import { unsupportedLevel } from '../types/feature-level.ts'
 import type { BrokerId, TopicId } from '../types/ids.ts'
 import { describeDifferences } from '../types/settings.ts'
-import { PARTITIONS_PER_TOPIC_MAX, TOPIC_NAME_HINT, type Topic } from '../types/topic.ts'
+import {
+  PARTITIONS_PER_TOPIC_MAX,
+  REPLICATION_FACTOR_DEFAULT,
+  TOPIC_NAME_HINT,
+  type Topic,
+} from '../types/topic.ts'
 import { DEFAULT_TOPIC_CONFIG, topicSettings } from '../types/topic-settings.ts'
 import { configError, SynodError } from '../errors.ts'
 import { finishUpgrade } from './level-raiser.ts'
@@ -14,7 +19,6 @@ import { liveViewOf, type BrokerHealth } from './operations/operation-obstacles.
 import type { ControllerAnswer, ControllerRequest } from './requests.ts'
 import { configProblem, isTopicName } from './metadata/topic-config.ts'
 
-const REPLICATION_FACTOR_DEFAULT = 3
 const COMMAND_TIMEOUT_MS = 5_000
 
 export interface ControllerOptions extends BrokerHealth {

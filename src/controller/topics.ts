@@ -1,6 +1,12 @@
 import type { InternalTopic } from '../partition/hosting/group-kind.ts'
 import type { TopicId } from '../types/ids.ts'
-import { RESERVED_TOPIC_PREFIX, type Topic, type TopicQuery, type TopicSpec } from '../types/topic.ts'
+import {
+  isInternalTopic,
+  RESERVED_TOPIC_PREFIX,
+  type Topic,
+  type TopicQuery,
+  type TopicSpec,
+} from '../types/topic.ts'
 import type { TopicConfig } from '../types/topic-settings.ts'
 import { requireLevel, SynodError } from '../errors.ts'
 import type { ControllerCalls } from './controller-calls.ts'
@@ -68,7 +74,14 @@ export class TopicDirectory {
     if (known !== undefined) return known
     await this.#calls.catchUp()
     requireLevel(metadata.level, level, `The internal topic ${name}`)
-    return (await this.#create(name, { partitions, replicationFactor: undefined, config: {} })).topic
+    try {
+      return (await this.#create(name, { partitions, replicationFactor: undefined, config: {} })).topic
+    } catch (error) {
+      if (!(error instanceof SynodError) || error.code !== 'topic-config-differs') throw error
+      // A broker that is configured with another number of partitions came first.
+      await this.#calls.catchUp()
+      return metadata.topic(name)!
+    }
   }
 
   async alter(
@@ -119,7 +132,7 @@ export class TopicDirectory {
 }
 
 function rejectReserved(name: string): void {
-  if (!name.startsWith(RESERVED_TOPIC_PREFIX)) return
+  if (!isInternalTopic(name)) return
   throw new SynodError(
     'invalid-parameter',
     `Topic names that begin with '${RESERVED_TOPIC_PREFIX}' are reserved.`,

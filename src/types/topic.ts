@@ -10,6 +10,13 @@ export const TOPIC_NAME_HINT =
 /** Marks internal topics, which clients can neither see nor change. */
 export const RESERVED_TOPIC_PREFIX = '_synod.'
 
+export function isInternalTopic(name: string): boolean {
+  return name.startsWith(RESERVED_TOPIC_PREFIX)
+}
+
+/** A smaller cluster puts a replica on each of its brokers. */
+export const REPLICATION_FACTOR_DEFAULT = 3
+
 export interface PartitionPlacement {
   readonly partition: number
   readonly group: GroupId

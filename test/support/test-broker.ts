@@ -198,6 +198,7 @@ export function testConfig(id: number, seeds: readonly number[]): BrokerConfig {
     publicUrl: undefined,
     seeds: seeds.map((seed) => ({ id: brokerId(seed), host: 'memory', port: portOf(seed) })),
     clusterSecret: undefined,
+    groupShards: 16,
     failureDomain: '',
     autoCreateTopics: false,
     autoCreateGroups: true,

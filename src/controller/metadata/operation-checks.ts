@@ -1,5 +1,5 @@
 import type { BrokerId } from '../../types/ids.ts'
-import type { PartitionPlacement, Topic } from '../../types/topic.ts'
+import { isInternalTopic, type PartitionPlacement, type Topic } from '../../types/topic.ts'
 import type { MemberTable } from './member-table.ts'
 import type { Problem } from './outcomes.ts'
 import { configProblem } from './topic-config.ts'
@@ -76,9 +76,10 @@ function leavingOne(
   if (about.isForced) {
     if (replicas.length > 1) return undefined
     const detail = `${where} has its only copy on broker ${about.broker}.`
-    return { code: 'would-lose-quorum', detail, hint: 'Bring that broker back, or delete the topic.' }
+    const hint = `Bring that broker back${isInternalTopic(topic.name) ? '' : ', or delete the topic'}.`
+    return { code: 'would-lose-quorum', detail, hint }
   }
-  if (replicas.length <= about.others) return undefined
+  if (replicas.length <= about.others || isInternalTopic(topic.name)) return undefined
   const detail = `${where} has ${replicas.length} replicas; without broker ${about.broker} there are ${about.others} brokers to hold them.`
   return { code: 'not-enough-brokers', detail, hint: 'Add a broker first, or reduce the replicas.' }
 }

@@ -1,6 +1,7 @@
 import type { BrokerId, GroupId } from '../../types/ids.ts'
 import { invariant } from '../../types/invariant.ts'
 import {
+  isInternalTopic,
   RESERVED_TOPIC_PREFIX,
   type PartitionPlacement,
   type Topic,
@@ -66,6 +67,15 @@ export class TopicTable {
   /** In name order. */
   *all(): IterableIterator<Topic> {
     for (const name of this.#names) yield this.#entries.get(name)!.topic
+  }
+
+  *internal(): IterableIterator<Topic> {
+    for (
+      let index = this.#lowerBound(RESERVED_TOPIC_PREFIX);
+      isInternalTopic(this.#names[index] ?? '');
+      index++
+    )
+      yield this.#entries.get(this.#names[index]!)!.topic
   }
 
   put(entry: TopicEntry): void {
@@ -166,5 +176,5 @@ export class TopicTable {
 }
 
 function isPublic(name: string): boolean {
-  return !name.startsWith(RESERVED_TOPIC_PREFIX)
+  return !isInternalTopic(name)
 }

@@ -1,7 +1,12 @@
 import type { BrokerId, GroupId } from '../../types/ids.ts'
 import { invariant } from '../../types/invariant.ts'
 import type { Operation } from '../../types/operation.ts'
-import type { PartitionPlacement, Topic } from '../../types/topic.ts'
+import {
+  isInternalTopic,
+  REPLICATION_FACTOR_DEFAULT,
+  type PartitionPlacement,
+  type Topic,
+} from '../../types/topic.ts'
 import type { BrokerLoad } from '../placement/placement.ts'
 
 /** The input of the pure planning functions. */
@@ -45,7 +50,7 @@ export function planChanges(
       if (planned.length >= countMax) return planned
       if (placement.change !== undefined || !placement.replicas.includes(subject.broker)) continue
       if (!snapshot.hasMajority(placement)) continue
-      const target = targetWithout(subject, placement, snapshot, added)
+      const target = targetWithout(subject, topic, placement, snapshot, added)
       if (target === undefined) continue
       for (const broker of target)
         if (!placement.replicas.includes(broker)) added.set(broker, (added.get(broker) ?? 0) + 1)
@@ -57,36 +62,66 @@ export function planChanges(
 
 function targetWithout(
   subject: BrokerOperation,
+  topic: Topic,
   { replicas }: PartitionPlacement,
   snapshot: ClusterSnapshot,
   added: ReadonlyMap<BrokerId, number>,
 ): BrokerId[] | undefined {
   const stay = replicas.filter((broker) => broker !== subject.broker)
-  const others = snapshot.loads.filter(({ id }) => id !== subject.broker && !replicas.includes(id))
-  if (others.length === 0) {
-    const mayShrink = subject.kind === 'remove-broker' && subject.isForced && stay.length > 0
-    return mayShrink ? stay : undefined
-  }
-  const domains = new Set(stay.map((broker) => snapshot.failureDomainOf(broker)))
-  const weight = (load: BrokerLoad) => load.replicaCount + (added.get(load.id) ?? 0)
-  const [best] = others
-    .filter(({ id }) => snapshot.canTake(id))
+  if (snapshot.loads.every(({ id }) => replicas.includes(id)))
+    return mayShrink(subject, topic) && stay.length > 0 ? stay : undefined
+  const best = bestSpare(replicas, stay, snapshot, added)
+  return best === undefined
+    ? undefined
+    : replicas.map((broker) => (broker === subject.broker ? best : broker))
+}
+
+/** Operators cannot change the replicas of an internal topic, so it must not keep a cluster from shrinking. */
+function mayShrink(subject: BrokerOperation, topic: Topic): boolean {
+  if (subject.kind === 'repair-broker') return false
+  return isInternalTopic(topic.name) || (subject.kind === 'remove-broker' && subject.isForced)
+}
+
+function bestSpare(
+  replicas: readonly BrokerId[],
+  staying: readonly BrokerId[],
+  snapshot: ClusterSnapshot,
+  added?: ReadonlyMap<BrokerId, number>,
+): BrokerId | undefined {
+  const domains = new Set(staying.map((broker) => snapshot.failureDomainOf(broker)))
+  const weight = (load: BrokerLoad) => load.replicaCount + (added?.get(load.id) ?? 0)
+  const [best] = snapshot.loads
+    .filter(({ id }) => !replicas.includes(id) && snapshot.canTake(id))
     .sort(
       (a, b) =>
         Number(domains.has(a.failureDomain)) - Number(domains.has(b.failureDomain)) ||
         weight(a) - weight(b) ||
         a.id - b.id,
     )
-  return best === undefined
-    ? undefined
-    : replicas.map((broker) => (broker === subject.broker ? best.id : broker))
+  return best?.id
+}
+
+/** More replicas for a partition that has fewer than the default. Undefined if it cannot get any now. */
+export function planGrowth(placement: PartitionPlacement, snapshot: ClusterSnapshot): BrokerId[] | undefined {
+  // A move cannot name a broker that is being drained.
+  if (!placement.replicas.every((broker) => snapshot.loads.some(({ id }) => id === broker))) return undefined
+  const target = [...placement.replicas]
+  while (target.length < REPLICATION_FACTOR_DEFAULT) {
+    const spare = bestSpare(target, target, snapshot)
+    if (spare === undefined) break
+    target.push(spare)
+  }
+  if (target.length === placement.replicas.length || !snapshot.hasMajority(placement)) return undefined
+  // The first replica is the preferred leader. Without the rotation, the oldest broker would lead every partition.
+  const first = placement.partition % target.length
+  return [...target.slice(first), ...target.slice(0, first)]
 }
 
 /** Whether some replica has no possible target, alive or not, so that waiting cannot help. */
 export function isStuck(subject: BrokerOperation, snapshot: ClusterSnapshot): boolean {
   for (const topic of snapshot.topics()) {
     for (const { replicas } of topic.partitions) {
-      if (!replicas.includes(subject.broker)) continue
+      if (!replicas.includes(subject.broker) || (replicas.length > 1 && mayShrink(subject, topic))) continue
       if (snapshot.loads.every(({ id }) => id === subject.broker || replicas.includes(id))) return true
     }
   }

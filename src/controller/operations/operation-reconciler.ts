@@ -3,7 +3,7 @@ import type { BrokerId, Replica as ReplicaId } from '../../types/ids.ts'
 import { invariant } from '../../types/invariant.ts'
 import type { Operation } from '../../types/operation.ts'
 import { LevelRaiser } from '../level-raiser.ts'
-import { controllerVoters, isStuck, planChanges, type ClusterSnapshot } from './operation-plan.ts'
+import { controllerVoters, isStuck, planChanges, planGrowth, type ClusterSnapshot } from './operation-plan.ts'
 import { changesForBrokers, hasMajority, isCaughtUp, movesTo, votersOnRecord } from './operation-steps.ts'
 import { PartitionPoller, retryNextRound, type ReconcilerHost } from './reconciler-host.ts'
 import { StoreReplacer } from './store-replacer.ts'
@@ -72,6 +72,7 @@ export class OperationReconciler {
     await this.#attempt(() => this.#reconcileVoters())
     for (const operation of metadata.runningOperations()) await this.#attempt(() => this.#advance(operation))
     await this.#attempt(() => this.#repair())
+    await this.#attempt(() => this.#growInternalTopics())
     await this.#attempt(() => this.#raiseLevel())
   }
 
@@ -88,6 +89,28 @@ export class OperationReconciler {
     await submit({ kind: 'raiseLevel', level })
     if (metadata.level === level)
       say({ featureLevel: level }, 'Raised the feature level. The upgrade is finished.')
+  }
+
+  /** A cluster that began with one broker must not keep its internal topics on one. Other operations go first. */
+  async #growInternalTopics(): Promise<void> {
+    const { metadata, submit, requestId, wallMs } = this.#host
+    if (this.#isBusy) return
+    const snapshot = this.#snapshot()
+    for (const { id: topicId, name, partitions } of metadata.internalTopics()) {
+      for (const placement of partitions) {
+        const target = planGrowth(placement, snapshot)
+        if (target === undefined) continue
+        const wish = {
+          kind: 'move-replicas',
+          topic: name,
+          topicId,
+          partition: placement.partition,
+          target,
+        } as const
+        await submit({ kind: 'startOperation', requestId: requestId(), startedAtMs: wallMs(), wish })
+        return
+      }
+    }
   }
 
   /** Abandons moves to brokers that are down, so that the next plan chooses others. */

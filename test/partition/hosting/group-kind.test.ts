@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { test, type TestContext } from 'node:test'
 import { groupKinds, INTERNAL_TOPICS } from '../../../src/broker/group-kinds.ts'
+import { brokerId } from '../../../src/types/ids.ts'
 import { TestCluster, type ClusterOptions } from '../../support/cluster.ts'
 import { PausableKeyValue } from '../../support/pausable-key-value.ts'
 import { COUNTER_TOPIC, CounterGroup, counterService } from './counter.ts'
@@ -75,4 +76,36 @@ test('an internal topic needs its feature level, and an unknown one is never tak
   assert.match(error.message, /internal topic _synod.counter needs feature level 2/)
   const unknown = { ...(await cluster.topic()), name: '_synod.newer' }
   assert.throws(() => groupKinds(cluster.broker(1).engine)(unknown), /_synod.newer.*upgrade this broker/)
+})
+
+test('an internal topic shrinks and grows with the cluster', async (t) => {
+  const { cluster, topic, add, reaches } = await withCounter(t)
+  const { operations } = cluster.services(1)
+  const isOn = (...ids: number[]) =>
+    cluster.until(() => {
+      const { metadata } = cluster.broker(1).engine
+      assert.deepEqual(new Set(metadata.topic(topic.name)!.partitions[0]!.replicas), new Set(ids))
+      assert.deepEqual(
+        operations.list().filter(({ state }) => state !== 'done'),
+        [],
+      )
+    })
+  await add(1)
+  await cluster.finish(operations.drain(brokerId(3)))
+  await isOn(1, 2)
+  await cluster.finish(operations.drain(brokerId(2)))
+  await isOn(1)
+  await add(3)
+  for (const id of [2, 3]) await cluster.finish(operations.activate(brokerId(id)))
+  await isOn(1, 2, 3)
+  for (const id of cluster.ids) await reaches(id, 2)
+})
+
+test('brokers that ask for different numbers of partitions get the same internal topic', async (t) => {
+  const cluster = await TestCluster.start(t)
+  const asked = cluster.ids.map((id) =>
+    cluster.services(id).directory.internal({ ...COUNTER_TOPIC, partitions: id }),
+  )
+  const topics = await cluster.finish(Promise.all(asked))
+  assert.equal(new Set(topics.map(({ id, partitions }) => `${id}/${partitions.length}`)).size, 1)
 })
