@@ -6,7 +6,7 @@ import { call } from '../test/system/api.ts'
 import { launchDev, type DevCluster } from '../test/support/dev-cluster.ts'
 import { cpuSeconds, pidsOf, residentMiB } from './support/processes.ts'
 import { benchOptions } from './support/options.ts'
-import { ledBy, metric } from './support/metrics.ts'
+import { framesSent, ledBy } from './support/metrics.ts'
 
 /**
  * Measures the cost of many idle topics or brokers: creation time, memory, CPU, and messages between brokers.
@@ -59,23 +59,17 @@ async function untilAllAreLed(cluster: DevCluster, topics: number): Promise<void
 
 async function watchQuiet(cluster: DevCluster, emptyMiB: number): Promise<void> {
   const cpuBefore = cpuSeconds(pidsOf(cluster))
-  const framesBefore = await framesSent(cluster)
+  const framesBefore = await framesSent(cluster.brokers())
   const startMs = performance.now()
   await sleep(QUIET_MS)
   const elapsed = (performance.now() - startMs) / 1000
   const brokers = cluster.brokers().length
   const cpu = ((cpuSeconds(pidsOf(cluster)) - cpuBefore) / elapsed / brokers) * 100
-  const frames = ((await framesSent(cluster)) - framesBefore) / elapsed
+  const frames = ((await framesSent(cluster.brokers())) - framesBefore) / elapsed
   console.log(
     `idle: ${cpu.toFixed(1)} % of a core and ${Math.round(residentMiB(pidsOf(cluster)) / brokers)} MiB per broker (${Math.round(emptyMiB / brokers)} MiB before)`,
   )
   console.log(`idle: ${Math.round(frames)} messages per second between all brokers`)
-}
-
-async function framesSent(cluster: DevCluster): Promise<number> {
-  const names = ['ctl', 'data', 'bulk', 'fwd'].map((lane) => `synod_lane_${lane}_frames_sent_total`)
-  const counts = cluster.brokers().flatMap((broker) => names.map((name) => metric(broker, name)))
-  return (await Promise.all(counts)).reduce((a, b) => a + b, 0)
 }
 
 function seconds(ms: number): string {

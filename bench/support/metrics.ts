@@ -11,3 +11,10 @@ export async function ledBy(brokers: readonly Pick<DevBroker, 'url'>[]): Promise
   const counts = await Promise.all(brokers.map((broker) => metric(broker, 'synod_leaders')))
   return counts.reduce((sum, count) => sum + count, 0)
 }
+
+/** The messages that these brokers have sent to other brokers, on all lanes. */
+export async function framesSent(brokers: readonly Pick<DevBroker, 'url'>[]): Promise<number> {
+  const texts = await Promise.all(brokers.map(async ({ url }) => (await fetch(`${url}/metrics`)).text()))
+  const counts = texts.join('\n').matchAll(/^synod_lane_\w+_frames_sent_total (.+)$/gm)
+  return [...counts].reduce((sum, [, count]) => sum + Number(count), 0)
+}

@@ -1,0 +1,85 @@
+import { setTimeout as sleep } from 'node:timers/promises'
+import type { DevCluster } from '../../test/support/dev-cluster.ts'
+import { call } from '../../test/system/api.ts'
+import { FrameSocket } from '../support/frame-socket.ts'
+import { quantile } from '../support/http-load.ts'
+import { cpuSeconds, pidsOf } from '../support/processes.ts'
+import { Connection, deliveryOf, fillTopic, put, spread } from './workers.ts'
+
+const JOBS = '/v1/topics/jobs'
+const LATENCY_SAMPLES = 400
+
+/** Workers at all brokers drain a backlog. Each request acknowledges ten records and fetches ten more. */
+export async function throughput(
+  cluster: DevCluster,
+  { records, bytes, workers, rounds }: Record<'records' | 'bytes' | 'workers' | 'rounds', number>,
+): Promise<void> {
+  const urls = cluster.brokers().map(({ url }) => url)
+  await fillTopic(urls[0]!, JOBS, records, bytes)
+  const rates: number[] = []
+  const micros: number[] = []
+  // Round 0 warms up the JIT compiler.
+  for (let round = 0; round <= rounds; round++) {
+    const group = `${JOBS}/groups/round-${round}`
+    await put(urls[0]!, group, { mode: 'queue' })
+    const [startMs, cpuBefore] = [performance.now(), cpuSeconds(pidsOf(cluster))]
+    await Promise.all(Array.from({ length: workers }, (_, index) => drain(urls[index % urls.length]!, group)))
+    rates.push((records / (performance.now() - startMs)) * 1_000)
+    micros.push(((cpuSeconds(pidsOf(cluster)) - cpuBefore) / records) * 1e6)
+    const { body } = await call(urls[0]!, group)
+    if (body['lag'] !== 0 || body['open'] !== 0) throw new Error(`Records are left: ${JSON.stringify(body)}`)
+  }
+  console.log(`${workers} workers, ${bytes} bytes, by tens: ${spread(rates.slice(1))} records/s`)
+  console.log(`CPU of all brokers: ${spread(micros.slice(1), 1)} µs per record`)
+}
+
+async function drain(url: string, group: string): Promise<void> {
+  const connection = new Connection(url)
+  for (let done: string | undefined = ''; done !== undefined;)
+    done = deliveryOf(await connection.post(`${group}/fetch?limit=10&wait=0s&done=${done}`))
+  connection.close()
+}
+
+/** The time from sending a record until a WebSocket receives it, without a group and in both modes. */
+export async function latency(cluster: DevCluster, { rounds }: { rounds: number }): Promise<void> {
+  const urls = cluster.brokers().map(({ url }) => url)
+  await put(urls[0]!, JOBS, { partitions: 1 })
+  const medians = { plain: [] as number[], ordered: [] as number[], queue: [] as number[] }
+  for (let round = 0; round <= rounds; round++) {
+    for (const [mode, results] of Object.entries(medians)) {
+      // Each round has new groups, so the results cover coordinators that are near and far.
+      const query = mode === 'plain' ? '' : `&group=${mode}-${round}&mode=${mode}`
+      const ms = await medianLatency(urls[round % urls.length]!, query)
+      if (round > 0) results.push(ms)
+    }
+  }
+  for (const [mode, results] of Object.entries(medians)) {
+    const ratios = results.map((ms, round) => ms / medians.plain[round]!)
+    console.log(
+      `produce to ${mode} subscriber: p50 ${spread(results, 2)} ms, ${spread(ratios, 2)} times plain`,
+    )
+  }
+}
+
+async function medianLatency(url: string, query: string): Promise<number> {
+  let arrived: ((atMs: number) => void) | undefined
+  const socket = new FrameSocket(`${url}${JOBS}/subscribe?from=latest${query}`, undefined, () =>
+    arrived?.(performance.now()),
+  )
+  await socket.opened
+  const producer = new Connection(url)
+  const samples: number[] = []
+  while (samples.length < LATENCY_SAMPLES) {
+    await sleep(5)
+    const arrival = new Promise<number>((resolve) => (arrived = resolve))
+    const sentMs = performance.now()
+    await producer.post(`${JOBS}/records`, 'x'.repeat(1_024))
+    samples.push((await arrival) - sentMs)
+  }
+  producer.close()
+  socket.end()
+  return quantile(
+    samples.toSorted((a, b) => a - b),
+    0.5,
+  )
+}
