@@ -12,15 +12,15 @@ export function retryDelayMs(failures: number): number {
   return Math.min(RETRY_MS_MAX, RETRY_FIRST_MS * 2 ** Math.min(failures - 1, 10))
 }
 
-/** Retries a read after transient errors for up to `retryForMs`, then throws the last error. */
-export async function retryFor<T>(retryForMs: number, timers: Timers, attempt: () => Promise<T>): Promise<T> {
+/** Retries a call after transient errors for up to `retryForMs`, then throws the last error. */
+export async function retryFor<T>(retryForMs: number, timers: Timers, attempt: () => Promise<T>, mayRetry = (error: unknown) => isTransient(error, 'read')): Promise<T> {
   const giveUpAtMs = timers.nowMs() + retryForMs
   for (let failures = 1; ; failures++) {
     try {
       return await attempt()
     } catch (error) {
       const delayMs = retryDelayMs(failures)
-      if (!isTransient(error, 'read') || timers.nowMs() + delayMs > giveUpAtMs) throw error
+      if (!mayRetry(error) || timers.nowMs() + delayMs > giveUpAtMs) throw error
       await sleep(timers, delayMs)
     }
   }

@@ -34,6 +34,11 @@ export function batchHeads(topicName: string, partition: number, batch: Committe
   return batch.records.map((record) => lineOf(prefix, record, sizeMembers(record)))
 }
 
+/** One line of `batchHeads`. */
+export function recordHeadJson(topicName: string, partition: number, record: StoredRecord): string {
+  return lineOf(linePrefix(topicName, partition), record, sizeMembers(record))
+}
+
 function linePrefix(topicName: string, partition: number): string {
   return `{"topic":${JSON.stringify(topicName)},"partition":${partition},"offset":`
 }

@@ -16,7 +16,7 @@ export function checkTopicName(name: string): void {
 
 /** Errors: 'invalid-parameter', 'topic-not-found'. */
 export async function findTopic(
-  context: RequestContext,
+  context: Pick<RequestContext, 'ports' | 'host'>,
   name: string,
   options?: { readonly linearizable: boolean },
 ): Promise<Topic> {

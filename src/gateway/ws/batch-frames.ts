@@ -2,6 +2,7 @@ import { asBuffer } from '../../codec/bytes.ts'
 import type { CommittedBatch, RecordForm, StoredRecord } from '../../types/record.ts'
 import { recordsOf, type Chunk } from '../follow/follow.ts'
 import { cachedEncoding, encodedFrom, encodedOnce, type EncodedBatch } from '../follow/encoded-batch.ts'
+import { withMembers } from '../records/group-fields.ts'
 import { batchLines, recordJson, recordReferenceJson } from '../records/record-json.ts'
 import { SERVER_FRAME_BYTES_MAX } from './frame-size.ts'
 import { headerLength, textFrame, writeHeader, type Opcode } from './frame.ts'
@@ -25,7 +26,7 @@ export function chunkFrames(topicName: string, chunk: Chunk, style: FrameStyle):
       )
       if (shared.every((frames) => frames.length <= bytesMax)) return shared
       return cachedEncoding(chunk, 'boundedRecords', String(bytesMax), () => [
-        Buffer.concat(linesWithin(bytesMax, topicName, chunk).map(textFrame)),
+        uncachedFrames(topicName, framedRecords(chunk), style),
       ])
     }
     case 'values':
@@ -33,10 +34,29 @@ export function chunkFrames(topicName: string, chunk: Chunk, style: FrameStyle):
     case 'arrays': {
       const { batchMax, bytesMax = SERVER_FRAME_BYTES_MAX } = style
       return cachedEncoding(chunk, 'arrays', `${batchMax} ${bytesMax}`, () => [
-        encodeArrays(linesWithin(bytesMax - '[]'.length, topicName, chunk), batchMax, bytesMax),
+        uncachedFrames(topicName, framedRecords(chunk), style),
       ])
     }
   }
+}
+
+interface FramedRecord {
+  readonly partition: number
+  readonly record: StoredRecord
+  /** Added to the record's JSON. */
+  readonly members?: object
+}
+
+/** Encodes any records as complete frames. */
+export function uncachedFrames(topicName: string, records: readonly FramedRecord[], style: FrameStyle): Buffer {
+  if (style.kind === 'values') return encodeValues(records.map(({ record }) => record)).bytes
+  const { bytesMax = SERVER_FRAME_BYTES_MAX } = style
+  if (style.kind === 'records') return Buffer.concat(linesWithin(bytesMax, topicName, records).map(textFrame))
+  return encodeArrays(linesWithin(bytesMax - '[]'.length, topicName, records), style.batchMax, bytesMax)
+}
+
+function framedRecords(chunk: Chunk): readonly FramedRecord[] {
+  return recordsOf(chunk).map((record) => ({ partition: chunk.partition, record }))
 }
 
 function recordFrames(topicName: string, chunk: Chunk, batch: CommittedBatch): EncodedBatch {
@@ -60,12 +80,13 @@ const VALUE_OPCODE: Readonly<Record<RecordForm, Opcode>> = {
 }
 
 function valueFrames(batch: CommittedBatch): EncodedBatch {
-  return encodedOnce(batch, 'valueFrames', () => {
-    const { records } = batch
-    const { bytes, starts } = roomFor(records.map((record) => record.value.byteLength))
-    for (const [index, record] of records.entries()) copyValue(bytes, starts[index] ?? 0, record)
-    return { bytes, starts }
-  })
+  return encodedOnce(batch, 'valueFrames', () => encodeValues(batch.records))
+}
+
+function encodeValues(records: readonly StoredRecord[]): EncodedBatch {
+  const { bytes, starts } = roomFor(records.map((record) => record.value.byteLength))
+  for (const [index, record] of records.entries()) copyValue(bytes, starts[index] ?? 0, record)
+  return { bytes, starts }
 }
 
 function copyValue(bytes: Buffer, at: number, record: StoredRecord): void {
@@ -84,12 +105,14 @@ function roomFor(payloadLengths: readonly number[]): EncodedBatch {
 }
 
 /** Each record as JSON, or a reference to it if that has more than `bytesMax` bytes. */
-function linesWithin(bytesMax: number, topicName: string, chunk: Chunk): readonly string[] {
-  return recordsOf(chunk).map((record) => {
-    const line = recordJson(topicName, chunk.partition, record)
-    return Buffer.byteLength(line) <= bytesMax
-      ? line
-      : recordReferenceJson(topicName, chunk.partition, record)
+function linesWithin(bytesMax: number, topicName: string, records: readonly FramedRecord[]): readonly string[] {
+  return records.map(({ partition, record, members }) => {
+    const lineOf = (toJson: typeof recordJson): string => {
+      const json = toJson(topicName, partition, record)
+      return members === undefined ? json : withMembers(json, members)
+    }
+    const line = lineOf(recordJson)
+    return Buffer.byteLength(line) <= bytesMax ? line : lineOf(recordReferenceJson)
   })
 }
 

@@ -28,7 +28,7 @@ export const CLOSE_REASONS: Readonly<Record<keyof typeof CLOSE_CODE, string>> = 
   BAD_FRAME: 'the client sent an invalid frame: fix it before reconnecting',
   SUBPROTOCOL: 'none of the offered subprotocols is supported: offer a supported one',
   TOO_MANY_SUBSCRIPTIONS: 'more subscriptions than `welcome` allows: open another session for them',
-  FENCED: 'another instance took over a producer of this session with a newer epoch: stop',
+  FENCED: 'another instance took over a producer of this session, or the member of this simple subscription: stop',
   ENDED: 'a simple subscription failed permanently: do not repeat the same request',
 }
 
@@ -43,6 +43,7 @@ export function closeCodeOf(error: unknown): number {
   if (findsNoQuorum(error)) return CLOSE_CODE.NO_QUORUM
   if (error.code === 'draining') return CLOSE_CODE.STOPPING
   if (error.code === 'overloaded') return CLOSE_CODE.TRY_LATER
-  if (error.code === 'internal') return CLOSE_CODE.FAILED
+  if (error.code === 'member-fenced') return CLOSE_CODE.FENCED
+  if (error.code === 'internal' || error.code === 'outcome-unknown') return CLOSE_CODE.FAILED
   return PROBLEMS[error.code].retryable ? CLOSE_CODE.FAILED : CLOSE_CODE.ENDED
 }

@@ -18,6 +18,8 @@ const SILENCE_MS_MAX = 40_000
 const PING_BYTES = 2
 /** Above this backlog, heartbeats are skipped and only the latest ping gets a (delayed) pong. */
 const CONTROL_BACKLOG_BYTES_MAX = 64 * 1024
+/** A normal close, a page that is closed, and a close frame without a code. */
+const LEAVING_CODES = [1000, 1001, 1005]
 
 /**
  * One client's socket: liveness, backpressure and writes. Pre-encoded frames bypass `ws` and go directly to the socket,
@@ -29,6 +31,7 @@ export class WebSocketConnection {
   readonly #drain: DrainMonitor
   #isCorked = false
   #isGivenUp = false
+  #isClosedHere = false
   /** Bytes of pings and heartbeats. Sending them does not prove that the client is alive. */
   #keepaliveBytes = 0
   #isPingWaiting = false
@@ -59,9 +62,12 @@ export class WebSocketConnection {
     return this.#webSocket.readyState === this.#webSocket.OPEN
   }
 
-  /** Resolves when either side has closed the socket. Call it before any `await`, or the event may be missed. */
-  closed(): Promise<void> {
-    return new Promise((resolve) => this.#webSocket.once('close', () => resolve()))
+  /**
+ * Resolves when either side has closed the socket, with whether the client chose to leave. Call it before any `await`,
+ * or the event may be missed.
+ */
+  closed(): Promise<boolean> {
+    return new Promise((resolve) => this.#webSocket.once('close', (code) => resolve(!this.#isClosedHere && LEAVING_CODES.includes(code))))
   }
 
   /**
@@ -111,6 +117,15 @@ export class WebSocketConnection {
     })
   }
 
+  /** Calls back whenever bytes arrive, before they are parsed. */
+  onData(listener: () => void): void {
+    this.#socket.prependListener('data', listener)
+  }
+
+  onPong(listener: (data: Buffer) => void): void {
+    this.#webSocket.on('pong', listener)
+  }
+
   /** Charges partially received messages to a budget that all clients share. */
   watchUnfinished(budget: ByteBudget, onFull: () => void): UnfinishedMessage {
     return new UnfinishedMessage({ webSocket: this.#webSocket, socket: this.#socket }, budget, onFull)
@@ -139,11 +154,12 @@ export class WebSocketConnection {
   /** Sends a close frame and destroys the socket at the next sweep. */
   giveUp(code: number, reason: string): void {
     this.#isGivenUp = true
-    this.#webSocket.close(code, reason)
+    this.close(code, reason)
   }
 
   close(code: number, reason: string): void {
-    this.#webSocket.close(code, reason)
+ this.#isClosedHere ||= this.isOpen
+   this.#webSocket.close(code, reason)
   }
 
   terminate(): void {

@@ -1,4 +1,5 @@
 import { invariant } from '../../types/invariant.ts'
+import type { StoredRecord } from '../../types/record.ts'
 
 /** Additional records that a subscriber accepts, and the bytes of their keys and values. */
 export interface CreditGrant {
@@ -54,6 +55,11 @@ export function spent(credit: Credit, sizesBytes: readonly number[]): Credit {
     'Only a single record may exceed the byte credit.',
   )
   return { records: credit.records - sizesBytes.length, bytes: credit.bytes - sumBytes }
+}
+
+/** The byte credit that a record costs. */
+export function creditBytesOf({ key, value }: StoredRecord): number {
+  return value.byteLength + (key === undefined ? 0 : Buffer.byteLength(key))
 }
 
 function isCount(value: number): boolean {

@@ -1,10 +1,10 @@
 import type { StageTime } from '../../observability/stages.ts'
 import { invariant } from '../../types/invariant.ts'
-import type { CommittedBatch, StoredRecord } from '../../types/record.ts'
+import type { CommittedBatch } from '../../types/record.ts'
 import type { Chunk, TopicFollower } from '../follow/follow.ts'
 import { READER_SCHEDULER } from '../follow/fair-scheduler.ts'
 import type { WebSocketConnection } from './connection.ts'
-import { granted, recordsAllowed, spent, type Credit, type CreditGrant } from './credit.ts'
+import { creditBytesOf, granted, recordsAllowed, spent, type Credit, type CreditGrant } from './credit.ts'
 
 export interface FlowOptions {
   readonly follower: TopicFollower
@@ -134,10 +134,7 @@ function sizesOf({ batches, fromOffset, nextOffset }: Chunk): readonly number[] 
 
 function sizesOfBatch(batch: CommittedBatch): readonly number[] {
   let known = sizes.get(batch)
-  if (known === undefined) sizes.set(batch, (known = batch.records.map(sizeBytesOf)))
+  if (known === undefined) sizes.set(batch, (known = batch.records.map(creditBytesOf)))
   return known
 }
 
-function sizeBytesOf({ key, value }: StoredRecord): number {
-  return value.byteLength + (key === undefined ? 0 : Buffer.byteLength(key))
-}

@@ -1,3 +1,4 @@
+import type { StoredRecord } from '../../types/record.ts'
 import { draftBytes } from '../records/record-draft.ts'
 import { recordsOf, type Chunk } from '../follow/follow.ts'
 
@@ -17,19 +18,27 @@ const RECORDS_BYTES_MAX = SERVER_FRAME_BYTES_MAX - 16 * 1024
 export function frameSizedParts(chunk: Chunk): readonly Chunk[] {
   if (worstCaseBytes(chunk.byteLength, chunk.nextOffset - chunk.fromOffset) <= RECORDS_BYTES_MAX)
     return [chunk]
-  const parts: Chunk[] = []
-  let { fromOffset } = chunk
-  let partBytes = 0
-  for (const record of recordsOf(chunk)) {
-    const bytes = worstCaseBytes(draftBytes(record) + (record.contentType?.length ?? 0), 1)
-    if (partBytes > 0 && partBytes + bytes > RECORDS_BYTES_MAX) {
-      parts.push({ ...chunk, fromOffset, nextOffset: record.offset })
-      fromOffset = record.offset
-      partBytes = 0
+  return frameSizedSlices(recordsOf(chunk).map((record) => ({ record }))).map((slice) => {
+    const fromOffset = slice[0]!.record.offset
+    return { ...chunk, fromOffset, nextOffset: fromOffset + slice.length }
+  })
+}
+
+/** Splits records into slices of at most `countMax` that each fit one `records` frame. */
+export function frameSizedSlices<Item extends { readonly record: StoredRecord }>(items: readonly Item[], countMax = Infinity): Item[][] {
+  const slices: Item[][] = []
+  let slice: Item[] = []
+  let bytesLeft = 0
+  for (const item of items) {
+    const bytes = worstCaseBytes(draftBytes(item.record) + (item.record.contentType?.length ?? 0), 1)
+    if (bytes > bytesLeft || slice.length === countMax) {
+      slices.push((slice = []))
+      bytesLeft = RECORDS_BYTES_MAX
     }
-    partBytes += bytes
+    slice.push(item)
+    bytesLeft -= bytes
   }
-  return [...parts, { ...chunk, fromOffset }]
+  return slices
 }
 
 function worstCaseBytes(storedBytes: number, recordCount: number): number {

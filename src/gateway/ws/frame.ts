@@ -1,9 +1,9 @@
 import { invariant } from '../../types/invariant.ts'
 
 /** RFC 6455 section 5.2: whole messages from the server, never masked. */
-export type Opcode = 'text' | 'binary'
+export type Opcode = 'text' | 'binary' | 'ping'
 
-const FIRST_BYTE: Readonly<Record<Opcode, number>> = { text: 0x81, binary: 0x82 }
+const FIRST_BYTE: Readonly<Record<Opcode, number>> = { text: 0x81, binary: 0x82, ping: 0x89 }
 const SHORT_MAX = 125
 const MEDIUM_MAX = 0xffff
 
@@ -30,6 +30,13 @@ export function writeHeader(bytes: Buffer, at: number, opcode: Opcode, payloadLe
   bytes.writeUInt32BE(0, at + 2)
   bytes.writeUInt32BE(payloadLength, at + 6)
   return at + 10
+}
+
+/** `text` has at most 125 ASCII characters. The client's pong repeats it. */
+export function pingFrame(text: string): Buffer {
+  const bytes = Buffer.allocUnsafe(headerLength(text.length) + text.length)
+  bytes.write(text, writeHeader(bytes, 0, 'ping', text.length), 'latin1')
+  return bytes
 }
 
 /** One text frame. */

@@ -1,23 +1,25 @@
-import type { StageTime } from '../../observability/stages.ts'
 import type { Problem } from '../problem.ts'
-import type { TopicFollower } from '../follow/follow.ts'
-import { chunkFrames, type FrameStyle } from './batch-frames.ts'
 import { closeCodeOf } from './close-code.ts'
 import type { WebSocketConnection } from './connection.ts'
-import { Flow } from './flow.ts'
 import { textFrame } from './frame.ts'
 
+/** The source of a simple subscription's records. */
+export interface SimpleFeed {
+  /** Starts sending. A rejection ends the subscription. */
+  run(): Promise<void>
+  stop(): void
+  /** Cleans up after the socket has closed. Never rejects. */
+  end?(): Promise<void>
+}
+
 export interface SimpleSessionOptions {
-  readonly topicName: string
-  readonly follower: TopicFollower
-  readonly style: FrameStyle
+  readonly openFeed: (connection: WebSocketConnection, onFailed: (error: unknown) => void) => SimpleFeed
   readonly describe: (error: unknown) => Problem
-  readonly fanOut: StageTime
 }
 
 /** The server's view of an open socket. */
 export interface ServedSocket {
-  /** Serves until the socket is closed. Never rejects. */
+  /** Serves until the socket is closed and its groups have been left. Never rejects. */
   run(): Promise<void>
   /** Checks timeouts and sends keepalives. Called every few seconds. */
   sweep(nowMs: number): void
@@ -31,30 +33,20 @@ export interface ServedSocket {
 export class SimpleSession implements ServedSocket {
   readonly #connection: WebSocketConnection
   readonly #options: SimpleSessionOptions
-  readonly #flow: Flow
+  readonly #feed: SimpleFeed
 
   constructor(connection: WebSocketConnection, options: SimpleSessionOptions) {
     this.#connection = connection
     this.#options = options
-    const { follower, topicName, style, fanOut } = options
-    this.#flow = new Flow({
-      follower,
-      connection,
-      credit: undefined,
-      encode: (chunk) => chunkFrames(topicName, chunk, style),
-      fanOut,
-    })
+    this.#feed = options.openFeed(connection, (error) => this.#fail(error))
   }
 
   async run(): Promise<void> {
     const closed = this.#connection.closed()
-    void closed.then(() => this.#flow.stop())
-    try {
-      await this.#flow.run()
-    } catch (error) {
-      this.#fail(error)
-    }
+    this.#feed.run().catch((error: unknown) => this.#fail(error))
     await closed
+    this.#feed.stop()
+    await this.#feed.end?.()
   }
 
   sweep(nowMs: number): void {
@@ -66,7 +58,7 @@ export class SimpleSession implements ServedSocket {
   }
 
   close(code: number, reason: string): void {
-    this.#flow.stop()
+    this.#feed.stop()
     this.#connection.close(code, reason)
   }
 
@@ -79,6 +71,6 @@ export class SimpleSession implements ServedSocket {
     if (!this.#connection.isOpen) return
     const problem = this.#options.describe(error)
     this.#connection.write([textFrame(JSON.stringify({ problem }))])
-    this.#connection.close(closeCodeOf(error), problem.code)
+    this.close(closeCodeOf(error), problem.code)
   }
 }

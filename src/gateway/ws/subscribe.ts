@@ -48,8 +48,6 @@ interface Handshake {
 interface Prepared {
   readonly webSockets: WebSocketServer
   readonly open: (connection: WebSocketConnection, handshake: Handshake) => ServedSocket
-  /** Releases its resources if the socket is never opened. */
-  readonly abandon: () => void
 }
 
 /** Handles upgrades of `GET /v1/topics/{topic}/subscribe` and `GET /v1/ws`. Other paths get 404. */
@@ -130,6 +128,9 @@ export class UpgradeHandler {
     )
     const timer = this.#timers.later(() => {
       for (const session of this.#sessions) session.terminate()
+// Do not wait any longer for a coordinator to confirm acks. The leases cover that case.
+this.#sessions.clear()
+this.#settle()
     }, GOAWAY_MS + CLOSE_MS_MAX)
     await new Promise<void>((resolve) => (this.#whenEmpty = resolve))
     timer.cancel()
@@ -144,7 +145,8 @@ export class UpgradeHandler {
     if (isSession) parseQuery((request.url ?? '').slice(SESSION_PATH.length + 1), [])
     const address = isSession ? undefined : readAddress(request)
     if (this.#isClosing) throw draining()
-    const { ports, options } = this.#dependencies.sessions.gateway
+    const { gateway } = this.#dependencies.sessions
+const { options } = gateway
     if (this.count > options.subscribersMax) {
       throw new SynodError(
         'overloaded',
@@ -153,12 +155,11 @@ export class UpgradeHandler {
       )
     }
     if (address === undefined) return this.#sessionOf(request)
-    const subscription = await prepareSubscription(ports, address, this.#timers)
+    const openFeed = await prepareSubscription(gateway, address, this.#timers)
     return {
       webSockets: this.#simple,
       open: (connection, { describe }) =>
-        new SimpleSession(connection, { ...subscription, describe, fanOut: options.stages.fanOut }),
-      abandon: () => subscription.follower.stop(),
+        new SimpleSession(connection, { openFeed, describe }),
     }
   }
 
@@ -176,16 +177,13 @@ export class UpgradeHandler {
           requestId,
           host,
         }),
-      abandon: () => undefined,
     }
   }
 
   /** Fails a handshake that is still waiting for the log after the timeout, or when the broker shuts down. */
   #withTimeout(prepare: () => Promise<Prepared>): Promise<Prepared> {
     return new Promise((resolve, reject) => {
-      let isOver = false
       const fail = (error: unknown): void => {
-        isOver = true
         timer.cancel()
         this.#handshakes.delete(fail)
         reject(error instanceof Error ? error : new Error('A handshake failed.', { cause: error }))
@@ -199,10 +197,6 @@ export class UpgradeHandler {
       }, HANDSHAKE_MS_MAX)
       this.#handshakes.add(fail)
       prepare().then((prepared) => {
-        if (isOver) {
-          prepared.abandon()
-          return
-        }
         timer.cancel()
         this.#handshakes.delete(fail)
         resolve(prepared)
@@ -216,16 +210,12 @@ export class UpgradeHandler {
     const addHeaders = (lines: string[]): void => {
       for (const [name, value] of Object.entries(headers)) lines.push(`${name}: ${value}`)
     }
-    let session: ServedSocket | undefined
     webSockets.once('headers', addHeaders)
     webSockets.handleUpgrade(request, socket, head, (webSocket) => {
       const connection = new WebSocketConnection(webSocket, socket as Socket, this.#timers.nowMs())
-      session = prepared.open(connection, handshake)
-      this.#add(session)
+      this.#add(prepared.open(connection, handshake))
     })
     webSockets.off('headers', addHeaders)
-    // If the client has disconnected, `ws` destroys the socket without calling back.
-    if (session === undefined) prepared.abandon()
   }
 
   #add(session: ServedSocket): void {

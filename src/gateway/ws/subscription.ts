@@ -3,32 +3,37 @@ import { SynodError } from '../../errors.ts'
 import { freshnessOf, type FreshnessOf } from '../follow/read-level.ts'
 import { choice, parseQuery, wholeNumber, type Query } from '../server/request.ts'
 import { leaderAddress } from '../server/response.ts'
-import type { Ports } from '../ports.ts'
+import { GROUP_MODES } from '../../types/group-settings.ts'
+import { checkMemberName } from '../records/group-fields.ts'
+import type { GatewayContext } from '../server/context.ts'
 import { TopicFollower } from '../follow/follow.ts'
 import { resolvePlan } from '../follow/resolve-plan.ts'
 import { UNREADABLE_MS_MAX } from '../follow/retry.ts'
 import { findTarget } from '../follow/target.ts'
 import type { Timers } from '../../time/clock.ts'
-import type { FrameStyle } from './batch-frames.ts'
+import { chunkFrames, type FrameStyle } from './batch-frames.ts'
+import { Flow } from './flow.ts'
 import { FRAME_LIMIT_BYTES_MIN, SERVER_FRAME_BYTES_MAX } from './frame-size.ts'
+import { findGroupTarget, type GroupRequest } from './groups/group-subscription.ts'
+import { simpleGroupFeed } from './groups/simple-group.ts'
+import type { SimpleSessionOptions } from './simple-session.ts'
 
 const PATH = /^\/v1\/topics\/([^/]+)\/subscribe$/
-const PARAMETERS = ['from', 'partition', 'batch', 'maxBytes', 'values', 'consistency', 'redirect']
+const ONLY_WITH_GROUP = ['mode', 'member']
+const ONLY_WITHOUT_GROUP = ['partition', 'consistency', 'redirect']
+const PARAMETERS = ['from', 'batch', 'maxBytes', 'values', ...ONLY_WITHOUT_GROUP, 'group', ...ONLY_WITH_GROUP]
 const CHUNK_BYTES_MAX = 256 * 1024
 const ARRAY_RECORDS_MAX = 1_000
 
-/** A subscription with a resolved start. The caller must stop its follower. */
-export interface Subscription {
-  readonly follower: TopicFollower
-  readonly topicName: string
-  readonly style: FrameStyle
-}
+/** A subscription with a resolved start. It holds no resources until its feed is opened. */
+type OpenFeed = SimpleSessionOptions['openFeed']
 
 /** The parsed request, before any lookup. */
 export interface SubscriptionAddress {
   readonly topicName: string
   readonly partition: string | undefined
   readonly from: string | undefined
+  readonly group: GroupRequest | undefined
   readonly style: FrameStyle
   readonly host: string
   /** Applies to the start position only. */
@@ -50,6 +55,7 @@ export function readAddress(request: IncomingMessage): SubscriptionAddress {
     topicName,
     partition: query.get('partition'),
     from: query.get('from'),
+group: groupOf(query),
     style: styleOf(query),
     host: request.headers.host ?? 'localhost',
     freshnessOf: freshnessOf(request, query),
@@ -70,12 +76,18 @@ export class LeaderRedirect extends Error {
   }
 }
 
-/** Finds the topic and where to start. Errors: those of `findTarget` and `resolvePlan`; LeaderRedirect. */
+/** Finds the topic and where to start. Errors: those of `findTarget`, `resolvePlan` and `findGroupTarget`; LeaderRedirect. */
 export async function prepareSubscription(
-  ports: Pick<Ports, 'log' | 'topics' | 'cluster'>,
+  gateway: GatewayContext,
   address: SubscriptionAddress,
   timers: Timers,
-): Promise<Subscription> {
+): Promise<OpenFeed> {
+  const { ports, options } = gateway
+  const { group, style, host } = address
+  if (group !== undefined) {
+    const target = await findGroupTarget({ ports, options, host }, address, group)
+    return (connection, onFailed) => simpleGroupFeed(connection, { gateway, timers, target, style }, onFailed)
+  }
   const { log, topics } = ports
   const target = await findTarget(topics, { ...address, fallback: 'latest' })
   const asked = { query: address.query, topic: target.topic, partitions: target.plan.keys() }
@@ -90,7 +102,25 @@ export async function prepareSubscription(
     retryForMs: UNREADABLE_MS_MAX,
     findTopic: target.isWholeTopic ? (name) => topics.find(name) : undefined,
   })
-  return { follower, topicName: target.topic.name, style: address.style }
+  const { name } = target.topic
+  return (connection) => new Flow({ follower, connection, credit: undefined, encode: (chunk) => chunkFrames(name, chunk, style), fanOut: options.stages.fanOut })
+}
+
+function groupOf(query: Query): GroupRequest | undefined {
+  const name = query.get('group')
+  const misplaced = (name === undefined ? ONLY_WITH_GROUP : ONLY_WITHOUT_GROUP).find((each) => query.get(each) !== undefined)
+  if (name === undefined) {
+    if (misplaced === undefined) return undefined
+    throw new SynodError('invalid-parameter', `'${misplaced}' applies only to a consumer group.`, { hint: 'Name the group, for example with &group=billing.' })
+  }
+  if (misplaced !== undefined) {
+    throw new SynodError('invalid-parameter', `'group' and '${misplaced}' cannot be combined.`, {
+      hint: `Leave out '${misplaced}'. A group assigns the partitions and stores the positions itself.`,
+    })
+  }
+  const member = query.get('member')
+  if (member !== undefined) checkMemberName(member)
+  return { name, mode: choice(query, 'mode', GROUP_MODES), member }
 }
 
 function topicOf(path: string): string {

@@ -6,11 +6,12 @@ import { cachedEncoding } from '../../follow/encoded-batch.ts'
 import type { PlacedDraft } from '../../records/append.ts'
 import { fieldError, parseRecordHeads } from '../../records/batch-body.ts'
 import { isJson } from '../../records/json-slices.ts'
+import { recordHeadJson } from '../../records/record-json.ts'
 import { recordsOf, type Chunk } from '../../follow/follow.ts'
 import { headerLength, writeHeader } from '../frame.ts'
 import type { RecordsHead, SessionCodec } from './session-codec.ts'
 import type { ClientFrameOf } from './session-frames.ts'
-import { producedJson, readFrame, recordsJson } from './session-json.ts'
+import { groupRecordsJson, producedJson, readFrame, recordsJson } from './session-json.ts'
 
 const LENGTH_BYTES = 4
 /** Messages up to this size are copied into one buffer, which is cheaper than one write per value. */
@@ -37,6 +38,7 @@ export const BINARY_CODEC: SessionCodec = {
   frame: (frame) => Buffer.concat(message([Buffer.from(JSON.stringify(frame))], [])),
   produced: (id, results) => Buffer.concat(message([Buffer.from(producedJson(id, results))], [])),
   records: recordsMessage,
+groupRecords: (records, head) => message([Buffer.from(groupRecordsJson(records, head, recordHeadJson))], records.map(({ record }) => asBuffer(record.value))),
 }
 
 /** Most clients use the same subscription ids, so clients at the same position can share a message. */

@@ -1,5 +1,6 @@
 import type { PlacedDraft } from '../../records/append.ts'
 import type { Chunk } from '../../follow/follow.ts'
+import type { GroupRecord, RecordLease } from '../groups/consumer.ts'
 import type { ClientFrame, ClientFrameOf, ServerFrame } from './session-frames.ts'
 
 /** The envelope of a `records` frame. */
@@ -8,6 +9,10 @@ export interface RecordsHead {
   readonly sid: string
   readonly epoch: number
   readonly cursor: string
+}
+
+export interface GroupRecordsHead extends Pick<RecordsHead, 'topicName' | 'sid'> {
+ readonly lease: RecordLease
 }
 
 /** Maps frames to WebSocket messages. This is the only difference between the two subprotocols. */
@@ -21,4 +26,6 @@ export interface SessionCodec {
   produced(id: string, results: readonly string[]): Buffer
   /** One frame with the records of the chunk, in pieces. */
   records(chunk: Chunk, head: RecordsHead): readonly Buffer[]
+/** Like `records`. Only one subscriber of a group gets a record, so nothing is cached. */
+groupRecords(records: readonly GroupRecord[], head: GroupRecordsHead): readonly Buffer[]
 }

@@ -12,24 +12,20 @@ import {
   topicNameSchema,
 } from '../../api/schemas.ts'
 import { BATCH_RECORDS_MAX } from '../../records/batch-body.ts'
+import { id, sid } from './frame-ids.ts'
+import { GROUP_CLIENT_FRAMES, GROUP_FIELDS, GROUP_SERVER_FRAMES } from './group-frames.ts'
 
 /*
  * The only definition of the session frames. The broker parses client frames with it, tests validate server frames
  * with it, and the OpenAPI and AsyncAPI documents are generated from it.
  */
 
-const ID_LENGTH_MAX = 64
-const id = bounded(z.string().min(1).max(ID_LENGTH_MAX)).openapi({
-  description: 'A request id that the client chooses. The response repeats it.',
-})
-const sid = bounded(z.string().min(1).max(ID_LENGTH_MAX)).openapi({
-  description: 'A subscription id that the client chooses. It must be unique within the session.',
-  example: 'a',
-})
 const epoch = count('Starts at 0 and increases whenever a seek or reset moves the subscription.')
 const from = bounded(z.string().min(1).max(16_384)).openapi({
-  description: 'Where to start, as in the query of a stream; `latest` if neither this nor a cursor is given.',
+  description: 'Where to start, as in the query of a stream. Default: the cursor, `earliest` for a new group, or else `latest`.',
 })
+const cursor = cursorText.optional().describe('The position after this frame. Omitted only for a group.')
+const sentRecord = z.object({ ...recordSchema.shape, ...GROUP_FIELDS.record })
 const credit = z
   .strictObject({
     records: count('Records that may be sent.'),
@@ -54,6 +50,7 @@ const subscribe = z
     from: from.optional(),
     cursor: cursorText.optional(),
     credit,
+...GROUP_FIELDS.subscribe,
   })
   .openapi('SubscribeFrame', {
     description: 'Starts a subscription. The response is `subscribed` or `error`.',
@@ -99,7 +96,7 @@ const seek = z
       'Moves a subscription to another position. It starts a new epoch and keeps its remaining credit.',
   })
 const unsubscribe = z
-  .strictObject({ type: z.literal('unsubscribe'), id, sid })
+  .strictObject({ type: z.literal('unsubscribe'), id, sid, ...GROUP_FIELDS.unsubscribe })
   .openapi('UnsubscribeFrame', { description: 'Ends a subscription. The response is `end`.' })
 const ping = z.strictObject({ type: z.literal('ping'), id: id.optional() }).openapi('PingFrame', {
   description: 'Requests a `pong`. For browsers, which cannot send WebSocket pings.',
@@ -120,7 +117,7 @@ const welcome = z
   })
   .openapi('WelcomeFrame', { description: 'The first frame.' })
 const subscribed = z
-  .strictObject({ type: z.literal('subscribed'), id, sid, epoch, positions, cursor: cursorText })
+  .strictObject({ type: z.literal('subscribed'), id, sid, epoch, positions, cursor, ...GROUP_FIELDS.subscribed })
   .openapi('SubscribedFrame', {
     description: 'The subscription has started. Records follow from these positions.',
   })
@@ -129,11 +126,12 @@ const records = z
     type: z.literal('records'),
     sid,
     epoch,
-    records: z.array(recordSchema),
-    cursor: cursorText,
+    records: z.array(sentRecord.openapi('SessionRecord', { description: 'A record. In a group, it has an `attempt`.' })),
+cursor,
+...GROUP_FIELDS.records,
   })
   .openapi('RecordsFrame', {
-    description: 'Records of one partition in offset order. Within an epoch, none is skipped or repeated.',
+    description: 'Records of one partition. Without a group, they are in offset order, and none is skipped or repeated within an epoch.',
   })
 const produced = z
   .strictObject({ type: z.literal('produced'), id, results: z.array(receiptSchema) })
@@ -149,7 +147,8 @@ const heartbeat = z
           sid,
           highWatermark: count('The sum of its partitions’ high watermarks, as of their last read.'),
           lag: count('Records that are known and not yet sent.'),
-          creditLeft: z.strictObject({
+...GROUP_FIELDS.state,
+creditLeft: z.strictObject({
             records: count('Records that may still be sent.'),
             bytes: z.number().int().openapi({
               format: 'int64',
@@ -172,7 +171,7 @@ const reset = z
     reason: z.literal('offset-trimmed'),
     lost: count('Records that were trimmed before they were sent.'),
     resumeFrom: positions,
-    cursor: cursorText,
+cursor,
   })
   .openapi('ResetFrame', {
     description:
@@ -203,7 +202,7 @@ const error = z
 const pong = z.strictObject({ type: z.literal('pong'), id: id.optional() }).openapi('PongFrame')
 
 /** The client frames as they are documented. */
-export const CLIENT_FRAMES = { subscribe, credit: grant, produce, seek, unsubscribe, ping } as const
+export const CLIENT_FRAMES = { subscribe, credit: grant, produce, seek, unsubscribe, ping, ...GROUP_CLIENT_FRAMES } as const
 
 export const SERVER_FRAMES = {
   welcome,
@@ -216,6 +215,7 @@ export const SERVER_FRAMES = {
   goaway,
   error,
   pong,
+...GROUP_SERVER_FRAMES,
 } as const
 
 /** For example, `subscribe` becomes SubscribeFrame. */
@@ -249,7 +249,7 @@ export const BINARY_FRAMES = {
   binaryRecords: records
     .extend({
       records: z.array(
-        recordSchema
+        sentRecord
           .omit({ value: true, text: true, base64: true })
           .extend({ form: binaryForm, size: binarySize })
           .strict()
@@ -266,6 +266,7 @@ export type ClientFrame = {
   [Name in keyof typeof READ_FRAMES]: z.infer<(typeof READ_FRAMES)[Name]>
 }[keyof typeof READ_FRAMES]
 export type ClientFrameOf<Type extends ClientFrame['type']> = Extract<ClientFrame, { type: Type }>
+export type SubscriptionState = z.infer<typeof heartbeat>['subs'][number]
 /** `records` and `produced` are written from encoded parts, never from objects. */
 export type ServerFrame = {
   [Name in Exclude<keyof typeof SERVER_FRAMES, 'records' | 'produced'>]: z.infer<(typeof SERVER_FRAMES)[Name]>

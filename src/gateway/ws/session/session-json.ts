@@ -5,9 +5,11 @@ import { BATCH_DEPTH, memberSlices, parseJson, withoutBom } from '../../records/
 import { withoutUnsetFields } from '../../records/unset-fields.ts'
 import { encodedOnce, encodeLines } from '../../follow/encoded-batch.ts'
 import type { Chunk } from '../../follow/follow.ts'
-import { batchHeads, batchLines } from '../../records/record-json.ts'
+import { withMembers } from '../../records/group-fields.ts'
+import { batchHeads, batchLines, recordJson } from '../../records/record-json.ts'
 import { headerLength, textFrame, writeHeader } from '../frame.ts'
-import type { RecordsHead, SessionCodec } from './session-codec.ts'
+import type { GroupRecord } from '../groups/consumer.ts'
+import type { GroupRecordsHead, RecordsHead, SessionCodec } from './session-codec.ts'
 import { READ_FRAMES, type ClientFrame } from './session-frames.ts'
 
 /*
@@ -68,6 +70,13 @@ export function recordsJson(chunk: Chunk, head: RecordsHead, form: keyof typeof 
   return [Buffer.from(before), ...elements, Buffer.from(`],"cursor":"${cursor}"}`)]
 }
 
+/** The `records` frame of a group subscription. */
+export function groupRecordsJson(records: readonly GroupRecord[], { topicName, sid, lease }: GroupRecordsHead, toJson: typeof recordJson): string {
+  const envelope = JSON.stringify({ type: 'records', sid, epoch: 0, ...lease })
+  const lines = records.map(({ partition, record, attempt }) => withMembers(toJson(topicName, partition, record), { attempt }))
+  return `${envelope.slice(0, -1)},"records":[${lines.join(',')}]}`
+}
+
 /** `synod.v1.json`: each frame is one JSON object in a text message. */
 export const TEXT_CODEC: SessionCodec = {
   read(data, isBinary) {
@@ -80,6 +89,7 @@ export const TEXT_CODEC: SessionCodec = {
   frame: (frame) => textFrame(JSON.stringify(frame)),
   produced: (id, results) => textFrame(producedJson(id, results)),
   records: recordsText,
+groupRecords: (records, head) => [textFrame(groupRecordsJson(records, head, recordJson))],
 }
 
 /** Slices a produce frame into the body of an HTTP batch, which preserves values byte for byte. */

@@ -14,7 +14,7 @@ import type { WebSocketConnection } from '../connection.ts'
 import { granted, type Credit, type CreditGrant } from '../credit.ts'
 import { Flow } from '../flow.ts'
 import { frameSizedParts } from '../frame-size.ts'
-import type { ServerFrame } from './session-frames.ts'
+import type { ServerFrame, SubscriptionState } from './session-frames.ts'
 import type { RecordsHead } from './session-codec.ts'
 
 /** Small, since a subscription without credit holds one. */
@@ -91,7 +91,7 @@ export class SessionSubscription {
   }
 
   /** Undefined until the subscription has started. */
-  state(): Extract<ServerFrame, { type: 'heartbeat' }>['subs'][number] | undefined {
+  state(): Omit<SubscriptionState, 'sid'> | undefined {
     const current = this.#current
     if (current === undefined) return undefined
     let highWatermark = 0
@@ -101,7 +101,7 @@ export class SessionSubscription {
       highWatermark += known
       lag += known - nextOffset
     }
-    return { sid: this.#options.sid, highWatermark, lag, creditLeft: current.flow.credit ?? this.#credit }
+    return { highWatermark, lag, creditLeft: current.flow.credit ?? this.#credit }
   }
 
   stop(): void {

@@ -5,18 +5,14 @@ import { CLOSE_CODE, findsNoQuorum } from '../close-code.ts'
 import type { WebSocketConnection } from '../connection.ts'
 import { SERVER_FRAME_BYTES_MAX } from '../frame-size.ts'
 import type { SessionCodec } from './session-codec.ts'
-import type { ClientFrame, ClientFrameOf, ServerFrame } from './session-frames.ts'
+import type { ClientFrame, ServerFrame } from './session-frames.ts'
 import { SessionProduces, type SessionParts } from './session-produces.ts'
 import { SUBPROTOCOLS } from './session-protocol.ts'
-import { findStart, SessionSubscription } from './session-subscription.ts'
+import { SUBSCRIPTIONS_MAX, SubscriptionTable } from './subscription-table.ts'
 import type { ServedSocket } from '../simple-session.ts'
 import type { UnfinishedMessage } from '../unfinished-message.ts'
 
 export const SESSION_PATH = '/v1/ws'
-/** Concurrent subscriptions per session. */
-export const SUBSCRIPTIONS_MAX = 64
-/** Pending start lookups, including those of subscriptions that have since ended. */
-const STARTS_MAX = SUBSCRIPTIONS_MAX
 const HEARTBEAT_MS = 15_000
 
 export interface SessionOptions {
@@ -34,19 +30,24 @@ export interface SessionOptions {
 export class Session implements ServedSocket {
   readonly #connection: WebSocketConnection
   readonly #options: SessionOptions
-  readonly #subscriptions = new Map<string, SessionSubscription>()
-  /** Subscriptions with a pending seek. */
-  readonly #seeking = new Set<SessionSubscription>()
+  readonly #subscriptions: SubscriptionTable
   readonly #produces: SessionProduces
   #unfinished: UnfinishedMessage | undefined
-  #startCount = 0
   #heartbeatAtMs: number
 
   constructor(connection: WebSocketConnection, options: SessionOptions) {
     this.#connection = connection
     this.#options = options
     this.#heartbeatAtMs = options.timers.nowMs()
-    const { parts, codec, requestId, host } = options
+    const { parts, codec, timers, requestId, host } = options
+this.#subscriptions = new SubscriptionTable({
+parts, codec, timers, host, connection,
+send: (frame) => this.#send(frame),
+sendError: (error, about, isIdempotent) => this.#sendError(error, about, isIdempotent),
+sendHeartbeat: () => this.#sendHeartbeat(),
+onFull: (error, id) => this.#fail(error, { id }, CLOSE_CODE.TOO_MANY_SUBSCRIPTIONS),
+onFailed: (error) => this.#closeIfNoQuorum(error),
+})
     this.#produces = new SessionProduces({
       parts,
       codec,
@@ -69,7 +70,8 @@ export class Session implements ServedSocket {
         hint,
       })
       this.#fail(error, {}, CLOSE_CODE.SUBPROTOCOL)
-      return closed
+      await closed
+return
     }
     this.#unfinished = this.#connection.watchUnfinished(parts.unfinished, () => this.#closeOverloaded())
     this.#connection.onMessage((data, isBinary) => this.#take(data, isBinary))
@@ -85,26 +87,25 @@ export class Session implements ServedSocket {
         recordBytes: options.recordBytesMax,
       },
     })
-    await closed
-    this.#stop()
+const hasLeft = await closed
+// After `goaway`, a client closes in order to continue on another broker.
+await this.#subscriptions.endAll(hasLeft && !parts.gateway.closing.aborted ? 'leave' : 'detach')
   }
 
   sweep(nowMs: number): void {
     this.#connection.sweep(nowMs)
     this.#checkUnfinished(nowMs)
-    if (nowMs - this.#heartbeatAtMs < HEARTBEAT_MS) return
-    this.#heartbeatAtMs = nowMs
-    const subs = [...this.#subscriptions.values()].flatMap((subscription) => subscription.state() ?? [])
-    this.#connection.writeHeartbeat(this.#options.codec.frame({ type: 'heartbeat', subs }))
+if (nowMs - this.#heartbeatAtMs >= HEARTBEAT_MS) this.#sendHeartbeat()
   }
 
   announceClose(closeInMs: number): boolean {
+this.#subscriptions.stopGroups()
     this.#send({ type: 'goaway', closeInMs })
     return this.#connection.isOpen
   }
 
   close(code: number, reason: string): void {
-    this.#stop()
+    this.#subscriptions.stopAll()
     this.#connection.close(code, reason)
   }
 
@@ -112,9 +113,10 @@ export class Session implements ServedSocket {
     this.#connection.terminate()
   }
 
-  #stop(): void {
-    for (const subscription of this.#subscriptions.values()) subscription.stop()
-    this.#subscriptions.clear()
+  #sendHeartbeat(): void {
+    const { timers, codec } = this.#options
+    this.#heartbeatAtMs = timers.nowMs()
+    this.#connection.writeHeartbeat(codec.frame({ type: 'heartbeat', subs: this.#subscriptions.states() }))
   }
 
   #send(frame: ServerFrame): void {
@@ -137,7 +139,7 @@ export class Session implements ServedSocket {
   #giveUp(error: SynodError, code: number): void {
     if (!this.#connection.isOpen) return
     this.#sendError(error, {})
-    this.#stop()
+    this.#subscriptions.stopAll()
     this.#connection.giveUp(code, error.code)
   }
 
@@ -156,88 +158,20 @@ export class Session implements ServedSocket {
   #handle(frame: ClientFrame, data: Buffer): void {
     switch (frame.type) {
       case 'subscribe':
-        return this.#subscribe(frame)
+        return this.#subscriptions.subscribe(frame)
       case 'credit':
-        // Ignore an unknown sid: the grant may have been in flight when the subscription ended.
-        return this.#subscriptions.get(frame.sid)?.grant(frame)
+        return this.#subscriptions.grant(frame)
       case 'produce':
         return void this.#produces.store(frame, data)
       case 'seek':
-        return void this.#seek(frame)
+        return void this.#subscriptions.seek(frame)
       case 'unsubscribe':
-        return this.#unsubscribe(frame)
+        return void this.#subscriptions.unsubscribe(frame)
+case 'ack':
+case 'release':
+return this.#subscriptions.ack(frame, data.length)
       case 'ping':
         return this.#send({ type: 'pong', id: frame.id })
-    }
-  }
-
-  #subscribe(frame: ClientFrameOf<'subscribe'>): void {
-    const { id, sid } = frame
-    if (this.#subscriptions.has(sid)) {
-      const detail = `The subscription '${sid}' already exists.`
-      this.#sendError(new SynodError('invalid-field', detail, { hint: 'Choose another sid.' }), { id })
-      return
-    }
-    if (this.#subscriptions.size === SUBSCRIPTIONS_MAX) {
-      const detail = `The session has reached its limit of ${SUBSCRIPTIONS_MAX} subscriptions.`
-      const error = new SynodError('overloaded', detail, { hint: 'Open another session for more.' })
-      this.#fail(error, { id }, CLOSE_CODE.TOO_MANY_SUBSCRIPTIONS)
-      return
-    }
-    if (this.#startCount === STARTS_MAX) return this.#rejectTooManyStarts(id)
-    const { parts, timers, codec } = this.#options
-    const subscription = new SessionSubscription({
-      ports: parts.gateway.ports,
-      timers,
-      sid,
-      connection: this.#connection,
-      credit: frame.credit,
-      send: (answer) => this.#send(answer),
-      encode: (chunk, head) => codec.records(chunk, head),
-      fanOut: parts.gateway.options.stages.fanOut,
-      onFailed: (error) => {
-        this.#drop(sid, subscription, error)
-        this.#closeIfNoQuorum(error)
-      },
-    })
-    this.#subscriptions.set(sid, subscription)
-    void this.#begin(subscription, frame, frame.topic, frame.partitions)
-  }
-
-  async #seek(frame: ClientFrameOf<'seek'>): Promise<void> {
-    const { id, sid } = frame
-    const subscription = this.#subscriptions.get(sid)
-    const target = subscription?.target
-    if (subscription === undefined || target === undefined) return this.#rejectUnknownSid(id, sid)
-    if (this.#seeking.has(subscription)) {
-      const detail = `The subscription '${sid}' already has a pending seek.`
-      return this.#sendError(new SynodError('overloaded', detail), { id })
-    }
-    if (this.#startCount === STARTS_MAX) return this.#rejectTooManyStarts(id)
-    this.#seeking.add(subscription)
-    await this.#begin(subscription, frame, target.topicName, target.partitions)
-    this.#seeking.delete(subscription)
-  }
-
-  /** A failed `subscribe` ends the subscription. A failed `seek` leaves it unchanged. */
-  async #begin(
-    subscription: SessionSubscription,
-    { type, id, sid, from, cursor }: ClientFrameOf<'subscribe' | 'seek'>,
-    topicName: string,
-    partitions: readonly number[] | undefined,
-  ): Promise<void> {
-    const { parts, timers, host } = this.#options
-    this.#startCount++
-    try {
-      const request = { topicName, partitions, from, cursor, host }
-      const start = await findStart({ ports: parts.gateway.ports, timers }, request)
-      if (this.#subscriptions.get(sid) === subscription) subscription.begin(start, id)
-    } catch (error) {
-      if (this.#subscriptions.get(sid) !== subscription) return
-      if (type === 'seek') this.#sendError(error, { id })
-      else this.#drop(sid, subscription, error, id)
-    } finally {
-      this.#startCount--
     }
   }
 
@@ -247,31 +181,6 @@ export class Session implements ServedSocket {
   #closeIfNoQuorum(error: unknown): void {
     if (this.#subscriptions.size > 0 || !this.#produces.isIdle || !findsNoQuorum(error)) return
     this.close(CLOSE_CODE.NO_QUORUM, 'no-quorum')
-  }
-
-  #unsubscribe({ id, sid }: ClientFrameOf<'unsubscribe'>): void {
-    const subscription = this.#subscriptions.get(sid)
-    if (subscription === undefined) return this.#rejectUnknownSid(id, sid)
-    subscription.stop()
-    this.#subscriptions.delete(sid)
-    this.#send({ type: 'end', id, sid })
-  }
-
-  #drop(sid: string, subscription: SessionSubscription, error: unknown, id?: string): void {
-    if (this.#subscriptions.get(sid) !== subscription) return
-    subscription.stop()
-    this.#subscriptions.delete(sid)
-    this.#sendError(error, { id, sid })
-  }
-
-  #rejectTooManyStarts(id: string): void {
-    const detail = `The session already has ${STARTS_MAX} pending subscribe or seek requests.`
-    this.#sendError(new SynodError('overloaded', detail, { hint: 'Wait for a response first.' }), { id })
-  }
-
-  #rejectUnknownSid(id: string, sid: string): void {
-    const detail = `There is no active subscription '${sid}'.`
-    this.#sendError(new SynodError('not-found', detail, { hint: 'Subscribe first.' }), { id })
   }
 
   #sendError(

@@ -1,0 +1,124 @@
+import { SynodError } from '../../../errors.ts'
+import type { Assignment } from '../../../types/consumer-groups.ts'
+import type { Topic } from '../../../types/topic.ts'
+import { READER_SCHEDULER } from '../../follow/fair-scheduler.ts'
+import { recordsOf, TopicFollower, type Chunk } from '../../follow/follow.ts'
+import { trimmedTo } from '../../follow/resolve-plan.ts'
+import { UNREADABLE_MS_MAX } from '../../follow/retry.ts'
+import { creditBytesOf, recordsAllowed } from '../credit.ts'
+import type { ConsumerContext } from './consumer.ts'
+import type { Outbox } from './outbox.ts'
+import { retryCall } from './retry-call.ts'
+
+/** Small, since a member without credit holds one. */
+const CHUNK_BYTES_MAX = 64 * 1024
+
+export interface ReadPosition {
+  readonly assignment: Assignment
+  /** The next offset to send. */
+  sentOffset: number
+}
+
+/**
+ * Sends the records of a member's partitions. Each change of the partitions discards what was read ahead, so no record
+ * can follow the frame that announces the change.
+ */
+export class AssignmentReader<Position extends ReadPosition> {
+  readonly #context: ConsumerContext
+  readonly #outbox: Outbox
+  readonly #onTrimmed: (position: Position, fromOffset: number) => void
+  #topic: Topic
+  #positions: ReadonlyMap<number, Position> = new Map()
+  #follower: TopicFollower | undefined
+  #isRunning = false
+
+  /** `onTrimmed`: the reader has skipped the records between `fromOffset` and the position. */
+  constructor(context: ConsumerContext, outbox: Outbox, onTrimmed: (position: Position, fromOffset: number) => void) {
+    this.#context = context
+    this.#outbox = outbox
+    this.#onTrimmed = onTrimmed
+    this.#topic = context.group.topic
+    outbox.signal.addEventListener('abort', () => this.#follower?.stop())
+  }
+
+  highWatermarkOf({ assignment, sentOffset }: Position): number {
+    return Math.max(sentOffset, this.#follower?.highWatermarks.get(assignment.partition) ?? 0)
+  }
+
+  /** Reads only these partitions from now on, and advances their positions. */
+  read(positions: readonly Position[]): void {
+    this.#positions = new Map(positions.map((position) => [position.assignment.partition, position]))
+    this.#follower?.stop()
+    if (!this.#isRunning) this.#run().catch(this.#context.fail)
+  }
+
+  async #run(): Promise<void> {
+    this.#isRunning = true
+    while (this.#positions.size > 0 && this.#outbox.isOpen) {
+      const last = Math.max(...this.#positions.keys())
+      if (last < this.#topic.partitions.length) await this.#follow(this.#positions)
+      else this.#topic = await retryCall(this.#context, () => this.#findTopicWith(last), this.#outbox.signal)
+    }
+    this.#isRunning = false
+  }
+
+  /** The coordinator can assign an added partition before this broker has heard of it. */
+  async #findTopicWith(partition: number): Promise<Topic> {
+    const { name, id } = this.#topic
+    const topic = await this.#context.gateway.ports.topics.find(name, { linearizable: true })
+    if (topic?.id !== id) throw new SynodError('topic-deleted', `The topic '${name}' was deleted.`)
+    if (partition < topic.partitions.length) return topic
+    throw new SynodError('replica-behind', `This broker does not know partition ${partition} yet.`)
+  }
+
+  async #follow(positions: ReadonlyMap<number, Position>): Promise<void> {
+    const { gateway, timers } = this.#context
+    const starts = new Map([...positions].map(([partition, { sentOffset }]) => [partition, sentOffset]))
+    const follower = new TopicFollower(gateway.ports.log, this.#topic, starts, {
+      ends: undefined,
+      bytesMax: CHUNK_BYTES_MAX,
+      timers,
+      retryForMs: UNREADABLE_MS_MAX,
+      findTopic: undefined,
+    })
+    this.#follower = follower
+    try {
+      while (this.#outbox.isOpen) {
+        const chunk = await follower.next()
+        if (chunk === undefined) return
+        await this.#send(chunk, positions)
+      }
+    } catch (error) {
+      if (this.#positions === positions) this.#skipTrimmed(follower.failedPartition, error)
+    } finally {
+      follower.stop()
+    }
+  }
+
+  async #send(chunk: Chunk, positions: ReadonlyMap<number, Position>): Promise<void> {
+    const position = positions.get(chunk.partition)!
+    const { partition, source, fence, nextOffset, attempt } = position.assignment
+    await READER_SCHEDULER.enter(chunk.byteLength)
+    while (position.sentOffset < chunk.nextOffset) {
+      const allowance = await this.#outbox.allowance()
+      if (allowance === undefined || !this.#outbox.isOpen || this.#positions !== positions) return
+      const fromOffset = position.sentOffset
+      const next = recordsOf({ ...chunk, fromOffset, nextOffset: fromOffset + allowance.records })
+      const records = next
+        .slice(0, recordsAllowed(allowance, next.map(creditBytesOf), true))
+        .map((record) => ({ partition, record, attempt: record.offset === nextOffset ? attempt : 1 }))
+      position.sentOffset += records.length
+      this.#outbox.send(records, { source, fence })
+    }
+  }
+
+  /** Rethrows any other error. */
+  #skipTrimmed(partition: number | undefined, error: unknown): void {
+    const position = partition === undefined ? undefined : this.#positions.get(partition)
+    const logStart = trimmedTo(error)
+    if (position === undefined || logStart === undefined || logStart <= position.sentOffset) throw error
+    const fromOffset = position.sentOffset
+    position.sentOffset = logStart
+    this.#onTrimmed(position, fromOffset)
+  }
+}

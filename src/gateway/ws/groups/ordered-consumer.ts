@@ -1,0 +1,191 @@
+import { randomBytes } from 'node:crypto'
+import type { Assignment, Claim, GroupMember, MemberCommit, MemberListener } from '../../../types/consumer-groups.ts'
+import type { RecordId } from '../../../types/group-status.ts'
+import { invariant } from '../../../types/invariant.ts'
+import { AssignmentReader, type ReadPosition } from './assignment-reader.ts'
+import type { Ack, Acked, Consumer, ConsumerContext, Ending, FencedPartition } from './consumer.ts'
+import type { Outbox } from './outbox.ts'
+
+const GENERATED_PREFIX = '_'
+
+interface OwnedPartition extends ReadPosition {
+  /** `ending`: a release or a failure is on its way to the coordinator, and will end this fence. */
+  state: 'reading' | 'revoking' | 'ending'
+  /** The highest durable position. */
+  ackedOffset: number
+  /** Trimmed records that were skipped. The position passes them once all earlier records are acknowledged. */
+  gap: { readonly fromOffset: number; readonly logStart: number } | undefined
+}
+
+/** A member of an ordered group: tracks its partitions, and turns the client's acks into commits. */
+export class OrderedConsumer implements Consumer, MemberListener {
+  readonly member: string
+  readonly #context: ConsumerContext
+  readonly #reader: AssignmentReader<OwnedPartition>
+  readonly #owned = new Map<number, OwnedPartition>()
+  #membership: GroupMember | undefined
+  #isPaused = false
+  /** A client that never learned its generated id cannot rejoin under it. */
+  #canRejoin: boolean
+
+  constructor(context: ConsumerContext, outbox: Outbox, member: string | undefined) {
+    this.member = member ?? `${GENERATED_PREFIX}${randomBytes(8).toString('hex')}`
+    this.#canRejoin = member !== undefined
+    this.#context = context
+    this.#reader = new AssignmentReader(context, outbox, (owned, fromOffset) => this.#skipped(owned, fromOffset))
+  }
+
+  progress(): { highWatermark: number; lag: number } {
+    const sums = { highWatermark: 0, lag: 0 }
+    for (const owned of this.#owned.values()) {
+      const highWatermark = this.#reader.highWatermarkOf(owned)
+      sums.highWatermark += highWatermark
+      sums.lag += highWatermark - owned.sentOffset
+    }
+    return sums
+  }
+
+  async join(): Promise<void> {
+    const { gateway, group } = this.#context
+    this.#membership = await gateway.ports.groups.join(group, this.member, this)
+  }
+
+  start(): void {
+    this.#canRejoin = true
+    this.#membership?.start()
+  }
+
+  async ack(ack: Ack): Promise<Acked> {
+    const lost: RecordId[] = []
+    const accepted: RecordId[] = []
+    /** Adds the current fence to an item, or drops it if the client has no claim to the record at `offset`. */
+    const fenced = <Item extends FencedPartition>(item: Item, offset: number): (Item & Claim)[] => {
+      const record = { partition: item.partition, offset }
+      const owned = this.#find(item)
+      // An ack without a fence may date from before a seek. It must not commit records that were not sent since.
+      if (owned === undefined || (item.fence === undefined && offset >= owned.sentOffset)) {
+        lost.push(record)
+        return []
+      }
+      accepted.push(record)
+      return [{ ...item, fence: owned.assignment.fence }]
+    }
+    const positions = (ack.positions ?? []).flatMap((each) => (each.nextOffset === 0 ? [] : fenced(each, each.nextOffset - 1)))
+    const failed = (ack.failed ?? []).flatMap((each) => fenced(each, each.offset))
+    const release = this.#findAll(ack.release ?? []).map(({ assignment }) => claimOf(assignment))
+    if (accepted.length + release.length === 0) return { lost }
+
+    // A failure of an unsent record may be rejected, and the partition must then continue.
+    const certain = failed.filter((each) => each.offset < (this.#find(each)?.sentOffset ?? 0))
+    this.#setState([...certain, ...release], 'ending')
+    const stale = await this.#commit({ positions, failed, release })
+    return { lost: [...lost, ...accepted.filter(({ partition }) => stale.includes(partition))] }
+  }
+
+  async end(how: Ending): Promise<void> {
+    const hasLeft = how !== 'detach' && this.member.startsWith(GENERATED_PREFIX)
+    this.#owned.clear()
+    await this.#membership?.end(hasLeft || !this.#canRejoin ? 'leave' : 'detach')
+  }
+
+  silentMs(): number {
+    return this.#context.silentMs()
+  }
+
+  assigned(assignments: readonly Assignment[]): void {
+    const partitions = assignments.filter((assignment) => this.#find(assignment)?.state !== 'ending')
+    if (partitions.length === 0) return
+    for (const assignment of partitions) {
+      if (this.#find(assignment) !== undefined) continue
+      const { partition, nextOffset } = assignment
+      this.#owned.set(partition, { assignment, state: 'reading', sentOffset: nextOffset, ackedOffset: nextOffset, gap: undefined })
+    }
+    this.#context.report({
+      type: 'assigned',
+      partitions: partitions.map(({ partition, fence, nextOffset, source, attempt }) => ({ partition, fence, nextOffset, source, attempt })),
+    })
+    this.#setState(partitions, 'reading')
+  }
+
+  revoking(claims: readonly Claim[], inMs: number): void {
+    this.#setState(claims, 'revoking')
+    this.#context.report({ type: 'revoking', partitions: claims.map(claimOf), inMs: Math.max(0, Math.floor(inMs)) })
+    this.#advance(claims)
+  }
+
+  revoked(claims: readonly Claim[], reason: Parameters<MemberListener['revoked']>[1]): void {
+    this.#setState(claims, 'ending')
+    for (const { assignment } of this.#findAll(claims)) this.#owned.delete(assignment.partition)
+    this.#context.report({ type: 'revoked', partitions: claims.map(claimOf), reason })
+  }
+
+  configured({ paused, leaseMs }: { readonly paused: boolean; readonly leaseMs: number }): void {
+    this.#isPaused = paused
+    this.#updateReader()
+    this.#context.setLeaseMs(leaseMs)
+  }
+
+  ended(error: Error): void {
+    this.#context.fail(error)
+  }
+
+  #find({ partition, fence }: FencedPartition): OwnedPartition | undefined {
+    const owned = this.#owned.get(partition)
+    return fence === undefined || fence === owned?.assignment.fence ? owned : undefined
+  }
+
+  #findAll(claims: readonly FencedPartition[]): OwnedPartition[] {
+    return claims.flatMap((claim) => this.#find(claim) ?? [])
+  }
+
+  #setState(claims: readonly Claim[], state: OwnedPartition['state']): void {
+    const changed = this.#findAll(claims).filter((owned) => owned.state !== 'ending')
+    for (const owned of changed) owned.state = state
+    if (changed.length > 0) this.#updateReader()
+  }
+
+  #updateReader(): void {
+    this.#reader.read(this.#isPaused ? [] : [...this.#owned.values()].filter(({ state }) => state === 'reading'))
+  }
+
+  #skipped(owned: OwnedPartition, fromOffset: number): void {
+    const { assignment, sentOffset: logStart, gap } = owned
+    owned.gap = { fromOffset: gap?.logStart === fromOffset ? gap.fromOffset : fromOffset, logStart }
+    const resumeFrom = [{ partition: assignment.partition, nextOffset: logStart }]
+    this.#context.report({ type: 'reset', epoch: 0, reason: 'offset-trimmed', lost: logStart - fromOffset, resumeFrom })
+    this.#advance([assignment])
+  }
+
+  async #commit(commit: MemberCommit): Promise<readonly number[]> {
+    invariant(this.#membership !== undefined, 'Only a member that has joined owns partitions.')
+    const positions = (commit.positions ?? []).map((position) => {
+      const gap = this.#find(position)?.gap
+      return gap !== undefined && position.nextOffset >= gap.logStart ? { ...position, logStart: gap.logStart } : position
+    })
+    const stale = await this.#membership.commit({ ...commit, positions })
+    for (const position of positions) {
+      const owned = this.#find(position)
+      if (owned !== undefined) owned.ackedOffset = Math.max(owned.ackedOffset, position.nextOffset)
+    }
+    this.#advance(positions)
+    return stale
+  }
+
+  /** Takes the steps that only waited for earlier records to be acknowledged. */
+  #advance(claims: readonly Claim[]): void {
+    const { isAutoAck, fail } = this.#context
+    const release: Claim[] = []
+    for (const owned of this.#findAll(claims)) {
+      const { assignment, state, gap, ackedOffset, sentOffset } = owned
+      if (gap !== undefined && ackedOffset >= gap.fromOffset) {
+        this.#commit({ positions: [{ ...claimOf(assignment), nextOffset: gap.logStart }] }).catch(fail)
+        owned.gap = undefined
+      } else if (isAutoAck && state === 'revoking' && ackedOffset >= sentOffset) release.push(assignment)
+    }
+    if (release.length > 0) this.ack({ release }).catch(fail)
+  }
+}
+
+function claimOf({ partition, fence }: Claim): Claim {
+  return { partition, fence }
+}

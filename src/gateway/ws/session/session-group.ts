@@ -1,0 +1,81 @@
+import { SynodError } from '../../../errors.ts'
+import type { Timers } from '../../../time/clock.ts'
+import { fieldError } from '../../records/batch-body.ts'
+import { recordIdText } from '../../records/group-fields.ts'
+import type { WebSocketConnection } from '../connection.ts'
+import { findGroupTarget, GroupSubscription, type GroupRequest } from '../groups/group-subscription.ts'
+import type { Pings } from '../groups/pings.ts'
+import { readAck } from './read-ack.ts'
+import type { SessionCodec } from './session-codec.ts'
+import type { ClientFrameOf, ServerFrame } from './session-frames.ts'
+import type { SessionParts } from './session-produces.ts'
+
+const RECORDS_PER_PING = 100
+/** The memory of a pending ack, besides its frame. */
+const ACK_OVERHEAD_BYTES = 1_024
+
+export interface SessionGroupOptions {
+  readonly parts: SessionParts
+  readonly codec: SessionCodec
+  readonly timers: Timers
+  readonly host: string
+  readonly connection: WebSocketConnection
+  readonly pings: Pings
+  readonly send: (frame: ServerFrame) => void
+  readonly onFailed: (error: unknown) => void
+}
+
+/** A group subscription that speaks in session frames. */
+export class SessionGroup extends GroupSubscription {
+  readonly #options: SessionGroupOptions
+
+  constructor({ sid, topic: topicName, credit, group }: ClientFrameOf<'subscribe'>, options: SessionGroupOptions) {
+    const { parts, codec, timers, connection, pings, send, onFailed } = options
+    super({
+      gateway: parts.gateway,
+      timers,
+      connection,
+      pings,
+      credit,
+      isAutoAck: group?.ack === 'auto',
+      output: {
+        recordsPerPing: RECORDS_PER_PING,
+        encode: (records, lease) => codec.groupRecords(records, { topicName, sid, lease }),
+        report: (event) => send(Object.assign({ type: event.type, sid }, event)),
+      },
+      onFailed,
+    })
+    this.#options = options
+  }
+
+  /** Errors: 'invalid-field', and those of `findGroupTarget` and `start`. */
+  async subscribe(frame: ClientFrameOf<'subscribe'>, group: GroupRequest): Promise<void> {
+    const { parts, host, send } = this.#options
+    const { id, sid, topic: topicName, from } = frame
+    const excluded = (['cursor', 'partitions'] as const).find((field) => frame[field] !== undefined)
+    if (excluded !== undefined) {
+      const hint = 'Leave it out. A group assigns the partitions and stores the positions itself.'
+      throw fieldError('invalid-field', `/${excluded}`, `The frame has both \`group\` and \`${excluded}\`.`, hint)
+    }
+    const target = await findGroupTarget({ ...parts.gateway, host }, { topicName, from }, group)
+    const { mode, leaseMs } = target
+    await this.start(target, (member) => send({ type: 'subscribed', id, sid, epoch: 0, positions: [], mode, member, leaseMs }))
+  }
+
+  /** Errors: 'not-found', 'overloaded', and those of `readAck` and `ack`. */
+  async handleAck(frame: ClientFrameOf<'ack' | 'release'>, frameBytes: number): Promise<void> {
+    const { parts, send } = this.#options
+    const { sid } = frame
+if (this.mode === undefined) throw new SynodError('not-found', `The subscription '${sid}' is not active.`, { hint: 'Send acks after `subscribed` and before `unsubscribe`.' })
+    const ack = readAck(frame, this.mode)
+    const bytes = frameBytes + ACK_OVERHEAD_BYTES
+    if (!parts.budget.take(bytes)) throw new SynodError('overloaded', 'This broker has too many pending requests.')
+    try {
+      const { lost, leaseMs } = await this.ack(ack)
+      if (frame.type === 'ack' && frame.id !== undefined)
+        send({ type: 'acked', id: frame.id, sid, lost: [...new Set(lost.map(recordIdText))], leaseMs })
+    } finally {
+      parts.budget.give(bytes)
+    }
+  }
+}
