@@ -24,8 +24,8 @@ const CLIENT_EXAMPLES: Readonly<Record<keyof typeof CLIENT_FRAMES, object>> = {
   ping: { type: 'ping', id: '3' },
   seek: { type: 'seek', id: '4', sid: 'a', from: 'latest' },
   unsubscribe: { type: 'unsubscribe', id: '5', sid: 'a' },
-ack: { type: 'ack', id: '6', sid: 'b', positions: [{ partition: 0, nextOffset: 1 }] },
-release: { type: 'release', sid: 'b', partitions: [{ partition: 0 }] },
+  ack: { type: 'ack', id: '6', sid: 'b', positions: [{ partition: 0, nextOffset: 1 }] },
+  release: { type: 'release', sid: 'b', partitions: [{ partition: 0 }] },
 }
 
 function exampleOf(name: string): object {

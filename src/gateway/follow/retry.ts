@@ -13,7 +13,12 @@ export function retryDelayMs(failures: number): number {
 }
 
 /** Retries a call after transient errors for up to `retryForMs`, then throws the last error. */
-export async function retryFor<T>(retryForMs: number, timers: Timers, attempt: () => Promise<T>, mayRetry = (error: unknown) => isTransient(error, 'read')): Promise<T> {
+export async function retryFor<T>(
+  retryForMs: number,
+  timers: Timers,
+  attempt: () => Promise<T>,
+  mayRetry = (error: unknown) => isTransient(error, 'read'),
+): Promise<T> {
   const giveUpAtMs = timers.nowMs() + retryForMs
   for (let failures = 1; ; failures++) {
     try {

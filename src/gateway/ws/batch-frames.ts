@@ -48,7 +48,11 @@ interface FramedRecord {
 }
 
 /** Encodes any records as complete frames. */
-export function uncachedFrames(topicName: string, records: readonly FramedRecord[], style: FrameStyle): Buffer {
+export function uncachedFrames(
+  topicName: string,
+  records: readonly FramedRecord[],
+  style: FrameStyle,
+): Buffer {
   if (style.kind === 'values') return encodeValues(records.map(({ record }) => record)).bytes
   const { bytesMax = SERVER_FRAME_BYTES_MAX } = style
   if (style.kind === 'records') return Buffer.concat(linesWithin(bytesMax, topicName, records).map(textFrame))
@@ -105,7 +109,11 @@ function roomFor(payloadLengths: readonly number[]): EncodedBatch {
 }
 
 /** Each record as JSON, or a reference to it if that has more than `bytesMax` bytes. */
-function linesWithin(bytesMax: number, topicName: string, records: readonly FramedRecord[]): readonly string[] {
+function linesWithin(
+  bytesMax: number,
+  topicName: string,
+  records: readonly FramedRecord[],
+): readonly string[] {
   return records.map(({ partition, record, members }) => {
     const lineOf = (toJson: typeof recordJson): string => {
       const json = toJson(topicName, partition, record)

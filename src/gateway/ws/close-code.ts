@@ -28,7 +28,8 @@ export const CLOSE_REASONS: Readonly<Record<keyof typeof CLOSE_CODE, string>> = 
   BAD_FRAME: 'the client sent an invalid frame: fix it before reconnecting',
   SUBPROTOCOL: 'none of the offered subprotocols is supported: offer a supported one',
   TOO_MANY_SUBSCRIPTIONS: 'more subscriptions than `welcome` allows: open another session for them',
-  FENCED: 'another instance took over a producer of this session, or the member of this simple subscription: stop',
+  FENCED:
+    'another instance took over a producer of this session, or the member of this simple subscription: stop',
   ENDED: 'a simple subscription failed permanently: do not repeat the same request',
 }
 

@@ -63,11 +63,13 @@ export class WebSocketConnection {
   }
 
   /**
- * Resolves when either side has closed the socket, with whether the client chose to leave. Call it before any `await`,
- * or the event may be missed.
- */
+   * Resolves when either side has closed the socket, with whether the client chose to leave. Call it before any `await`,
+   * or the event may be missed.
+   */
   closed(): Promise<boolean> {
-    return new Promise((resolve) => this.#webSocket.once('close', (code) => resolve(!this.#isClosedHere && LEAVING_CODES.includes(code))))
+    return new Promise((resolve) =>
+      this.#webSocket.once('close', (code) => resolve(!this.#isClosedHere && LEAVING_CODES.includes(code))),
+    )
   }
 
   /**
@@ -158,8 +160,8 @@ export class WebSocketConnection {
   }
 
   close(code: number, reason: string): void {
- this.#isClosedHere ||= this.isOpen
-   this.#webSocket.close(code, reason)
+    this.#isClosedHere ||= this.isOpen
+    this.#webSocket.close(code, reason)
   }
 
   terminate(): void {

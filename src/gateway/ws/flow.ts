@@ -137,4 +137,3 @@ function sizesOfBatch(batch: CommittedBatch): readonly number[] {
   if (known === undefined) sizes.set(batch, (known = batch.records.map(creditBytesOf)))
   return known
 }
-

@@ -25,7 +25,10 @@ export function frameSizedParts(chunk: Chunk): readonly Chunk[] {
 }
 
 /** Splits records into slices of at most `countMax` that each fit one `records` frame. */
-export function frameSizedSlices<Item extends { readonly record: StoredRecord }>(items: readonly Item[], countMax = Infinity): Item[][] {
+export function frameSizedSlices<Item extends { readonly record: StoredRecord }>(
+  items: readonly Item[],
+  countMax = Infinity,
+): Item[][] {
   const slices: Item[][] = []
   let slice: Item[] = []
   let bytesLeft = 0

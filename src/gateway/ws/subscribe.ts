@@ -128,9 +128,9 @@ export class UpgradeHandler {
     )
     const timer = this.#timers.later(() => {
       for (const session of this.#sessions) session.terminate()
-// Do not wait any longer for a coordinator to confirm acks. The leases cover that case.
-this.#sessions.clear()
-this.#settle()
+      // Do not wait any longer for a coordinator to confirm acks. The leases cover that case.
+      this.#sessions.clear()
+      this.#settle()
     }, GOAWAY_MS + CLOSE_MS_MAX)
     await new Promise<void>((resolve) => (this.#whenEmpty = resolve))
     timer.cancel()
@@ -146,7 +146,7 @@ this.#settle()
     const address = isSession ? undefined : readAddress(request)
     if (this.#isClosing) throw draining()
     const { gateway } = this.#dependencies.sessions
-const { options } = gateway
+    const { options } = gateway
     if (this.count > options.subscribersMax) {
       throw new SynodError(
         'overloaded',
@@ -158,8 +158,7 @@ const { options } = gateway
     const openFeed = await prepareSubscription(gateway, address, this.#timers)
     return {
       webSockets: this.#simple,
-      open: (connection, { describe }) =>
-        new SimpleSession(connection, { openFeed, describe }),
+      open: (connection, { describe }) => new SimpleSession(connection, { openFeed, describe }),
     }
   }
 

@@ -55,7 +55,7 @@ export function readAddress(request: IncomingMessage): SubscriptionAddress {
     topicName,
     partition: query.get('partition'),
     from: query.get('from'),
-group: groupOf(query),
+    group: groupOf(query),
     style: styleOf(query),
     host: request.headers.host ?? 'localhost',
     freshnessOf: freshnessOf(request, query),
@@ -103,15 +103,26 @@ export async function prepareSubscription(
     findTopic: target.isWholeTopic ? (name) => topics.find(name) : undefined,
   })
   const { name } = target.topic
-  return (connection) => new Flow({ follower, connection, credit: undefined, encode: (chunk) => chunkFrames(name, chunk, style), fanOut: options.stages.fanOut })
+  return (connection) =>
+    new Flow({
+      follower,
+      connection,
+      credit: undefined,
+      encode: (chunk) => chunkFrames(name, chunk, style),
+      fanOut: options.stages.fanOut,
+    })
 }
 
 function groupOf(query: Query): GroupRequest | undefined {
   const name = query.get('group')
-  const misplaced = (name === undefined ? ONLY_WITH_GROUP : ONLY_WITHOUT_GROUP).find((each) => query.get(each) !== undefined)
+  const misplaced = (name === undefined ? ONLY_WITH_GROUP : ONLY_WITHOUT_GROUP).find(
+    (each) => query.get(each) !== undefined,
+  )
   if (name === undefined) {
     if (misplaced === undefined) return undefined
-    throw new SynodError('invalid-parameter', `'${misplaced}' applies only to a consumer group.`, { hint: 'Name the group, for example with &group=billing.' })
+    throw new SynodError('invalid-parameter', `'${misplaced}' applies only to a consumer group.`, {
+      hint: 'Name the group, for example with &group=billing.',
+    })
   }
   if (misplaced !== undefined) {
     throw new SynodError('invalid-parameter', `'group' and '${misplaced}' cannot be combined.`, {

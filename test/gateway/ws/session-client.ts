@@ -17,6 +17,7 @@ export class SessionClient {
   readonly frames: AnyServerFrame[] = []
   readonly faults: unknown[] = []
   readonly closed: Promise<number>
+  protected timeoutMs = 5_000
 
   constructor(socket: WebSocket) {
     this.socket = socket
@@ -54,7 +55,7 @@ export class SessionClient {
     fits: (frame: Shapes[Type]) => boolean = () => true,
   ): Promise<Shapes[Type]> {
     const found = (): Shapes[Type] | undefined => this.of(type).find(fits)
-    await eventually(() => assert.ok(found() !== undefined, `a frame '${type}'`))
+    await eventually(() => assert.ok(found() !== undefined, `a frame '${type}'`), { timeoutMs: this.timeoutMs })
     const frame = found()
     assert.ok(frame !== undefined)
     return frame

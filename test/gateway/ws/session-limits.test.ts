@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { SynodError } from '../../../src/errors.ts'
-import { SUBSCRIPTIONS_MAX } from '../../../src/gateway/ws/session/session.ts'
+import { SUBSCRIPTIONS_MAX } from '../../../src/gateway/ws/session/subscription-table.ts'
 import { eventually, within } from '../../support/eventually.ts'
 import { upTo } from '../../support/lists.ts'
 import { turns } from '../../support/virtual-clock.ts'

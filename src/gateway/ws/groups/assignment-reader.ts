@@ -33,7 +33,11 @@ export class AssignmentReader<Position extends ReadPosition> {
   #isRunning = false
 
   /** `onTrimmed`: the reader has skipped the records between `fromOffset` and the position. */
-  constructor(context: ConsumerContext, outbox: Outbox, onTrimmed: (position: Position, fromOffset: number) => void) {
+  constructor(
+    context: ConsumerContext,
+    outbox: Outbox,
+    onTrimmed: (position: Position, fromOffset: number) => void,
+  ) {
     this.#context = context
     this.#outbox = outbox
     this.#onTrimmed = onTrimmed

@@ -16,7 +16,9 @@ export interface RecordLease {
 }
 
 type WithoutSid<Frame> = Frame extends unknown ? Omit<Frame, 'sid'> : never
-export type GroupEvent = WithoutSid<Extract<ServerFrame, { type: 'assigned' | 'revoking' | 'revoked' | 'reset' }>>
+export type GroupEvent = WithoutSid<
+  Extract<ServerFrame, { type: 'assigned' | 'revoking' | 'revoked' | 'reset' }>
+>
 
 /** Everything that differs between a session and a simple WebSocket. */
 export interface GroupOutput {

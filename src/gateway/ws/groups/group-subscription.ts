@@ -74,8 +74,8 @@ export class GroupSubscription implements LeaseHolder {
   }
 
   get isEnding(): boolean {
-return this.#ending !== undefined
-}
+    return this.#ending !== undefined
+  }
 
   /** Joins the group. `onJoined` runs before the first event or record. Errors: those of `ConsumerGroups.join`. */
   async start(target: GroupTarget, onJoined?: (member: string | undefined) => void): Promise<void> {
@@ -143,8 +143,12 @@ return this.#ending !== undefined
   }
 
   async #autoAck(records: readonly RecordId[], { delivery, fence }: RecordLease): Promise<void> {
-    const positions = records.slice(-1).map(({ partition, offset }) => ({ partition, fence, nextOffset: offset + 1 }))
-    await this.ack(delivery === undefined ? { positions } : { delivery, done: records }).catch(this.#options.onFailed)
+    const positions = records
+      .slice(-1)
+      .map(({ partition, offset }) => ({ partition, fence, nextOffset: offset + 1 }))
+    await this.ack(delivery === undefined ? { positions } : { delivery, done: records }).catch(
+      this.#options.onFailed,
+    )
   }
 
   #contextOf(group: GroupRef): ConsumerContext {

@@ -1,5 +1,11 @@
 import { randomBytes } from 'node:crypto'
-import type { Assignment, Claim, GroupMember, MemberCommit, MemberListener } from '../../../types/consumer-groups.ts'
+import type {
+  Assignment,
+  Claim,
+  GroupMember,
+  MemberCommit,
+  MemberListener,
+} from '../../../types/consumer-groups.ts'
 import type { RecordId } from '../../../types/group-status.ts'
 import { invariant } from '../../../types/invariant.ts'
 import { AssignmentReader, type ReadPosition } from './assignment-reader.ts'
@@ -9,8 +15,8 @@ import type { Outbox } from './outbox.ts'
 const GENERATED_PREFIX = '_'
 
 interface OwnedPartition extends ReadPosition {
-  /** `ending`: a release or a failure is on its way to the coordinator, and will end this fence. */
-  state: 'reading' | 'revoking' | 'ending'
+  /** `released` is final, even while the release is still on its way to the coordinator. */
+  state: 'reading' | 'revoking' | 'released'
   /** The highest durable position. */
   ackedOffset: number
   /** Trimmed records that were skipped. The position passes them once all earlier records are acknowledged. */
@@ -32,7 +38,9 @@ export class OrderedConsumer implements Consumer, MemberListener {
     this.member = member ?? `${GENERATED_PREFIX}${randomBytes(8).toString('hex')}`
     this.#canRejoin = member !== undefined
     this.#context = context
-    this.#reader = new AssignmentReader(context, outbox, (owned, fromOffset) => this.#skipped(owned, fromOffset))
+    this.#reader = new AssignmentReader(context, outbox, (owned, fromOffset) =>
+      this.#skipped(owned, fromOffset),
+    )
   }
 
   progress(): { highWatermark: number; lag: number } {
@@ -70,14 +78,14 @@ export class OrderedConsumer implements Consumer, MemberListener {
       accepted.push(record)
       return [{ ...item, fence: owned.assignment.fence }]
     }
-    const positions = (ack.positions ?? []).flatMap((each) => (each.nextOffset === 0 ? [] : fenced(each, each.nextOffset - 1)))
+    const positions = (ack.positions ?? []).flatMap((each) =>
+      each.nextOffset === 0 ? [] : fenced(each, each.nextOffset - 1),
+    )
     const failed = (ack.failed ?? []).flatMap((each) => fenced(each, each.offset))
     const release = this.#findAll(ack.release ?? []).map(({ assignment }) => claimOf(assignment))
     if (accepted.length + release.length === 0) return { lost }
 
-    // A failure of an unsent record may be rejected, and the partition must then continue.
-    const certain = failed.filter((each) => each.offset < (this.#find(each)?.sentOffset ?? 0))
-    this.#setState([...certain, ...release], 'ending')
+this.#setState(release, 'released')
     const stale = await this.#commit({ positions, failed, release })
     return { lost: [...lost, ...accepted.filter(({ partition }) => stale.includes(partition))] }
   }
@@ -93,28 +101,44 @@ export class OrderedConsumer implements Consumer, MemberListener {
   }
 
   assigned(assignments: readonly Assignment[]): void {
-    const partitions = assignments.filter((assignment) => this.#find(assignment)?.state !== 'ending')
+    const partitions = assignments.filter((assignment) => this.#find(assignment)?.state !== 'released')
     if (partitions.length === 0) return
     for (const assignment of partitions) {
       if (this.#find(assignment) !== undefined) continue
       const { partition, nextOffset } = assignment
-      this.#owned.set(partition, { assignment, state: 'reading', sentOffset: nextOffset, ackedOffset: nextOffset, gap: undefined })
+      this.#owned.set(partition, {
+        assignment,
+        state: 'reading',
+        sentOffset: nextOffset,
+        ackedOffset: nextOffset,
+        gap: undefined,
+      })
     }
     this.#context.report({
       type: 'assigned',
-      partitions: partitions.map(({ partition, fence, nextOffset, source, attempt }) => ({ partition, fence, nextOffset, source, attempt })),
+      partitions: partitions.map(({ partition, fence, nextOffset, source, attempt }) => ({
+        partition,
+        fence,
+        nextOffset,
+        source,
+        attempt,
+      })),
     })
     this.#setState(partitions, 'reading')
   }
 
   revoking(claims: readonly Claim[], inMs: number): void {
     this.#setState(claims, 'revoking')
-    this.#context.report({ type: 'revoking', partitions: claims.map(claimOf), inMs: Math.max(0, Math.floor(inMs)) })
+    this.#context.report({
+      type: 'revoking',
+      partitions: claims.map(claimOf),
+      inMs: Math.max(0, Math.floor(inMs)),
+    })
     this.#advance(claims)
   }
 
   revoked(claims: readonly Claim[], reason: Parameters<MemberListener['revoked']>[1]): void {
-    this.#setState(claims, 'ending')
+    this.#setState(claims, 'released')
     for (const { assignment } of this.#findAll(claims)) this.#owned.delete(assignment.partition)
     this.#context.report({ type: 'revoked', partitions: claims.map(claimOf), reason })
   }
@@ -139,20 +163,28 @@ export class OrderedConsumer implements Consumer, MemberListener {
   }
 
   #setState(claims: readonly Claim[], state: OwnedPartition['state']): void {
-    const changed = this.#findAll(claims).filter((owned) => owned.state !== 'ending')
+    const changed = this.#findAll(claims).filter((owned) => owned.state !== 'released')
     for (const owned of changed) owned.state = state
     if (changed.length > 0) this.#updateReader()
   }
 
   #updateReader(): void {
-    this.#reader.read(this.#isPaused ? [] : [...this.#owned.values()].filter(({ state }) => state === 'reading'))
+    this.#reader.read(
+      this.#isPaused ? [] : [...this.#owned.values()].filter(({ state }) => state === 'reading'),
+    )
   }
 
   #skipped(owned: OwnedPartition, fromOffset: number): void {
     const { assignment, sentOffset: logStart, gap } = owned
     owned.gap = { fromOffset: gap?.logStart === fromOffset ? gap.fromOffset : fromOffset, logStart }
     const resumeFrom = [{ partition: assignment.partition, nextOffset: logStart }]
-    this.#context.report({ type: 'reset', epoch: 0, reason: 'offset-trimmed', lost: logStart - fromOffset, resumeFrom })
+    this.#context.report({
+      type: 'reset',
+      epoch: 0,
+      reason: 'offset-trimmed',
+      lost: logStart - fromOffset,
+      resumeFrom,
+    })
     this.#advance([assignment])
   }
 
@@ -160,7 +192,9 @@ export class OrderedConsumer implements Consumer, MemberListener {
     invariant(this.#membership !== undefined, 'Only a member that has joined owns partitions.')
     const positions = (commit.positions ?? []).map((position) => {
       const gap = this.#find(position)?.gap
-      return gap !== undefined && position.nextOffset >= gap.logStart ? { ...position, logStart: gap.logStart } : position
+      return gap !== undefined && position.nextOffset >= gap.logStart
+        ? { ...position, logStart: gap.logStart }
+        : position
     })
     const stale = await this.#membership.commit({ ...commit, positions })
     for (const position of positions) {

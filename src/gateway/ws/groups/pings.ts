@@ -4,7 +4,7 @@ import type { WebSocketConnection } from '../connection.ts'
 import { pingFrame } from '../frame.ts'
 
 const PINGS_PER_LEASE = 6
-/** Also with a long lease, a subscription must soon notice that the lease was shortened. */
+/** A lease can last hours, but a client that was briefly silent should not wait that long for records. */
 const INTERVAL_MS_MAX = 15_000
 
 export interface LeaseHolder {

@@ -44,7 +44,10 @@ export class QueueConsumer implements Consumer {
   }
 
   start(): void {
-    this.#running = this.#run().catch(this.#context.fail)
+    this.#running = this.#run().catch((error: unknown) => {
+// A fetch that was cancelled must not end the subscription, which still takes acks.
+if (this.#outbox.isOpen) this.#context.fail(error)
+})
   }
 
   tick(): void {
@@ -68,7 +71,12 @@ export class QueueConsumer implements Consumer {
     const results = [...byDelivery(recordsOf(ack))].map(async ([held, records]) =>
       held === undefined
         ? { lost: records }
-        : this.#settle({ delivery: held, done: acks.get(held), failed: nacks.get(held), released: releases.get(held) }),
+        : this.#settle({
+            delivery: held,
+            done: acks.get(held),
+            failed: nacks.get(held),
+            released: releases.get(held),
+          }),
     )
     return combined(extend === true ? [...results, this.#extendAll()] : results)
   }
@@ -78,7 +86,10 @@ export class QueueConsumer implements Consumer {
     const held = how === 'detach' && !this.#context.isAutoAck ? [] : this.#held.all()
     const isBlameless = how === 'release' || (how === 'detach' && this.#context.gateway.closing.aborted)
     const rest = { as: isBlameless ? 'released' : 'abandoned' } as const
-    await Promise.all([this.#running, ...held.map(({ delivery }) => this.#settlements.addAlone({ delivery, rest }))])
+    await Promise.all([
+      this.#running,
+      ...held.map(({ delivery }) => this.#settlements.addAlone({ delivery, rest })),
+    ])
   }
 
   async #run(): Promise<void> {
@@ -136,7 +147,9 @@ export class QueueConsumer implements Consumer {
     const { delivery, extend } = settlement
     const named = recordsOf(settlement)
     const isHeld = this.#held.remove(delivery, named)
-    const { lost, leaseMs } = await (isHeld ? this.#settlements.add(settlement) : this.#settlements.addAlone(settlement))
+    const { lost, leaseMs } = await (isHeld
+      ? this.#settlements.add(settlement)
+      : this.#settlements.addAlone(settlement))
     if (extend !== true) return { lost: lost.length === 0 ? lost : intersection(named, lost) }
     const held = this.#held.get(delivery)
     if (held !== undefined && leaseMs !== undefined) held.expiresAtMs = this.#context.timers.nowMs() + leaseMs
@@ -164,7 +177,10 @@ function intersection(left: readonly RecordId[], right: readonly RecordId[]): Re
 async function combined(pending: readonly Promise<Acked>[]): Promise<Acked> {
   const results = await Promise.all(pending)
   const leases = results.flatMap(({ leaseMs }) => leaseMs ?? [])
-  return { lost: results.flatMap(({ lost }) => lost), leaseMs: leases.length === 0 ? undefined : Math.min(...leases) }
+  return {
+    lost: results.flatMap(({ lost }) => lost),
+    leaseMs: leases.length === 0 ? undefined : Math.min(...leases),
+  }
 }
 
 /** Node 20 lacks `Map.groupBy`. */

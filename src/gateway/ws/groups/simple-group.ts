@@ -35,7 +35,11 @@ export function simpleGroupFeed(
       encode: (records, { source, fence }) => [
         uncachedFrames(
           target.group.topic.name,
-          records.map(({ partition, record, attempt }) => ({ partition, record, members: { attempt, source, fence } })),
+          records.map(({ partition, record, attempt }) => ({
+            partition,
+            record,
+            members: { attempt, source, fence },
+          })),
           style,
         ),
       ],

@@ -1,17 +1,34 @@
 import { z } from '@hono/zod-openapi'
 
 import { GROUP_LIMITS } from '../../../types/group-settings.ts'
-import { attemptSchema, deliverySchema, failureShape, fenceSchema, groupModeSchema, groupNameSchema, memberNameSchema, positionShape, recordIdSchema, recordIdsSchema, sourceSchema } from '../../api/group-schemas.ts'
+import {
+  attemptSchema,
+  deliverySchema,
+  failureShape,
+  fenceSchema,
+  groupModeSchema,
+  groupNameSchema,
+  memberNameSchema,
+  positionShape,
+  recordIdSchema,
+  recordIdsSchema,
+  sourceSchema,
+} from '../../api/group-schemas.ts'
 import { bounded, count, partitionNumber } from '../../api/schemas.ts'
 import { id, sid } from './frame-ids.ts'
 
 // The frames and fields that only group subscriptions use.
 
-const listOf = <Item extends z.ZodType>(item: Item) => bounded(z.array(item).max(GROUP_LIMITS.recordsPerDelivery))
+const listOf = <Item extends z.ZodType>(item: Item) =>
+  bounded(z.array(item).max(GROUP_LIMITS.recordsPerDelivery))
 const optionalFence = fenceSchema
   .optional()
-  .describe('Ordered mode: the fence from `assigned`. Without it, only records that were sent since then count.')
-const claims = z.array(z.strictObject({ partition: partitionNumber, fence: fenceSchema }).openapi('PartitionClaim'))
+  .describe(
+    'Ordered mode: the fence from `assigned`. Without it, only records that were sent since then count.',
+  )
+const claims = z.array(
+  z.strictObject({ partition: partitionNumber, fence: fenceSchema }).openapi('PartitionClaim'),
+)
 const groupLeaseMs = count('Groups only: the lease. Reconnect if no frame arrives for half of it.').optional()
 
 /** What groups add to the frames that all subscriptions use. */
@@ -25,10 +42,13 @@ export const GROUP_FIELDS = {
         ack: z
           .enum(['manual', 'auto'])
           .optional()
-          .describe('With `auto`, a record is acknowledged as soon as the client has received it. Default: manual.'),
+          .describe(
+            'With `auto`, a record is acknowledged as soon as the client has received it. Default: manual.',
+          ),
       })
       .openapi('SessionGroup', {
-        description: 'Shares the records with the other subscribers of this group. Excludes `cursor` and `partitions`.',
+        description:
+          'Shares the records with the other subscribers of this group. Excludes `cursor` and `partitions`.',
       })
       .optional(),
   },
@@ -36,9 +56,15 @@ export const GROUP_FIELDS = {
     rest: z
       .literal('released')
       .optional()
-      .describe('Queue mode: the work on the unacknowledged records never began, so the attempt does not count.'),
+      .describe(
+        'Queue mode: the work on the unacknowledged records never began, so the attempt does not count.',
+      ),
   },
-  subscribed: { mode: groupModeSchema.optional(), member: memberNameSchema.optional(), leaseMs: groupLeaseMs },
+  subscribed: {
+    mode: groupModeSchema.optional(),
+    member: memberNameSchema.optional(),
+    leaseMs: groupLeaseMs,
+  },
   records: {
     source: sourceSchema.optional(),
     fence: fenceSchema.optional(),
@@ -67,13 +93,19 @@ const ack = z
     released: recordIdsSchema('Queue mode: records whose work never began.').optional(),
     extend: z.boolean().optional().describe('Queue mode: restarts the lease of the remaining records.'),
   })
-  .openapi('AckFrame', { description: 'Reports progress to a group. With an `id`, the response is `acked` or `error`.' })
+  .openapi('AckFrame', {
+    description: 'Reports progress to a group. With an `id`, the response is `acked` or `error`.',
+  })
 
 const release = z
   .strictObject({
     type: z.literal('release'),
     sid,
-    partitions: listOf(z.strictObject({ partition: partitionNumber, fence: fenceSchema.optional() }).openapi('ReleasedPartition')),
+    partitions: listOf(
+      z
+        .strictObject({ partition: partitionNumber, fence: fenceSchema.optional() })
+        .openapi('ReleasedPartition'),
+    ),
   })
   .openapi('ReleaseFrame', { description: 'Gives partitions back to an ordered group. `revoked` follows.' })
 
@@ -82,7 +114,9 @@ const acked = z
     type: z.literal('acked'),
     id,
     sid,
-    lost: z.array(recordIdSchema).describe('Records that the client no longer held, or whose lease could not be extended.'),
+    lost: z
+      .array(recordIdSchema)
+      .describe('Records that the client no longer held, or whose lease could not be extended.'),
     leaseMs: count('The new lease, if it was extended.').optional(),
   })
   .openapi('AckedFrame', { description: 'The ack is durable on a majority.' })
@@ -92,16 +126,26 @@ const assigned = z
     type: z.literal('assigned'),
     sid,
     partitions: z.array(
-      z.strictObject({ ...positionShape, fence: fenceSchema, source: sourceSchema, attempt: attemptSchema }).openapi('PartitionAssignment'),
+      z
+        .strictObject({ ...positionShape, fence: fenceSchema, source: sourceSchema, attempt: attemptSchema })
+        .openapi('PartitionAssignment'),
     ),
   })
   .openapi('AssignedFrame', {
-    description: 'The member now also owns these partitions. With an unchanged fence, this cancels `revoking`.',
+    description:
+      'The member now also owns these partitions. With an unchanged fence, this cancels `revoking`.',
   })
 
 const revoking = z
-  .strictObject({ type: z.literal('revoking'), sid, partitions: claims, inMs: count('The time until the member loses them anyway.') })
-  .openapi('RevokingFrame', { description: 'No more records of these partitions follow. Finish, commit, and send `release`.' })
+  .strictObject({
+    type: z.literal('revoking'),
+    sid,
+    partitions: claims,
+    inMs: count('The time until the member loses them anyway.'),
+  })
+  .openapi('RevokingFrame', {
+    description: 'No more records of these partitions follow. Finish, commit, and send `release`.',
+  })
 
 const revoked = z
   .strictObject({
@@ -110,7 +154,9 @@ const revoked = z
     partitions: claims,
     reason: z.enum(['released', 'lease', 'seek', 'failed', 'fenced']),
   })
-  .openapi('RevokedFrame', { description: 'The member no longer owns these partitions. Stop working on their records.' })
+  .openapi('RevokedFrame', {
+    description: 'The member no longer owns these partitions. Stop working on their records.',
+  })
 
 export const GROUP_CLIENT_FRAMES = { ack, release } as const
 export const GROUP_SERVER_FRAMES = { acked, assigned, revoking, revoked } as const

@@ -10,7 +10,8 @@ const OTHER_MODES_FIELDS = {
 } as const
 
 const HINTS = {
-  ordered: 'Commit a position, such as "positions":[{"partition":0,"nextOffset":18}]. The broker renews the lease.',
+  ordered:
+    'Commit a position, such as "positions":[{"partition":0,"nextOffset":18}]. The broker renews the lease.',
   queue: 'Name records in `done`, `failed` or `released` of an `ack`, such as "done":["0@17"].',
 } as const
 
@@ -19,7 +20,12 @@ export function readAck(frame: ClientFrameOf<'ack' | 'release'>, mode: GroupMode
   const fields: Readonly<Record<string, unknown>> = frame
   const wrong = OTHER_MODES_FIELDS[mode].find((field) => isUsed(fields[field]))
   if (wrong !== undefined)
-    throw fieldError('invalid-field', `/${wrong}`, `A group in ${mode} mode does not accept '${wrong}'.`, HINTS[mode])
+    throw fieldError(
+      'invalid-field',
+      `/${wrong}`,
+      `A group in ${mode} mode does not accept '${wrong}'.`,
+      HINTS[mode],
+    )
   if (frame.type === 'release') return { release: frame.partitions }
   return {
     positions: frame.positions,

@@ -38,7 +38,11 @@ export const BINARY_CODEC: SessionCodec = {
   frame: (frame) => Buffer.concat(message([Buffer.from(JSON.stringify(frame))], [])),
   produced: (id, results) => Buffer.concat(message([Buffer.from(producedJson(id, results))], [])),
   records: recordsMessage,
-groupRecords: (records, head) => message([Buffer.from(groupRecordsJson(records, head, recordHeadJson))], records.map(({ record }) => asBuffer(record.value))),
+  groupRecords: (records, head) =>
+    message(
+      [Buffer.from(groupRecordsJson(records, head, recordHeadJson))],
+      records.map(({ record }) => asBuffer(record.value)),
+    ),
 }
 
 /** Most clients use the same subscription ids, so clients at the same position can share a message. */

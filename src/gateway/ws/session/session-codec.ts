@@ -12,7 +12,7 @@ export interface RecordsHead {
 }
 
 export interface GroupRecordsHead extends Pick<RecordsHead, 'topicName' | 'sid'> {
- readonly lease: RecordLease
+  readonly lease: RecordLease
 }
 
 /** Maps frames to WebSocket messages. This is the only difference between the two subprotocols. */
@@ -26,6 +26,6 @@ export interface SessionCodec {
   produced(id: string, results: readonly string[]): Buffer
   /** One frame with the records of the chunk, in pieces. */
   records(chunk: Chunk, head: RecordsHead): readonly Buffer[]
-/** Like `records`. Only one subscriber of a group gets a record, so nothing is cached. */
-groupRecords(records: readonly GroupRecord[], head: GroupRecordsHead): readonly Buffer[]
+  /** Like `records`. Only one subscriber of a group gets a record, so nothing is cached. */
+  groupRecords(records: readonly GroupRecord[], head: GroupRecordsHead): readonly Buffer[]
 }

@@ -22,7 +22,8 @@ import { GROUP_CLIENT_FRAMES, GROUP_FIELDS, GROUP_SERVER_FRAMES } from './group-
 
 const epoch = count('Starts at 0 and increases whenever a seek or reset moves the subscription.')
 const from = bounded(z.string().min(1).max(16_384)).openapi({
-  description: 'Where to start, as in the query of a stream. Default: the cursor, `earliest` for a new group, or else `latest`.',
+  description:
+    'Where to start, as in the query of a stream. Default: the cursor, `earliest` for a new group, or else `latest`.',
 })
 const cursor = cursorText.optional().describe('The position after this frame. Omitted only for a group.')
 const sentRecord = z.object({ ...recordSchema.shape, ...GROUP_FIELDS.record })
@@ -50,7 +51,7 @@ const subscribe = z
     from: from.optional(),
     cursor: cursorText.optional(),
     credit,
-...GROUP_FIELDS.subscribe,
+    ...GROUP_FIELDS.subscribe,
   })
   .openapi('SubscribeFrame', {
     description: 'Starts a subscription. The response is `subscribed` or `error`.',
@@ -117,7 +118,15 @@ const welcome = z
   })
   .openapi('WelcomeFrame', { description: 'The first frame.' })
 const subscribed = z
-  .strictObject({ type: z.literal('subscribed'), id, sid, epoch, positions, cursor, ...GROUP_FIELDS.subscribed })
+  .strictObject({
+    type: z.literal('subscribed'),
+    id,
+    sid,
+    epoch,
+    positions,
+    cursor,
+    ...GROUP_FIELDS.subscribed,
+  })
   .openapi('SubscribedFrame', {
     description: 'The subscription has started. Records follow from these positions.',
   })
@@ -126,12 +135,15 @@ const records = z
     type: z.literal('records'),
     sid,
     epoch,
-    records: z.array(sentRecord.openapi('SessionRecord', { description: 'A record. In a group, it has an `attempt`.' })),
-cursor,
-...GROUP_FIELDS.records,
+    records: z.array(
+      sentRecord.openapi('SessionRecord', { description: 'A record. In a group, it has an `attempt`.' }),
+    ),
+    cursor,
+    ...GROUP_FIELDS.records,
   })
   .openapi('RecordsFrame', {
-    description: 'Records of one partition. Without a group, they are in offset order, and none is skipped or repeated within an epoch.',
+    description:
+      'Records of one partition. Without a group, they are in offset order, and none is skipped or repeated within an epoch.',
   })
 const produced = z
   .strictObject({ type: z.literal('produced'), id, results: z.array(receiptSchema) })
@@ -147,8 +159,8 @@ const heartbeat = z
           sid,
           highWatermark: count('The sum of its partitions’ high watermarks, as of their last read.'),
           lag: count('Records that are known and not yet sent.'),
-...GROUP_FIELDS.state,
-creditLeft: z.strictObject({
+          ...GROUP_FIELDS.state,
+          creditLeft: z.strictObject({
             records: count('Records that may still be sent.'),
             bytes: z.number().int().openapi({
               format: 'int64',
@@ -171,7 +183,7 @@ const reset = z
     reason: z.literal('offset-trimmed'),
     lost: count('Records that were trimmed before they were sent.'),
     resumeFrom: positions,
-cursor,
+    cursor,
   })
   .openapi('ResetFrame', {
     description:
@@ -202,7 +214,15 @@ const error = z
 const pong = z.strictObject({ type: z.literal('pong'), id: id.optional() }).openapi('PongFrame')
 
 /** The client frames as they are documented. */
-export const CLIENT_FRAMES = { subscribe, credit: grant, produce, seek, unsubscribe, ping, ...GROUP_CLIENT_FRAMES } as const
+export const CLIENT_FRAMES = {
+  subscribe,
+  credit: grant,
+  produce,
+  seek,
+  unsubscribe,
+  ping,
+  ...GROUP_CLIENT_FRAMES,
+} as const
 
 export const SERVER_FRAMES = {
   welcome,
@@ -215,7 +235,7 @@ export const SERVER_FRAMES = {
   goaway,
   error,
   pong,
-...GROUP_SERVER_FRAMES,
+  ...GROUP_SERVER_FRAMES,
 } as const
 
 /** For example, `subscribe` becomes SubscribeFrame. */

@@ -29,7 +29,10 @@ export interface SessionGroupOptions {
 export class SessionGroup extends GroupSubscription {
   readonly #options: SessionGroupOptions
 
-  constructor({ sid, topic: topicName, credit, group }: ClientFrameOf<'subscribe'>, options: SessionGroupOptions) {
+  constructor(
+    { sid, topic: topicName, credit, group }: ClientFrameOf<'subscribe'>,
+    options: SessionGroupOptions,
+  ) {
     const { parts, codec, timers, connection, pings, send, onFailed } = options
     super({
       gateway: parts.gateway,
@@ -55,21 +58,32 @@ export class SessionGroup extends GroupSubscription {
     const excluded = (['cursor', 'partitions'] as const).find((field) => frame[field] !== undefined)
     if (excluded !== undefined) {
       const hint = 'Leave it out. A group assigns the partitions and stores the positions itself.'
-      throw fieldError('invalid-field', `/${excluded}`, `The frame has both \`group\` and \`${excluded}\`.`, hint)
+      throw fieldError(
+        'invalid-field',
+        `/${excluded}`,
+        `The frame has both \`group\` and \`${excluded}\`.`,
+        hint,
+      )
     }
     const target = await findGroupTarget({ ...parts.gateway, host }, { topicName, from }, group)
     const { mode, leaseMs } = target
-    await this.start(target, (member) => send({ type: 'subscribed', id, sid, epoch: 0, positions: [], mode, member, leaseMs }))
+    await this.start(target, (member) =>
+      send({ type: 'subscribed', id, sid, epoch: 0, positions: [], mode, member, leaseMs }),
+    )
   }
 
   /** Errors: 'not-found', 'overloaded', and those of `readAck` and `ack`. */
   async handleAck(frame: ClientFrameOf<'ack' | 'release'>, frameBytes: number): Promise<void> {
     const { parts, send } = this.#options
     const { sid } = frame
-if (this.mode === undefined) throw new SynodError('not-found', `The subscription '${sid}' is not active.`, { hint: 'Send acks after `subscribed` and before `unsubscribe`.' })
+    if (this.mode === undefined)
+      throw new SynodError('not-found', `The subscription '${sid}' is not active.`, {
+        hint: 'Send acks after `subscribed` and before `unsubscribe`.',
+      })
     const ack = readAck(frame, this.mode)
     const bytes = frameBytes + ACK_OVERHEAD_BYTES
-    if (!parts.budget.take(bytes)) throw new SynodError('overloaded', 'This broker has too many pending requests.')
+    if (!parts.budget.take(bytes))
+      throw new SynodError('overloaded', 'This broker has too many pending requests.')
     try {
       const { lost, leaseMs } = await this.ack(ack)
       if (frame.type === 'ack' && frame.id !== undefined)

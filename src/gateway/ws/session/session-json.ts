@@ -71,9 +71,15 @@ export function recordsJson(chunk: Chunk, head: RecordsHead, form: keyof typeof 
 }
 
 /** The `records` frame of a group subscription. */
-export function groupRecordsJson(records: readonly GroupRecord[], { topicName, sid, lease }: GroupRecordsHead, toJson: typeof recordJson): string {
+export function groupRecordsJson(
+  records: readonly GroupRecord[],
+  { topicName, sid, lease }: GroupRecordsHead,
+  toJson: typeof recordJson,
+): string {
   const envelope = JSON.stringify({ type: 'records', sid, epoch: 0, ...lease })
-  const lines = records.map(({ partition, record, attempt }) => withMembers(toJson(topicName, partition, record), { attempt }))
+  const lines = records.map(({ partition, record, attempt }) =>
+    withMembers(toJson(topicName, partition, record), { attempt }),
+  )
   return `${envelope.slice(0, -1)},"records":[${lines.join(',')}]}`
 }
 
@@ -89,7 +95,7 @@ export const TEXT_CODEC: SessionCodec = {
   frame: (frame) => textFrame(JSON.stringify(frame)),
   produced: (id, results) => textFrame(producedJson(id, results)),
   records: recordsText,
-groupRecords: (records, head) => [textFrame(groupRecordsJson(records, head, recordJson))],
+  groupRecords: (records, head) => [textFrame(groupRecordsJson(records, head, recordJson))],
 }
 
 /** Slices a produce frame into the body of an HTTP batch, which preserves values byte for byte. */

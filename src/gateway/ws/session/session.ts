@@ -40,14 +40,18 @@ export class Session implements ServedSocket {
     this.#options = options
     this.#heartbeatAtMs = options.timers.nowMs()
     const { parts, codec, timers, requestId, host } = options
-this.#subscriptions = new SubscriptionTable({
-parts, codec, timers, host, connection,
-send: (frame) => this.#send(frame),
-sendError: (error, about, isIdempotent) => this.#sendError(error, about, isIdempotent),
-sendHeartbeat: () => this.#sendHeartbeat(),
-onFull: (error, id) => this.#fail(error, { id }, CLOSE_CODE.TOO_MANY_SUBSCRIPTIONS),
-onFailed: (error) => this.#closeIfNoQuorum(error),
-})
+    this.#subscriptions = new SubscriptionTable({
+      parts,
+      codec,
+      timers,
+      host,
+      connection,
+      send: (frame) => this.#send(frame),
+      sendError: (error, about, isIdempotent) => this.#sendError(error, about, isIdempotent),
+      sendHeartbeat: () => this.#sendHeartbeat(),
+      onFull: (error, id) => this.#fail(error, { id }, CLOSE_CODE.TOO_MANY_SUBSCRIPTIONS),
+      onFailed: (error) => this.#closeIfNoQuorum(error),
+    })
     this.#produces = new SessionProduces({
       parts,
       codec,
@@ -71,7 +75,7 @@ onFailed: (error) => this.#closeIfNoQuorum(error),
       })
       this.#fail(error, {}, CLOSE_CODE.SUBPROTOCOL)
       await closed
-return
+      return
     }
     this.#unfinished = this.#connection.watchUnfinished(parts.unfinished, () => this.#closeOverloaded())
     this.#connection.onMessage((data, isBinary) => this.#take(data, isBinary))
@@ -87,19 +91,19 @@ return
         recordBytes: options.recordBytesMax,
       },
     })
-const hasLeft = await closed
-// After `goaway`, a client closes in order to continue on another broker.
-await this.#subscriptions.endAll(hasLeft && !parts.gateway.closing.aborted ? 'leave' : 'detach')
+    const hasLeft = await closed
+    // After `goaway`, a client closes in order to continue on another broker.
+    await this.#subscriptions.endAll(hasLeft && !parts.gateway.closing.aborted ? 'leave' : 'detach')
   }
 
   sweep(nowMs: number): void {
     this.#connection.sweep(nowMs)
     this.#checkUnfinished(nowMs)
-if (nowMs - this.#heartbeatAtMs >= HEARTBEAT_MS) this.#sendHeartbeat()
+    if (nowMs - this.#heartbeatAtMs >= HEARTBEAT_MS) this.#sendHeartbeat()
   }
 
   announceClose(closeInMs: number): boolean {
-this.#subscriptions.stopGroups()
+    this.#subscriptions.stopGroups()
     this.#send({ type: 'goaway', closeInMs })
     return this.#connection.isOpen
   }
@@ -167,9 +171,9 @@ this.#subscriptions.stopGroups()
         return void this.#subscriptions.seek(frame)
       case 'unsubscribe':
         return void this.#subscriptions.unsubscribe(frame)
-case 'ack':
-case 'release':
-return this.#subscriptions.ack(frame, data.length)
+      case 'ack':
+      case 'release':
+        return this.#subscriptions.ack(frame, data.length)
       case 'ping':
         return this.#send({ type: 'pong', id: frame.id })
     }

@@ -15,7 +15,11 @@ const STARTS_MAX = SUBSCRIPTIONS_MAX
 type Subscription = SessionSubscription | SessionGroup
 
 export interface SubscriptionTableOptions extends Omit<SessionGroupOptions, 'pings' | 'onFailed'> {
-  readonly sendError: (error: unknown, about: { readonly id?: string | undefined; readonly sid?: string }, isIdempotent?: boolean) => void
+  readonly sendError: (
+    error: unknown,
+    about: { readonly id?: string | undefined; readonly sid?: string },
+    isIdempotent?: boolean,
+  ) => void
   readonly sendHeartbeat: () => void
   /** The request `id` asked for one subscription too many. */
   readonly onFull: (error: SynodError, id: string) => void
@@ -77,9 +81,12 @@ export class SubscriptionTable {
     if (subscription === undefined) return id === undefined ? undefined : this.#rejectUnknownSid(id, sid)
     const reject = (error: unknown): void =>
       id === undefined ? this.#fail(sid, subscription, error) : this.#options.sendError(error, { id }, true)
-    if (subscription instanceof SessionGroup) return void subscription.handleAck(frame, frameBytes).catch(reject)
+    if (subscription instanceof SessionGroup)
+      return void subscription.handleAck(frame, frameBytes).catch(reject)
     const hint = 'Subscribe with `group`, or resume from the cursor instead.'
-    reject(new SynodError('invalid-field', `The subscription '${sid}' has no group that stores acks.`, { hint }))
+    reject(
+      new SynodError('invalid-field', `The subscription '${sid}' has no group that stores acks.`, { hint }),
+    )
   }
 
   async seek(frame: ClientFrameOf<'seek'>): Promise<void> {
@@ -88,12 +95,18 @@ export class SubscriptionTable {
     const subscription = this.#subscriptions.get(sid)
     if (subscription instanceof SessionGroup) {
       const hint = 'Move the whole group with POST /v1/topics/{topic}/groups/{group}/seek.'
-      return sendError(new SynodError('invalid-field', `The subscription '${sid}' belongs to a group.`, { hint }), { id })
+      return sendError(
+        new SynodError('invalid-field', `The subscription '${sid}' belongs to a group.`, { hint }),
+        { id },
+      )
     }
     const target = subscription?.target
     if (subscription === undefined || target === undefined) return this.#rejectUnknownSid(id, sid)
     if (this.#seeking.has(subscription))
-      return sendError(new SynodError('overloaded', `The subscription '${sid}' already has a pending seek.`), { id })
+      return sendError(
+        new SynodError('overloaded', `The subscription '${sid}' already has a pending seek.`),
+        { id },
+      )
     if (this.#hasTooManyStarts()) return this.#rejectTooManyStarts(id)
     this.#seeking.add(subscription)
     await this.#trackStart(frame, subscription, this.#begin(frame, subscription, target))
@@ -114,7 +127,8 @@ export class SubscriptionTable {
 
   /** Groups take no new work from a broker that is shutting down. */
   stopGroups(): void {
-    for (const subscription of this.#subscriptions.values()) if (subscription instanceof SessionGroup) subscription.stop()
+    for (const subscription of this.#subscriptions.values())
+      if (subscription instanceof SessionGroup) subscription.stop()
   }
 
   stopAll(): void {
@@ -170,7 +184,11 @@ export class SubscriptionTable {
   }
 
   /** A failed `subscribe` ends the subscription. A failed `seek` leaves it unchanged. */
-  async #trackStart({ type, id, sid }: ClientFrameOf<'subscribe' | 'seek'>, subscription: Subscription, starting: Promise<void>): Promise<void> {
+  async #trackStart(
+    { type, id, sid }: ClientFrameOf<'subscribe' | 'seek'>,
+    subscription: Subscription,
+    starting: Promise<void>,
+  ): Promise<void> {
     this.#startCount++
     try {
       await starting
@@ -209,7 +227,9 @@ export class SubscriptionTable {
 
   #rejectTooManyStarts(id: string): void {
     const detail = `The session already has ${STARTS_MAX} pending subscribe or seek requests.`
-    this.#options.sendError(new SynodError('overloaded', detail, { hint: 'Wait for a response first.' }), { id })
+    this.#options.sendError(new SynodError('overloaded', detail, { hint: 'Wait for a response first.' }), {
+      id,
+    })
   }
 
   #rejectUnknownSid(id: string, sid: string): void {

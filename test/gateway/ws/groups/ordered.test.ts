@@ -1,0 +1,183 @@
+import assert from 'node:assert/strict'
+import { describe, test } from 'node:test'
+import { pluck, upTo } from '../../../support/lists.ts'
+import { scenesOnOneBroker } from './shared-broker.ts'
+
+const at = (nextOffset: number, fence?: number) => ({ positions: [{ partition: 0, nextOffset, fence }] })
+
+describe('an ordered group in a session', { concurrency: 4 }, () => {
+  const open = scenesOnOneBroker()
+
+  for (const protocol of ['synod.v1.json', 'synod.v1.bin'])
+    test(`${protocol}: a new group starts at the earliest record, and the next member at the position`, async (t) => {
+      const scene = await open(t, { records: 3 })
+      const first = await scene.join({ protocol })
+      const { mode, member, leaseMs } = await first.next('subscribed')
+      assert.deepEqual([mode, member?.[0], leaseMs], ['ordered', '_', 30_000])
+      assert.deepEqual(pluck(await first.received(3), 'text'), ['job', 'job', 'job'])
+      first.send({ type: 'ack', sid: 'a', ...at(2) })
+      first.socket.close()
+      const second = await scene.join({ protocol })
+      assert.deepEqual(pluck(await second.received(1), 'id'), ['0@2'])
+    })
+
+  test('credit and acks are independent', async (t) => {
+    const scene = await open(t, { records: 9 })
+    const client = await scene.join({ credit: 2, bytes: 10 })
+    await client.received(2)
+    await client.ack(at(2))
+    await client.settled()
+    assert.equal(client.records.length, 2)
+    client.grant(100)
+    await client.received(4)
+    client.grant(0, 100)
+    await client.received(9)
+    await scene.untilPositions([2])
+  })
+
+  test('a partition moves only after its release, and the other one continues', async (t) => {
+    const scene = await open(t, { partitions: 2, records: 2 })
+    const first = await scene.join()
+    await first.received(4)
+    const second = await scene.join()
+    const { partitions } = await first.next('revoking')
+    const { partition, fence } = partitions[0]!
+    await scene.produce(1, partition)
+    await scene.produce(1, 1 - partition)
+    await first.received(5)
+    assert.deepEqual(second.of('assigned'), [])
+    first.send({ type: 'ack', sid: 'a', positions: [{ partition, fence, nextOffset: 2 }] })
+    first.send({ type: 'release', sid: 'a', partitions })
+    assert.equal((await first.next('revoked')).reason, 'released')
+    assert.deepEqual(pluck(await second.received(1), 'id'), [`${partition}@2`])
+    first.send({ type: 'ack', id: 'late', sid: 'a', positions: [{ partition, fence, nextOffset: 3 }] })
+    assert.deepEqual((await first.next('acked')).lost, [`${partition}@2`])
+  })
+
+  test('a cancelled revoking continues after the last record that was sent', async (t) => {
+    const scene = await open(t, { partitions: 2, records: 2 })
+    const first = await scene.join()
+    await first.received(4)
+    const second = await scene.join()
+    const { partition } = (await first.next('revoking')).partitions[0]!
+    await scene.produce(1, partition)
+    await second.unsubscribe()
+    await first.received(5)
+    assert.deepEqual(first.offsets('a', partition), [0, 1, 2])
+    assert.deepEqual(first.of('revoked'), [])
+  })
+
+  test('a release without a request ends the fence, and dropped records keep costing credit', async (t) => {
+    const scene = await open(t, { records: 3 })
+    const client = await scene.join({ credit: 4 })
+    await client.received(3)
+    client.send({ type: 'release', sid: 'a', partitions: [{ partition: 0 }] })
+    assert.deepEqual(pluck(await client.received(4), 'offset'), [0, 1, 2, 0])
+    client.grant(3)
+    await client.received(6)
+  })
+
+  test('a failure commits the earlier records, and no later ack of its fence passes it', async (t) => {
+    const scene = await open(t, { records: 3 })
+    const client = await scene.join()
+    const { fence } = (await client.received(3))[0]!
+    client.send({ type: 'ack', sid: 'a', failed: [{ record: '0@1', fence, reason: null }] })
+    assert.deepEqual((await client.ack(at(3, fence))).lost, ['0@2'])
+    assert.equal((await client.next('revoked')).reason, 'failed')
+    const again = (await client.received(5)).slice(3)
+    assert.deepEqual([pluck(again, 'offset'), pluck(again, 'attempt')], [[1, 2], [2, 1]])
+  })
+
+  test('an ack from before a seek commits nothing, with or without its fence', async (t) => {
+    const scene = await open(t, { records: 5 })
+    const client = await scene.join({ credit: 6 })
+    const { fence, source } = (await client.received(5))[0]!
+    await scene.call('POST', '/groups/g/seek', { to: '0@1' })
+    assert.equal((await client.next('revoked')).reason, 'seek')
+    assert.notEqual((await client.received(6))[5]?.source, source)
+    for (const ack of [at(5), at(5, fence), { failed: [{ record: '0@4' }] }]) assert.deepEqual((await client.ack(ack)).lost, ['0@4'])
+    await scene.untilPositions([1])
+  })
+
+  test('after a broken socket, the member rejoins and commits up to the end of the log', async (t) => {
+    const scene = await open(t, { records: 5 })
+    const before = await scene.join()
+    await before.received(5)
+    const standby = await scene.join()
+    before.socket.terminate()
+    const after = await scene.join({ member: (await before.next('subscribed')).member, credit: 0 })
+    const { fence, source } = (await after.next('assigned')).partitions[0]!
+    assert.equal(source, before.records[0]?.source)
+    const [code, { lost }] = await Promise.all([after.rejected({ type: 'ack', ...at(6, fence) }), after.ack(at(4, fence))])
+    assert.deepEqual([code, lost], ['offset-out-of-range', []])
+    assert.deepEqual(standby.of('assigned'), [])
+    after.socket.close(1000)
+    assert.deepEqual(pluck(await standby.received(1), 'id'), ['0@4'])
+  })
+
+  test('a named member keeps its partitions, and `end` follows its acks', async (t) => {
+    const scene = await open(t, { records: 3_000 })
+    const client = await scene.join({ member: 'worker-1' })
+    for (const { offset } of await client.received(3_000)) client.send({ type: 'ack', sid: 'a', ...at(offset + 1) })
+    await client.unsubscribe()
+    const { lag, members } = await scene.status()
+    assert.deepEqual([lag, pluck(members, 'partitions')], [0, [[0]]])
+  })
+
+  test('a paused group sends nothing and takes acks; a new lease is reported', async (t) => {
+    const scene = await open(t, { records: 1 })
+    const client = await scene.join()
+    await client.received(1)
+    await scene.call('PATCH', '/groups/g', { paused: true, config: { leaseMs: 60_000 } })
+    await client.next('heartbeat', ({ subs }) => subs[0]?.leaseMs === 60_000)
+    await scene.produce(1)
+    assert.deepEqual((await client.ack(at(1))).lost, [])
+    assert.equal(client.records.length, 1)
+    await scene.call('PATCH', '/groups/g', { paused: false })
+    assert.deepEqual(pluck(await client.received(2), 'offset'), [0, 1])
+  })
+
+  test('trimmed records cause a reset and count as lost, even if no record follows', async (t) => {
+    const scene = await open(t, { records: 2 })
+    const client = await scene.join({ credit: 1 })
+    await client.received(1)
+    await scene.produce(3)
+    await scene.call('DELETE', '/partitions/0/records?before=5')
+    client.grant(10)
+    const { lost, resumeFrom } = await client.next('reset')
+    assert.deepEqual([lost, resumeFrom], [3, [{ partition: 0, nextOffset: 5 }]])
+    await client.ack(at(2))
+    await scene.until((status) => [status.lost, status.partitions[0]?.nextOffset], [3, 5])
+    await scene.produce(1)
+    assert.deepEqual(pluck(await client.received(3), 'offset'), [0, 1, 5])
+  })
+
+  test('an added partition is assigned from offset 0, and automatic acks commit it', async (t) => {
+    const scene = await open(t)
+    const client = await scene.join({ ack: 'auto' })
+    await scene.call('PATCH', '', { partitions: 2 })
+    await scene.produce(2_500, 1)
+    assert.deepEqual(pluck(await client.received(2_500), 'offset'), upTo(2_500))
+    await scene.untilPositions([0, 2_500])
+  })
+
+  test('an invalid request fails alone, but an invalid ack without an id ends the subscription', async (t) => {
+    const scene = await open(t)
+    const client = await scene.join()
+    const subscribe = { type: 'subscribe', sid: 'b', topic: scene.topic, group: { name: 'g' }, credit: { records: 1, bytes: 1 } }
+    client.send({ ...subscribe, id: 'plain', sid: 'plain', group: null })
+    for (const [frame, code] of [
+      [{ type: 'seek', from: 'latest' }, 'invalid-field'],
+      [{ type: 'ack', done: ['0@0'] }, 'invalid-field'],
+      [{ type: 'ack', sid: 'plain' }, 'invalid-field'],
+      [{ type: 'ack', sid: 'unknown' }, 'not-found'],
+      [{ ...subscribe, partitions: [0] }, 'invalid-field'],
+      [{ ...subscribe, group: { name: 'g', mode: 'queue' } }, 'group-config-differs'],
+    ] as const)
+      assert.equal(await client.rejected(frame), code)
+    assert.deepEqual((await client.ack({ positions: [{ partition: 7, nextOffset: 9 }] })).lost, ['7@8'])
+    client.send({ type: 'ack', sid: 'a', extend: true })
+    await client.next('error', ({ sid }) => sid === 'a')
+    await client.settled()
+  })
+})
