@@ -154,7 +154,13 @@ test('the documented frame examples work', async (t) => {
     ),
     ['1', '4'],
   )
-  socket.send(JSON.stringify({ ...messages['subscribe']?.examples?.[0]?.payload, sid: 'b', group: { name: 'billing' } }))
+  socket.send(
+    JSON.stringify({
+      ...messages['subscribe']?.examples?.[0]?.payload,
+      sid: 'b',
+      group: { name: 'billing' },
+    }),
+  )
   await hear('records')
   for (const [name, answer] of Object.entries({ ack: 'acked', release: 'revoked' })) {
     socket.send(JSON.stringify(messages[name]?.examples?.[0]?.payload))

@@ -55,7 +55,9 @@ export class SessionClient {
     fits: (frame: Shapes[Type]) => boolean = () => true,
   ): Promise<Shapes[Type]> {
     const found = (): Shapes[Type] | undefined => this.of(type).find(fits)
-    await eventually(() => assert.ok(found() !== undefined, `a frame '${type}'`), { timeoutMs: this.timeoutMs })
+    await eventually(() => assert.ok(found() !== undefined, `a frame '${type}'`), {
+      timeoutMs: this.timeoutMs,
+    })
     const frame = found()
     assert.ok(frame !== undefined)
     return frame

@@ -37,7 +37,7 @@ export async function checkWithBrowser(): Promise<CheckOutcome> {
       readEventsOverAKill(cluster, (url) => openEvents(browser, server.url, url)),
     )
     await look('fetch and WebSocket', (cluster) => speakFromPage(browser, server.url, cluster))
-await look('a consumer group', (cluster) => shareAmongPages(browser, server.url, cluster.urls))
+    await look('a consumer group', (cluster) => shareAmongPages(browser, server.url, cluster.urls))
     await look('the console', (cluster) => tryInConsole(browser, cluster.urls[0]!))
     await look('/docs', (cluster) => lookAtDocs(browser, cluster.urls[0]!))
     sentences.push(`README page: ${await tryReadmePage(browser)}`)

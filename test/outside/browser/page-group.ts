@@ -4,7 +4,11 @@ import { upTo } from '../../support/lists.ts'
 import type { Browser } from './chromium.ts'
 
 /** Two pages join a group with nothing but `new WebSocket`. Chromium's own pongs acknowledge the records. */
-export async function shareAmongPages(browser: Browser, pageUrl: string, urls: readonly string[]): Promise<string> {
+export async function shareAmongPages(
+  browser: Browser,
+  pageUrl: string,
+  urls: readonly string[],
+): Promise<string> {
   // The lease outlasts the check, so only leaving can move a partition.
   const scene = await GroupScene.create(urls[0]!, { partitions: 2, config: { leaseMs: 600_000 } })
   const join = async (url: string) => {

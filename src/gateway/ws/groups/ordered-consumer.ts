@@ -85,7 +85,7 @@ export class OrderedConsumer implements Consumer, MemberListener {
     const release = this.#findAll(ack.release ?? []).map(({ assignment }) => claimOf(assignment))
     if (accepted.length + release.length === 0) return { lost }
 
-this.#setState(release, 'released')
+    this.#setState(release, 'released')
     const stale = await this.#commit({ positions, failed, release })
     return { lost: [...lost, ...accepted.filter(({ partition }) => stale.includes(partition))] }
   }
@@ -101,9 +101,7 @@ this.#setState(release, 'released')
   }
 
   assigned(assignments: readonly Assignment[]): void {
-    const partitions = assignments.filter((assignment) => this.#find(assignment)?.state !== 'released')
-    if (partitions.length === 0) return
-    for (const assignment of partitions) {
+    for (const assignment of assignments) {
       if (this.#find(assignment) !== undefined) continue
       const { partition, nextOffset } = assignment
       this.#owned.set(partition, {
@@ -114,17 +112,8 @@ this.#setState(release, 'released')
         gap: undefined,
       })
     }
-    this.#context.report({
-      type: 'assigned',
-      partitions: partitions.map(({ partition, fence, nextOffset, source, attempt }) => ({
-        partition,
-        fence,
-        nextOffset,
-        source,
-        attempt,
-      })),
-    })
-    this.#setState(partitions, 'reading')
+this.#context.report({ type: 'assigned', partitions: [...assignments] })
+    this.#setState(assignments, 'reading')
   }
 
   revoking(claims: readonly Claim[], inMs: number): void {
@@ -132,7 +121,7 @@ this.#setState(release, 'released')
     this.#context.report({
       type: 'revoking',
       partitions: claims.map(claimOf),
-      inMs: Math.max(0, Math.floor(inMs)),
+      inMs,
     })
     this.#advance(claims)
   }

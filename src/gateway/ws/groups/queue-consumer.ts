@@ -1,4 +1,3 @@
-import { randomUUID } from 'node:crypto'
 import type { Fetched, Settlement } from '../../../types/consumer-groups.ts'
 import { GROUP_LIMITS } from '../../../types/group-settings.ts'
 import type { RecordId } from '../../../types/group-status.ts'
@@ -27,6 +26,7 @@ export class QueueConsumer implements Consumer {
   /** The latest delivery of a record that is suspected of crashing its workers. */
   #isolated: string | undefined
   #extendingAll: Promise<Acked> | undefined
+  #meanRecordBytes = 0
   #running: Promise<void> | undefined
 
   constructor(context: ConsumerContext, outbox: Outbox) {
@@ -45,9 +45,9 @@ export class QueueConsumer implements Consumer {
 
   start(): void {
     this.#running = this.#run().catch((error: unknown) => {
-// A fetch that was cancelled must not end the subscription, which still takes acks.
-if (this.#outbox.isOpen) this.#context.fail(error)
-})
+      // A fetch that was cancelled must not end the subscription, which still takes acks.
+      if (this.#outbox.isOpen) this.#context.fail(error)
+    })
   }
 
   tick(): void {
@@ -114,13 +114,14 @@ if (this.#outbox.isOpen) this.#context.fail(error)
   #fetch({ records, bytes }: Credit): Promise<Fetched> {
     const { gateway, group } = this.#context
     const { signal } = this.#outbox
+const bytesMax = Math.min(bytes, FETCH_BYTES_MAX)
+// Records that do not fit must be released again, which costs a log entry.
+const fitting = Math.max(1, Math.floor(bytesMax / this.#meanRecordBytes))
     const request = {
       mode: 'queue',
-      limit: Math.min(records, GROUP_LIMITS.recordsPerDelivery, HELD_RECORDS_MAX - this.#held.recordCount),
-      bytesMax: Math.min(bytes, FETCH_BYTES_MAX),
+      limit: Math.min(records, fitting, GROUP_LIMITS.recordsPerDelivery, HELD_RECORDS_MAX - this.#held.recordCount),
+      bytesMax,
       waitMs: WAIT_MS,
-      // If a coordinator leases records and fails before it responds, the retry gets the same records.
-      idempotencyKey: randomUUID(),
       signal,
     } as const
     return retryCall(this.#context, () => gateway.ports.groups.fetch(group, request), signal)
@@ -130,13 +131,15 @@ if (this.#outbox.isOpen) this.#context.fail(error)
     if (delivery === undefined) return
     const { timers } = this.#context
     const expiresAtMs = timers.nowMs() + leaseMs
-    await READER_SCHEDULER.enter(records.reduce((sum, { record }) => sum + creditBytesOf(record), 0))
+    const bytes = records.reduce((sum, { record }) => sum + creditBytesOf(record), 0)
+this.#meanRecordBytes = bytes / records.length
+await READER_SCHEDULER.enter(bytes)
     if (!this.#outbox.isOpen || !this.#isClientAlive()) {
       await this.#settlements.addAlone({ delivery, rest: { as: 'released' } })
       return
     }
     this.#held.add(delivery, records.map(idOf), expiresAtMs)
-    if (isIsolated === true) this.#isolated = delivery
+    if (isIsolated) this.#isolated = delivery
     const leftMs = Math.max(0, Math.floor(expiresAtMs - timers.nowMs()))
     // Each partition has its own source.
     for (const [source, ofPartition] of groupBy(records, (record) => record.source))
@@ -153,7 +156,7 @@ if (this.#outbox.isOpen) this.#context.fail(error)
     if (extend !== true) return { lost: lost.length === 0 ? lost : intersection(named, lost) }
     const held = this.#held.get(delivery)
     if (held !== undefined && leaseMs !== undefined) held.expiresAtMs = this.#context.timers.nowMs() + leaseMs
-    return { lost, leaseMs: leaseMs === undefined ? undefined : Math.floor(leaseMs) }
+    return { lost, leaseMs }
   }
 
   /** Concurrent calls share their requests, because one small frame can cause thousands of them. */

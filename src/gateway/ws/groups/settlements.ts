@@ -35,7 +35,7 @@ export class Settlements {
     return waiting.result
   }
 
-  /** For a settlement that may be invalid, and must not make others fail. */
+  /** For `rest`, and for unchecked records, which could make a combined settlement grow without bound. */
   addAlone(settlement: Settlement): Promise<Settled> {
     const earlier = this.#latest.get(settlement.delivery)
     return Promise.resolve(earlier).then(() => this.#send(settlement))

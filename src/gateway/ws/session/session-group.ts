@@ -74,7 +74,7 @@ export class SessionGroup extends GroupSubscription {
 
   /** Errors: 'not-found', 'overloaded', and those of `readAck` and `ack`. */
   async handleAck(frame: ClientFrameOf<'ack' | 'release'>, frameBytes: number): Promise<void> {
-    const { parts, send } = this.#options
+    const { parts, send, onFailed } = this.#options
     const { sid } = frame
     if (this.mode === undefined)
       throw new SynodError('not-found', `The subscription '${sid}' is not active.`, {
@@ -82,14 +82,18 @@ export class SessionGroup extends GroupSubscription {
       })
     const ack = readAck(frame, this.mode)
     const bytes = frameBytes + ACK_OVERHEAD_BYTES
-    if (!parts.budget.take(bytes))
-      throw new SynodError('overloaded', 'This broker has too many pending requests.')
-    try {
+const isAdmitted = parts.budget.take(bytes)
+try {
+if (!isAdmitted) throw new SynodError('overloaded', 'This broker has too many pending requests.')
       const { lost, leaseMs } = await this.ack(ack)
       if (frame.type === 'ack' && frame.id !== undefined)
         send({ type: 'acked', id: frame.id, sid, lost: [...new Set(lost.map(recordIdText))], leaseMs })
-    } finally {
-      parts.budget.give(bytes)
+    } catch (error) {
+// If the ack named a failed record, the client's next position would skip it.
+if (error instanceof SynodError && error.code === 'overloaded') onFailed(error)
+throw error
+} finally {
+if (isAdmitted) parts.budget.give(bytes)
     }
   }
 }

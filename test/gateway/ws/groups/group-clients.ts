@@ -14,13 +14,21 @@ export class GroupClient extends SessionClient {
   /** Each record so far, with the lease fields of its frame. */
   get records() {
     return this.of('records').flatMap(({ records, delivery, fence, source }) =>
-      records.map((record) => ({ ...record, id: `${record.partition}@${record.offset}`, delivery, fence, source })),
+      records.map((record) => ({
+        ...record,
+        id: `${record.partition}@${record.offset}`,
+        delivery,
+        fence,
+        source,
+      })),
     )
   }
 
   /** Waits for exactly this many records in total. */
   async received(count: number) {
-    await within(PATIENCE_MS, () => assert.equal(this.records.length, count, JSON.stringify(this.frames.slice(-4)).slice(0, 2_000)))
+    await within(PATIENCE_MS, () =>
+      assert.equal(this.records.length, count, JSON.stringify(this.frames.slice(-4)).slice(0, 2_000)),
+    )
     return this.records
   }
 
@@ -51,7 +59,8 @@ export class GroupClient extends SessionClient {
     const reading = new Set<number>()
     for (const frame of this.frames) {
       if (frame.type === 'records' && frame.fence !== undefined)
-        for (const { partition } of frame.records) assert.ok(reading.has(partition) && fences.get(partition) === frame.fence)
+        for (const { partition } of frame.records)
+          assert.ok(reading.has(partition) && fences.get(partition) === frame.fence)
       if (!('partitions' in frame)) continue
       for (const { partition, fence } of frame.partitions) {
         if (frame.type === 'assigned' && !fences.has(partition)) fences.set(partition, fence)

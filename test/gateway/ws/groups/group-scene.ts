@@ -90,12 +90,29 @@ export class GroupScene {
   }
 
   async join(options: JoinOptions = {}): Promise<GroupClient> {
-    const { url = this.url, member, ack, credit = PLENTY.records, bytes = PLENTY.bytes, protocol, autoPong = true } = options
-    const client = new GroupClient(new WebSocket(`${url.replace('http', 'ws')}/v1/ws`, protocol, { autoPong }))
+    const {
+      url = this.url,
+      member,
+      ack,
+      credit = PLENTY.records,
+      bytes = PLENTY.bytes,
+      protocol,
+      autoPong = true,
+    } = options
+    const client = new GroupClient(
+      new WebSocket(`${url.replace('http', 'ws')}/v1/ws`, protocol, { autoPong }),
+    )
     this.#clients.push(client)
     await once(client.socket, 'open')
     const group = { name: 'g', mode: this.#mode, member, ack }
-    client.send({ type: 'subscribe', id: 'join', sid: 'a', topic: this.topic, group, credit: { records: credit, bytes } })
+    client.send({
+      type: 'subscribe',
+      id: 'join',
+      sid: 'a',
+      topic: this.topic,
+      group,
+      credit: { records: credit, bytes },
+    })
     await client.next('subscribed').catch(() => assert.fail(JSON.stringify([client.frames, client.faults])))
     return client
   }

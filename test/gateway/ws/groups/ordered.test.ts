@@ -85,7 +85,13 @@ describe('an ordered group in a session', { concurrency: 4 }, () => {
     assert.deepEqual((await client.ack(at(3, fence))).lost, ['0@2'])
     assert.equal((await client.next('revoked')).reason, 'failed')
     const again = (await client.received(5)).slice(3)
-    assert.deepEqual([pluck(again, 'offset'), pluck(again, 'attempt')], [[1, 2], [2, 1]])
+    assert.deepEqual(
+      [pluck(again, 'offset'), pluck(again, 'attempt')],
+      [
+        [1, 2],
+        [2, 1],
+      ],
+    )
   })
 
   test('an ack from before a seek commits nothing, with or without its fence', async (t) => {
@@ -95,7 +101,8 @@ describe('an ordered group in a session', { concurrency: 4 }, () => {
     await scene.call('POST', '/groups/g/seek', { to: '0@1' })
     assert.equal((await client.next('revoked')).reason, 'seek')
     assert.notEqual((await client.received(6))[5]?.source, source)
-    for (const ack of [at(5), at(5, fence), { failed: [{ record: '0@4' }] }]) assert.deepEqual((await client.ack(ack)).lost, ['0@4'])
+    for (const ack of [at(5), at(5, fence), { failed: [{ record: '0@4' }] }])
+      assert.deepEqual((await client.ack(ack)).lost, ['0@4'])
     await scene.untilPositions([1])
   })
 
@@ -108,7 +115,10 @@ describe('an ordered group in a session', { concurrency: 4 }, () => {
     const after = await scene.join({ member: (await before.next('subscribed')).member, credit: 0 })
     const { fence, source } = (await after.next('assigned')).partitions[0]!
     assert.equal(source, before.records[0]?.source)
-    const [code, { lost }] = await Promise.all([after.rejected({ type: 'ack', ...at(6, fence) }), after.ack(at(4, fence))])
+    const [code, { lost }] = await Promise.all([
+      after.rejected({ type: 'ack', ...at(6, fence) }),
+      after.ack(at(4, fence)),
+    ])
     assert.deepEqual([code, lost], ['offset-out-of-range', []])
     assert.deepEqual(standby.of('assigned'), [])
     after.socket.close(1000)
@@ -118,7 +128,8 @@ describe('an ordered group in a session', { concurrency: 4 }, () => {
   test('a named member keeps its partitions, and `end` follows its acks', async (t) => {
     const scene = await open(t, { records: 3_000 })
     const client = await scene.join({ member: 'worker-1' })
-    for (const { offset } of await client.received(3_000)) client.send({ type: 'ack', sid: 'a', ...at(offset + 1) })
+    for (const { offset } of await client.received(3_000))
+      client.send({ type: 'ack', sid: 'a', ...at(offset + 1) })
     await client.unsubscribe()
     const { lag, members } = await scene.status()
     assert.deepEqual([lag, pluck(members, 'partitions')], [0, [[0]]])
@@ -142,7 +153,7 @@ describe('an ordered group in a session', { concurrency: 4 }, () => {
     const client = await scene.join({ credit: 1 })
     await client.received(1)
     await scene.produce(3)
-    await scene.call('DELETE', '/partitions/0/records?before=5')
+    await scene.call('POST', '/partitions/0/trim', { beforeOffset: 5 })
     client.grant(10)
     const { lost, resumeFrom } = await client.next('reset')
     assert.deepEqual([lost, resumeFrom], [3, [{ partition: 0, nextOffset: 5 }]])
@@ -164,7 +175,13 @@ describe('an ordered group in a session', { concurrency: 4 }, () => {
   test('an invalid request fails alone, but an invalid ack without an id ends the subscription', async (t) => {
     const scene = await open(t)
     const client = await scene.join()
-    const subscribe = { type: 'subscribe', sid: 'b', topic: scene.topic, group: { name: 'g' }, credit: { records: 1, bytes: 1 } }
+    const subscribe = {
+      type: 'subscribe',
+      sid: 'b',
+      topic: scene.topic,
+      group: { name: 'g' },
+      credit: { records: 1, bytes: 1 },
+    }
     client.send({ ...subscribe, id: 'plain', sid: 'plain', group: null })
     for (const [frame, code] of [
       [{ type: 'seek', from: 'latest' }, 'invalid-field'],

@@ -45,12 +45,12 @@ describe('a queue in a session', { concurrency: 4 }, () => {
     const client = await scene.join({ credit: 1 })
     const { delivery } = (await client.received(1))[0]!
     const responses = await Promise.all([
-      client.rejected({ type: 'ack', delivery, done: ['0@2'] }),
+      client.ack({ delivery, done: ['0@2'] }).then(({ lost }) => lost),
       client.rejected({ type: 'ack', delivery: 'invented', done: ['0@0'] }),
       client.rejected({ type: 'ack', positions: [{ partition: 0, nextOffset: 3 }] }),
       client.ack({ done: ['0@0', '0@1', '9@99'] }).then(({ lost }) => lost),
     ])
-    assert.deepEqual(responses, ['invalid-delivery', 'invalid-delivery', 'invalid-field', ['0@1', '9@99']])
+    assert.deepEqual(responses, [['0@2'], 'invalid-delivery', 'invalid-field', ['0@1', '9@99']])
     assert.equal((await scene.status()).lag, 2)
   })
 

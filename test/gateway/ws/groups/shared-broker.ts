@@ -14,5 +14,6 @@ export function scenesOnOneBroker(defaults: SceneSetup = {}) {
     await broker.stop()
     rmSync(folder, { recursive: true, force: true })
   })
-  return (t: TestContext, setup: SceneSetup = {}) => GroupScene.create(broker.url, { ...defaults, ...setup }, t)
+  return (t: TestContext, setup: SceneSetup = {}) =>
+    GroupScene.create(broker.url, { ...defaults, ...setup }, t)
 }

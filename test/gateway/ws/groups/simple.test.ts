@@ -37,7 +37,10 @@ describe('a group on the simple WebSocket', { concurrency: 4 }, () => {
       assert.deepEqual([omitted, attempt], [true, 1])
     })
 
-    for (const [path, code] of [['/groups/g', 'group-not-found'], ['', 'topic-deleted']] as const)
+    for (const [path, code] of [
+      ['/groups/g', 'group-not-found'],
+      ['', 'topic-deleted'],
+    ] as const)
       test(`${mode}: ${code} closes the socket with 4507, but ends only the subscription of a session`, async (t) => {
         const scene = await open(t, { mode })
         const [simple, session] = [await scene.joinSimple(), await scene.join()]
@@ -64,7 +67,8 @@ describe('a group on the simple WebSocket', { concurrency: 4 }, () => {
 
   test('invalid parameters fail the handshake', async (t) => {
     const scene = await open(t, { config: {} })
-    for (const query of ['&partition=0', '&mode=qeue', '&member=a%20b', '%20x']) await assert.rejects(scene.joinSimple(query), /400/)
+    for (const query of ['&partition=0', '&mode=qeue', '&member=a%20b', '%20x'])
+      await assert.rejects(scene.joinSimple(query), /400/)
     await assert.rejects(scene.joinSimple('&mode=queue'), /409/)
     await assert.rejects(once(new WebSocket(scene.simpleUrl('').replace('group=', 'member=')), 'open'), /400/)
   })

@@ -22,7 +22,7 @@ test('rule 1: subscribed comes before any record, with the start positions, fixe
     { partition: 2, nextOffset: 0 },
   ])
   assert.deepEqual([epoch, id], [0, 'subscribe a'])
-  assert.deepEqual([...decodeCursor(cursor).positions.values()], [0, 2, 0])
+  assert.deepEqual([...decodeCursor(cursor!).positions.values()], [0, 2, 0])
   log.put(topic, 1, [{ value: 'c' }])
   await client.next('records')
   assert.deepEqual(pluck(client.frames, 'type'), ['welcome', 'subscribed', 'records'])
