@@ -33,7 +33,7 @@ channels:
       - 4500: the client sent an invalid frame: fix it before reconnecting
       - 4504: none of the offered subprotocols is supported: offer a supported one
       - 4505: more subscriptions than `welcome` allows: open another session for them
-      - 4506: another instance took over a producer of this session with a newer epoch: stop
+      - 4506: another instance took over a producer of this session, or the member of this simple subscription: stop
       - 4507: a simple subscription failed permanently: do not repeat the same request
 
       After any code from 4100 to 4199, reconnect with backoff. After 4500 to 4599, do not reconnect.
@@ -50,6 +50,10 @@ channels:
         $ref: "#/components/messages/unsubscribe"
       ping:
         $ref: "#/components/messages/ping"
+      ack:
+        $ref: "#/components/messages/ack"
+      release:
+        $ref: "#/components/messages/release"
       binaryProduce:
         $ref: "#/components/messages/binaryProduce"
       welcome:
@@ -72,6 +76,14 @@ channels:
         $ref: "#/components/messages/error"
       pong:
         $ref: "#/components/messages/pong"
+      acked:
+        $ref: "#/components/messages/acked"
+      assigned:
+        $ref: "#/components/messages/assigned"
+      revoking:
+        $ref: "#/components/messages/revoking"
+      revoked:
+        $ref: "#/components/messages/revoked"
       binaryRecords:
         $ref: "#/components/messages/binaryRecords"
 operations:
@@ -88,6 +100,8 @@ operations:
       - $ref: "#/channels/session/messages/seek"
       - $ref: "#/channels/session/messages/unsubscribe"
       - $ref: "#/channels/session/messages/ping"
+      - $ref: "#/channels/session/messages/ack"
+      - $ref: "#/channels/session/messages/release"
       - $ref: "#/channels/session/messages/binaryProduce"
   brokerSends:
     action: send
@@ -106,6 +120,10 @@ operations:
       - $ref: "#/channels/session/messages/goaway"
       - $ref: "#/channels/session/messages/error"
       - $ref: "#/channels/session/messages/pong"
+      - $ref: "#/channels/session/messages/acked"
+      - $ref: "#/channels/session/messages/assigned"
+      - $ref: "#/channels/session/messages/revoking"
+      - $ref: "#/channels/session/messages/revoked"
       - $ref: "#/channels/session/messages/binaryRecords"
 components:
   messages:
@@ -185,6 +203,32 @@ components:
           payload:
             type: ping
             id: "3"
+    ack:
+      name: ack
+      title: ack
+      payload:
+        $ref: "#/components/schemas/AckFrame"
+      examples:
+        - name: ack
+          payload:
+            type: ack
+            id: "6"
+            sid: b
+            positions:
+              - partition: 0
+                nextOffset: 1
+    release:
+      name: release
+      title: release
+      payload:
+        $ref: "#/components/schemas/ReleaseFrame"
+      examples:
+        - name: release
+          payload:
+            type: release
+            sid: b
+            partitions:
+              - partition: 0
     binaryProduce:
       name: binaryProduce
       title: binaryProduce
@@ -240,12 +284,204 @@ components:
       title: pong
       payload:
         $ref: "#/components/schemas/PongFrame"
+    acked:
+      name: acked
+      title: acked
+      payload:
+        $ref: "#/components/schemas/AckedFrame"
+    assigned:
+      name: assigned
+      title: assigned
+      payload:
+        $ref: "#/components/schemas/AssignedFrame"
+    revoking:
+      name: revoking
+      title: revoking
+      payload:
+        $ref: "#/components/schemas/RevokingFrame"
+    revoked:
+      name: revoked
+      title: revoked
+      payload:
+        $ref: "#/components/schemas/RevokedFrame"
     binaryRecords:
       name: binaryRecords
       title: binaryRecords
       payload:
         $ref: "#/components/schemas/BinaryRecordsFrame"
   schemas:
+    AckFailure:
+      type: object
+      properties:
+        record:
+          type: string
+          pattern: ^(\d{1,5})@(\d{1,15})$
+          description: A record, as partition@offset.
+          example: 0@17
+        delayMs:
+          type: integer
+          minimum: 0
+          maximum: 43200000
+          description: "The time until the next attempt. Default: the group’s backoff."
+          format: int64
+        reason:
+          type: string
+          description: Shown if the record is parked. The broker keeps the first 200 bytes.
+        fence:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: "Ordered mode: the fence from `assigned`. Without it, only records that were sent since then count."
+          format: int64
+      required:
+        - record
+      additionalProperties: false
+    AckFrame:
+      type: object
+      properties:
+        type:
+          type: string
+          enum:
+            - ack
+        id:
+          type: string
+          minLength: 1
+          maxLength: 64
+          description: A request id that the client chooses. The response repeats it.
+        sid:
+          type: string
+          minLength: 1
+          maxLength: 64
+          description: A subscription id that the client chooses. It must be unique within the session.
+          example: a
+        positions:
+          type: array
+          items:
+            $ref: "#/components/schemas/AckPosition"
+          maxItems: 1000
+          description: "Ordered mode: commits all records below these positions."
+        failed:
+          type: array
+          items:
+            $ref: "#/components/schemas/AckFailure"
+          maxItems: 1000
+          description: Records to retry. In ordered mode, this commits all earlier records and ends the fence.
+        delivery:
+          type: string
+          description: "Queue mode: the delivery of the records. Default: those that this subscription holds."
+        done:
+          type: array
+          items:
+            type: string
+            pattern: ^(\d{1,5})@(\d{1,15})$
+            description: A record, as partition@offset.
+            example: 0@17
+          maxItems: 1000
+          description: "Queue mode: records that were processed."
+        released:
+          type: array
+          items:
+            type: string
+            pattern: ^(\d{1,5})@(\d{1,15})$
+            description: A record, as partition@offset.
+            example: 0@17
+          maxItems: 1000
+          description: "Queue mode: records whose work never began."
+        extend:
+          type: boolean
+          description: "Queue mode: restarts the lease of the remaining records."
+      required:
+        - type
+        - sid
+      additionalProperties: false
+      description: Reports progress to a group. With an `id`, the response is `acked` or `error`.
+    AckPosition:
+      type: object
+      properties:
+        partition:
+          type: integer
+          minimum: 0
+          maximum: 99999
+          description: The partition number, starting at 0.
+          format: int64
+        nextOffset:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: The offset at which the group continues.
+          format: int64
+        fence:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: "Ordered mode: the fence from `assigned`. Without it, only records that were sent since then count."
+          format: int64
+      required:
+        - partition
+        - nextOffset
+      additionalProperties: false
+    AckedFrame:
+      type: object
+      properties:
+        type:
+          type: string
+          enum:
+            - acked
+        id:
+          type: string
+          minLength: 1
+          maxLength: 64
+          description: A request id that the client chooses. The response repeats it.
+        sid:
+          type: string
+          minLength: 1
+          maxLength: 64
+          description: A subscription id that the client chooses. It must be unique within the session.
+          example: a
+        lost:
+          type: array
+          items:
+            type: string
+            pattern: ^(\d{1,5})@(\d{1,15})$
+            description: A record, as partition@offset.
+            example: 0@17
+          description: Records that the client no longer held, or whose lease could not be extended.
+        leaseMs:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: The new lease, if it was extended.
+          format: int64
+      required:
+        - type
+        - id
+        - sid
+        - lost
+      additionalProperties: false
+      description: The ack is durable on a majority.
+    AssignedFrame:
+      type: object
+      properties:
+        type:
+          type: string
+          enum:
+            - assigned
+        sid:
+          type: string
+          minLength: 1
+          maxLength: 64
+          description: A subscription id that the client chooses. It must be unique within the session.
+          example: a
+        partitions:
+          type: array
+          items:
+            $ref: "#/components/schemas/PartitionAssignment"
+      required:
+        - type
+        - sid
+        - partitions
+      additionalProperties: false
+      description: The member now also owns these partitions. With an unchanged fence, this cancels `revoking`.
     BinaryProduceFrame:
       type: object
       properties:
@@ -348,6 +584,12 @@ components:
           additionalProperties:
             type: string
           description: The headers whose values are not UTF-8, in base64.
+        attempt:
+          type: integer
+          minimum: 1
+          maximum: 9007199254740991
+          description: Counts the attempts to process this record, starting at 1.
+          format: int64
         form:
           type: string
           enum:
@@ -584,6 +826,12 @@ components:
         - closeInMs
       additionalProperties: false
       description: The broker is shutting down. Resume from your cursors on another broker.
+    GroupMode:
+      type: string
+      enum:
+        - ordered
+        - queue
+      description: "`ordered`: each partition has one owner at a time. `queue`: each record is leased to one worker at a time."
     HeartbeatFrame:
       type: object
       properties:
@@ -600,6 +848,62 @@ components:
         - subs
       additionalProperties: false
       description: Shows that the broker is alive, and reports the progress of each subscription.
+    PartitionAssignment:
+      type: object
+      properties:
+        partition:
+          type: integer
+          minimum: 0
+          maximum: 99999
+          description: The partition number, starting at 0.
+          format: int64
+        nextOffset:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: The offset at which the group continues.
+          format: int64
+        fence:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: Grows whenever a partition of an ordered group changes hands.
+          format: int64
+        source:
+          type: string
+          description: Identifies the group and partition, to deduplicate outputs. Only a seek changes it.
+        attempt:
+          type: integer
+          minimum: 1
+          maximum: 9007199254740991
+          description: Counts the attempts to process this record, starting at 1.
+          format: int64
+      required:
+        - partition
+        - nextOffset
+        - fence
+        - source
+        - attempt
+      additionalProperties: false
+    PartitionClaim:
+      type: object
+      properties:
+        partition:
+          type: integer
+          minimum: 0
+          maximum: 99999
+          description: The partition number, starting at 0.
+          format: int64
+        fence:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: Grows whenever a partition of an ordered group changes hands.
+          format: int64
+      required:
+        - partition
+        - fence
+      additionalProperties: false
     PingFrame:
       type: object
       properties:
@@ -816,65 +1120,6 @@ components:
         - partition
         - timestamp
         - duplicate
-    Record:
-      type: object
-      properties:
-        topic:
-          type: string
-          pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
-          description: The name of a topic.
-          example: orders
-        partition:
-          type: integer
-          minimum: 0
-          maximum: 99999
-          description: The partition number, starting at 0.
-          format: int64
-        offset:
-          type: integer
-          minimum: 0
-          maximum: 9007199254740991
-          description: The position of a record in its partition. Offsets start at 0 and have no gaps.
-          format: int64
-        timestamp:
-          type: string
-          format: date-time
-          description: The producer’s timestamp, or else the time of the append.
-          example: 2026-01-31T12:00:00.000Z
-        key:
-          type: string
-        keyBase64:
-          type: string
-          description: Replaces `key` if the key is not UTF-8.
-        value:
-          description: The value, if it was produced as JSON.
-        text:
-          type: string
-          description: The value, if it is text.
-        base64:
-          type: string
-          description: The value, if it is binary.
-        contentType:
-          type: string
-          description: The content type that the producer sent.
-        headers:
-          type: object
-          additionalProperties:
-            type: string
-          description: Names keep their case.
-          example:
-            trace: abc
-        headersBase64:
-          type: object
-          additionalProperties:
-            type: string
-          description: The headers whose values are not UTF-8, in base64.
-      required:
-        - topic
-        - partition
-        - offset
-        - timestamp
-      description: A tombstone has none of value, text and base64.
     RecordInput:
       type: object
       properties:
@@ -939,18 +1184,77 @@ components:
         records:
           type: array
           items:
-            $ref: "#/components/schemas/Record"
+            $ref: "#/components/schemas/SessionRecord"
         cursor:
           type: string
-          description: The position after this read. Continue with `from=cursor:…`. At most 8 KiB.
+          description: The position after this frame. Omitted only for a group.
+        source:
+          type: string
+          description: Identifies the group and partition, to deduplicate outputs. Only a seek changes it.
+        fence:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: Grows whenever a partition of an ordered group changes hands.
+          format: int64
+        delivery:
+          type: string
+          description: An opaque token for records that were leased together. At most 200 characters.
+        leaseMs:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: "Queue mode: what is left of the delivery’s lease."
+          format: int64
       required:
         - type
         - sid
         - epoch
         - records
-        - cursor
       additionalProperties: false
-      description: Records of one partition in offset order. Within an epoch, none is skipped or repeated.
+      description: Records of one partition. Without a group, they are in offset order, and none is skipped or repeated within an epoch.
+    ReleaseFrame:
+      type: object
+      properties:
+        type:
+          type: string
+          enum:
+            - release
+        sid:
+          type: string
+          minLength: 1
+          maxLength: 64
+          description: A subscription id that the client chooses. It must be unique within the session.
+          example: a
+        partitions:
+          type: array
+          items:
+            $ref: "#/components/schemas/ReleasedPartition"
+          maxItems: 1000
+      required:
+        - type
+        - sid
+        - partitions
+      additionalProperties: false
+      description: Gives partitions back to an ordered group. `revoked` follows.
+    ReleasedPartition:
+      type: object
+      properties:
+        partition:
+          type: integer
+          minimum: 0
+          maximum: 99999
+          description: The partition number, starting at 0.
+          format: int64
+        fence:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: Grows whenever a partition of an ordered group changes hands.
+          format: int64
+      required:
+        - partition
+      additionalProperties: false
     ResetFrame:
       type: object
       properties:
@@ -986,7 +1290,7 @@ components:
             $ref: "#/components/schemas/SessionPosition"
         cursor:
           type: string
-          description: The position after this read. Continue with `from=cursor:…`. At most 8 KiB.
+          description: The position after this frame. Omitted only for a group.
       required:
         - type
         - sid
@@ -994,9 +1298,70 @@ components:
         - reason
         - lost
         - resumeFrom
-        - cursor
       additionalProperties: false
       description: The next records were trimmed. The subscription continues at the earliest remaining record.
+    RevokedFrame:
+      type: object
+      properties:
+        type:
+          type: string
+          enum:
+            - revoked
+        sid:
+          type: string
+          minLength: 1
+          maxLength: 64
+          description: A subscription id that the client chooses. It must be unique within the session.
+          example: a
+        partitions:
+          type: array
+          items:
+            $ref: "#/components/schemas/PartitionClaim"
+        reason:
+          type: string
+          enum:
+            - released
+            - lease
+            - seek
+            - failed
+            - fenced
+      required:
+        - type
+        - sid
+        - partitions
+        - reason
+      additionalProperties: false
+      description: The member no longer owns these partitions. Stop working on their records.
+    RevokingFrame:
+      type: object
+      properties:
+        type:
+          type: string
+          enum:
+            - revoking
+        sid:
+          type: string
+          minLength: 1
+          maxLength: 64
+          description: A subscription id that the client chooses. It must be unique within the session.
+          example: a
+        partitions:
+          type: array
+          items:
+            $ref: "#/components/schemas/PartitionClaim"
+        inMs:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: The time until the member loses them anyway.
+          format: int64
+      required:
+        - type
+        - sid
+        - partitions
+        - inMs
+      additionalProperties: false
+      description: No more records of these partitions follow. Finish, commit, and send `release`.
     SeekFrame:
       type: object
       properties:
@@ -1019,7 +1384,7 @@ components:
           type: string
           minLength: 1
           maxLength: 16384
-          description: Where to start, as in the query of a stream; `latest` if neither this nor a cursor is given.
+          description: "Where to start, as in the query of a stream. Default: the cursor, `earliest` for a new group, or else `latest`."
         cursor:
           type: string
           description: The position after this read. Continue with `from=cursor:…`. At most 8 KiB.
@@ -1048,6 +1413,31 @@ components:
         - records
         - bytes
       additionalProperties: false
+    SessionGroup:
+      type: object
+      properties:
+        name:
+          type: string
+          pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
+          description: The name of a consumer group.
+          example: mailer
+        mode:
+          $ref: "#/components/schemas/GroupMode"
+        member:
+          type: string
+          pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,63}$
+          description: The name of a member of an ordered group.
+          example: worker-1
+        ack:
+          type: string
+          enum:
+            - manual
+            - auto
+          description: "With `auto`, a record is acknowledged as soon as the client has received it. Default: manual."
+      required:
+        - name
+      additionalProperties: false
+      description: Shares the records with the other subscribers of this group. Excludes `cursor` and `partitions`.
     SessionPosition:
       type: object
       properties:
@@ -1067,6 +1457,71 @@ components:
         - partition
         - nextOffset
       additionalProperties: false
+    SessionRecord:
+      type: object
+      properties:
+        topic:
+          type: string
+          pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
+          description: The name of a topic.
+          example: orders
+        partition:
+          type: integer
+          minimum: 0
+          maximum: 99999
+          description: The partition number, starting at 0.
+          format: int64
+        offset:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: The position of a record in its partition. Offsets start at 0 and have no gaps.
+          format: int64
+        timestamp:
+          type: string
+          format: date-time
+          description: The producer’s timestamp, or else the time of the append.
+          example: 2026-01-31T12:00:00.000Z
+        key:
+          type: string
+        keyBase64:
+          type: string
+          description: Replaces `key` if the key is not UTF-8.
+        value:
+          description: The value, if it was produced as JSON.
+        text:
+          type: string
+          description: The value, if it is text.
+        base64:
+          type: string
+          description: The value, if it is binary.
+        contentType:
+          type: string
+          description: The content type that the producer sent.
+        headers:
+          type: object
+          additionalProperties:
+            type: string
+          description: Names keep their case.
+          example:
+            trace: abc
+        headersBase64:
+          type: object
+          additionalProperties:
+            type: string
+          description: The headers whose values are not UTF-8, in base64.
+        attempt:
+          type: integer
+          minimum: 1
+          maximum: 9007199254740991
+          description: Counts the attempts to process this record, starting at 1.
+          format: int64
+      required:
+        - topic
+        - partition
+        - offset
+        - timestamp
+      description: A record. In a group, it has an `attempt`.
     SubscribeFrame:
       type: object
       properties:
@@ -1105,12 +1560,14 @@ components:
           type: string
           minLength: 1
           maxLength: 16384
-          description: Where to start, as in the query of a stream; `latest` if neither this nor a cursor is given.
+          description: "Where to start, as in the query of a stream. Default: the cursor, `earliest` for a new group, or else `latest`."
         cursor:
           type: string
           description: The position after this read. Continue with `from=cursor:…`. At most 8 KiB.
         credit:
           $ref: "#/components/schemas/SessionCredit"
+        group:
+          $ref: "#/components/schemas/SessionGroup"
       required:
         - type
         - id
@@ -1149,14 +1606,26 @@ components:
             $ref: "#/components/schemas/SessionPosition"
         cursor:
           type: string
-          description: The position after this read. Continue with `from=cursor:…`. At most 8 KiB.
+          description: The position after this frame. Omitted only for a group.
+        mode:
+          $ref: "#/components/schemas/GroupMode"
+        member:
+          type: string
+          pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,63}$
+          description: The name of a member of an ordered group.
+          example: worker-1
+        leaseMs:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: "Groups only: the lease. Reconnect if no frame arrives for half of it."
+          format: int64
       required:
         - type
         - id
         - sid
         - epoch
         - positions
-        - cursor
       additionalProperties: false
       description: The subscription has started. Records follow from these positions.
     SubscriptionState:
@@ -1179,6 +1648,12 @@ components:
           minimum: 0
           maximum: 9007199254740991
           description: Records that are known and not yet sent.
+          format: int64
+        leaseMs:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: "Groups only: the lease. Reconnect if no frame arrives for half of it."
           format: int64
         creditLeft:
           type: object
@@ -1221,6 +1696,11 @@ components:
           maxLength: 64
           description: A subscription id that the client chooses. It must be unique within the session.
           example: a
+        rest:
+          type: string
+          enum:
+            - released
+          description: "Queue mode: the work on the unacknowledged records never began, so the attempt does not count."
       required:
         - type
         - id

@@ -65,12 +65,14 @@ components:
           type: string
           minLength: 1
           maxLength: 16384
-          description: Where to start, as in the query of a stream; `latest` if neither this nor a cursor is given.
+          description: "Where to start, as in the query of a stream. Default: the cursor, `earliest` for a new group, or else `latest`."
         cursor:
           type: string
           description: The position after this read. Continue with `from=cursor:…`. At most 8 KiB.
         credit:
           $ref: "#/components/schemas/SessionCredit"
+        group:
+          $ref: "#/components/schemas/SessionGroup"
       required:
         - type
         - id
@@ -98,6 +100,37 @@ components:
         - records
         - bytes
       additionalProperties: false
+    SessionGroup:
+      type: object
+      properties:
+        name:
+          type: string
+          pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
+          description: The name of a consumer group.
+          example: mailer
+        mode:
+          $ref: "#/components/schemas/GroupMode"
+        member:
+          type: string
+          pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,63}$
+          description: The name of a member of an ordered group.
+          example: worker-1
+        ack:
+          type: string
+          enum:
+            - manual
+            - auto
+          description: "With `auto`, a record is acknowledged as soon as the client has received it. Default: manual."
+      required:
+        - name
+      additionalProperties: false
+      description: Shares the records with the other subscribers of this group. Excludes `cursor` and `partitions`.
+    GroupMode:
+      type: string
+      enum:
+        - ordered
+        - queue
+      description: "`ordered`: each partition has one owner at a time. `queue`: each record is leased to one worker at a time."
     CreditFrame:
       type: object
       properties:
@@ -251,7 +284,7 @@ components:
           type: string
           minLength: 1
           maxLength: 16384
-          description: Where to start, as in the query of a stream; `latest` if neither this nor a cursor is given.
+          description: "Where to start, as in the query of a stream. Default: the cursor, `earliest` for a new group, or else `latest`."
         cursor:
           type: string
           description: The position after this read. Continue with `from=cursor:…`. At most 8 KiB.
@@ -279,6 +312,11 @@ components:
           maxLength: 64
           description: A subscription id that the client chooses. It must be unique within the session.
           example: a
+        rest:
+          type: string
+          enum:
+            - released
+          description: "Queue mode: the work on the unacknowledged records never began, so the attempt does not count."
       required:
         - type
         - id
@@ -301,6 +339,158 @@ components:
         - type
       additionalProperties: false
       description: Requests a `pong`. For browsers, which cannot send WebSocket pings.
+    AckFrame:
+      type: object
+      properties:
+        type:
+          type: string
+          enum:
+            - ack
+        id:
+          type: string
+          minLength: 1
+          maxLength: 64
+          description: A request id that the client chooses. The response repeats it.
+        sid:
+          type: string
+          minLength: 1
+          maxLength: 64
+          description: A subscription id that the client chooses. It must be unique within the session.
+          example: a
+        positions:
+          type: array
+          items:
+            $ref: "#/components/schemas/AckPosition"
+          maxItems: 1000
+          description: "Ordered mode: commits all records below these positions."
+        failed:
+          type: array
+          items:
+            $ref: "#/components/schemas/AckFailure"
+          maxItems: 1000
+          description: Records to retry. In ordered mode, this commits all earlier records and ends the fence.
+        delivery:
+          type: string
+          description: "Queue mode: the delivery of the records. Default: those that this subscription holds."
+        done:
+          type: array
+          items:
+            type: string
+            pattern: ^(\d{1,5})@(\d{1,15})$
+            description: A record, as partition@offset.
+            example: 0@17
+          maxItems: 1000
+          description: "Queue mode: records that were processed."
+        released:
+          type: array
+          items:
+            type: string
+            pattern: ^(\d{1,5})@(\d{1,15})$
+            description: A record, as partition@offset.
+            example: 0@17
+          maxItems: 1000
+          description: "Queue mode: records whose work never began."
+        extend:
+          type: boolean
+          description: "Queue mode: restarts the lease of the remaining records."
+      required:
+        - type
+        - sid
+      additionalProperties: false
+      description: Reports progress to a group. With an `id`, the response is `acked` or `error`.
+    AckPosition:
+      type: object
+      properties:
+        partition:
+          type: integer
+          minimum: 0
+          maximum: 99999
+          description: The partition number, starting at 0.
+          format: int64
+        nextOffset:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: The offset at which the group continues.
+          format: int64
+        fence:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: "Ordered mode: the fence from `assigned`. Without it, only records that were sent since then count."
+          format: int64
+      required:
+        - partition
+        - nextOffset
+      additionalProperties: false
+    AckFailure:
+      type: object
+      properties:
+        record:
+          type: string
+          pattern: ^(\d{1,5})@(\d{1,15})$
+          description: A record, as partition@offset.
+          example: 0@17
+        delayMs:
+          type: integer
+          minimum: 0
+          maximum: 43200000
+          description: "The time until the next attempt. Default: the group’s backoff."
+          format: int64
+        reason:
+          type: string
+          description: Shown if the record is parked. The broker keeps the first 200 bytes.
+        fence:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: "Ordered mode: the fence from `assigned`. Without it, only records that were sent since then count."
+          format: int64
+      required:
+        - record
+      additionalProperties: false
+    ReleaseFrame:
+      type: object
+      properties:
+        type:
+          type: string
+          enum:
+            - release
+        sid:
+          type: string
+          minLength: 1
+          maxLength: 64
+          description: A subscription id that the client chooses. It must be unique within the session.
+          example: a
+        partitions:
+          type: array
+          items:
+            $ref: "#/components/schemas/ReleasedPartition"
+          maxItems: 1000
+      required:
+        - type
+        - sid
+        - partitions
+      additionalProperties: false
+      description: Gives partitions back to an ordered group. `revoked` follows.
+    ReleasedPartition:
+      type: object
+      properties:
+        partition:
+          type: integer
+          minimum: 0
+          maximum: 99999
+          description: The partition number, starting at 0.
+          format: int64
+        fence:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: Grows whenever a partition of an ordered group changes hands.
+          format: int64
+      required:
+        - partition
+      additionalProperties: false
     WelcomeFrame:
       type: object
       properties:
@@ -390,14 +580,26 @@ components:
             $ref: "#/components/schemas/SessionPosition"
         cursor:
           type: string
-          description: The position after this read. Continue with `from=cursor:…`. At most 8 KiB.
+          description: The position after this frame. Omitted only for a group.
+        mode:
+          $ref: "#/components/schemas/GroupMode"
+        member:
+          type: string
+          pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,63}$
+          description: The name of a member of an ordered group.
+          example: worker-1
+        leaseMs:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: "Groups only: the lease. Reconnect if no frame arrives for half of it."
+          format: int64
       required:
         - type
         - id
         - sid
         - epoch
         - positions
-        - cursor
       additionalProperties: false
       description: The subscription has started. Records follow from these positions.
     SessionPosition:
@@ -441,19 +643,36 @@ components:
         records:
           type: array
           items:
-            $ref: "#/components/schemas/Record"
+            $ref: "#/components/schemas/SessionRecord"
         cursor:
           type: string
-          description: The position after this read. Continue with `from=cursor:…`. At most 8 KiB.
+          description: The position after this frame. Omitted only for a group.
+        source:
+          type: string
+          description: Identifies the group and partition, to deduplicate outputs. Only a seek changes it.
+        fence:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: Grows whenever a partition of an ordered group changes hands.
+          format: int64
+        delivery:
+          type: string
+          description: An opaque token for records that were leased together. At most 200 characters.
+        leaseMs:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: "Queue mode: what is left of the delivery’s lease."
+          format: int64
       required:
         - type
         - sid
         - epoch
         - records
-        - cursor
       additionalProperties: false
-      description: Records of one partition in offset order. Within an epoch, none is skipped or repeated.
-    Record:
+      description: Records of one partition. Without a group, they are in offset order, and none is skipped or repeated within an epoch.
+    SessionRecord:
       type: object
       properties:
         topic:
@@ -506,12 +725,18 @@ components:
           additionalProperties:
             type: string
           description: The headers whose values are not UTF-8, in base64.
+        attempt:
+          type: integer
+          minimum: 1
+          maximum: 9007199254740991
+          description: Counts the attempts to process this record, starting at 1.
+          format: int64
       required:
         - topic
         - partition
         - offset
         - timestamp
-      description: A tombstone has none of value, text and base64.
+      description: A record. In a group, it has an `attempt`.
     ProducedFrame:
       type: object
       properties:
@@ -604,6 +829,12 @@ components:
           maximum: 9007199254740991
           description: Records that are known and not yet sent.
           format: int64
+        leaseMs:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: "Groups only: the lease. Reconnect if no frame arrives for half of it."
+          format: int64
         creditLeft:
           type: object
           properties:
@@ -662,7 +893,7 @@ components:
             $ref: "#/components/schemas/SessionPosition"
         cursor:
           type: string
-          description: The position after this read. Continue with `from=cursor:…`. At most 8 KiB.
+          description: The position after this frame. Omitted only for a group.
       required:
         - type
         - sid
@@ -670,7 +901,6 @@ components:
         - reason
         - lost
         - resumeFrom
-        - cursor
       additionalProperties: false
       description: The next records were trimmed. The subscription continues at the earliest remaining record.
     EndFrame:
@@ -887,6 +1117,186 @@ components:
       required:
         - type
       additionalProperties: false
+    AckedFrame:
+      type: object
+      properties:
+        type:
+          type: string
+          enum:
+            - acked
+        id:
+          type: string
+          minLength: 1
+          maxLength: 64
+          description: A request id that the client chooses. The response repeats it.
+        sid:
+          type: string
+          minLength: 1
+          maxLength: 64
+          description: A subscription id that the client chooses. It must be unique within the session.
+          example: a
+        lost:
+          type: array
+          items:
+            type: string
+            pattern: ^(\d{1,5})@(\d{1,15})$
+            description: A record, as partition@offset.
+            example: 0@17
+          description: Records that the client no longer held, or whose lease could not be extended.
+        leaseMs:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: The new lease, if it was extended.
+          format: int64
+      required:
+        - type
+        - id
+        - sid
+        - lost
+      additionalProperties: false
+      description: The ack is durable on a majority.
+    AssignedFrame:
+      type: object
+      properties:
+        type:
+          type: string
+          enum:
+            - assigned
+        sid:
+          type: string
+          minLength: 1
+          maxLength: 64
+          description: A subscription id that the client chooses. It must be unique within the session.
+          example: a
+        partitions:
+          type: array
+          items:
+            $ref: "#/components/schemas/PartitionAssignment"
+      required:
+        - type
+        - sid
+        - partitions
+      additionalProperties: false
+      description: The member now also owns these partitions. With an unchanged fence, this cancels `revoking`.
+    PartitionAssignment:
+      type: object
+      properties:
+        partition:
+          type: integer
+          minimum: 0
+          maximum: 99999
+          description: The partition number, starting at 0.
+          format: int64
+        nextOffset:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: The offset at which the group continues.
+          format: int64
+        fence:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: Grows whenever a partition of an ordered group changes hands.
+          format: int64
+        source:
+          type: string
+          description: Identifies the group and partition, to deduplicate outputs. Only a seek changes it.
+        attempt:
+          type: integer
+          minimum: 1
+          maximum: 9007199254740991
+          description: Counts the attempts to process this record, starting at 1.
+          format: int64
+      required:
+        - partition
+        - nextOffset
+        - fence
+        - source
+        - attempt
+      additionalProperties: false
+    RevokingFrame:
+      type: object
+      properties:
+        type:
+          type: string
+          enum:
+            - revoking
+        sid:
+          type: string
+          minLength: 1
+          maxLength: 64
+          description: A subscription id that the client chooses. It must be unique within the session.
+          example: a
+        partitions:
+          type: array
+          items:
+            $ref: "#/components/schemas/PartitionClaim"
+        inMs:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: The time until the member loses them anyway.
+          format: int64
+      required:
+        - type
+        - sid
+        - partitions
+        - inMs
+      additionalProperties: false
+      description: No more records of these partitions follow. Finish, commit, and send `release`.
+    PartitionClaim:
+      type: object
+      properties:
+        partition:
+          type: integer
+          minimum: 0
+          maximum: 99999
+          description: The partition number, starting at 0.
+          format: int64
+        fence:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: Grows whenever a partition of an ordered group changes hands.
+          format: int64
+      required:
+        - partition
+        - fence
+      additionalProperties: false
+    RevokedFrame:
+      type: object
+      properties:
+        type:
+          type: string
+          enum:
+            - revoked
+        sid:
+          type: string
+          minLength: 1
+          maxLength: 64
+          description: A subscription id that the client chooses. It must be unique within the session.
+          example: a
+        partitions:
+          type: array
+          items:
+            $ref: "#/components/schemas/PartitionClaim"
+        reason:
+          type: string
+          enum:
+            - released
+            - lease
+            - seek
+            - failed
+            - fenced
+      required:
+        - type
+        - sid
+        - partitions
+        - reason
+      additionalProperties: false
+      description: The member no longer owns these partitions. Stop working on their records.
     BinaryProduceFrame:
       type: object
       properties:
@@ -1047,6 +1457,12 @@ components:
           additionalProperties:
             type: string
           description: The headers whose values are not UTF-8, in base64.
+        attempt:
+          type: integer
+          minimum: 1
+          maximum: 9007199254740991
+          description: Counts the attempts to process this record, starting at 1.
+          format: int64
         form:
           type: string
           enum:
@@ -1445,6 +1861,65 @@ components:
         - nextOffset
         - upToDate
         - cursor
+    Record:
+      type: object
+      properties:
+        topic:
+          type: string
+          pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
+          description: The name of a topic.
+          example: orders
+        partition:
+          type: integer
+          minimum: 0
+          maximum: 99999
+          description: The partition number, starting at 0.
+          format: int64
+        offset:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: The position of a record in its partition. Offsets start at 0 and have no gaps.
+          format: int64
+        timestamp:
+          type: string
+          format: date-time
+          description: The producer’s timestamp, or else the time of the append.
+          example: 2026-01-31T12:00:00.000Z
+        key:
+          type: string
+        keyBase64:
+          type: string
+          description: Replaces `key` if the key is not UTF-8.
+        value:
+          description: The value, if it was produced as JSON.
+        text:
+          type: string
+          description: The value, if it is text.
+        base64:
+          type: string
+          description: The value, if it is binary.
+        contentType:
+          type: string
+          description: The content type that the producer sent.
+        headers:
+          type: object
+          additionalProperties:
+            type: string
+          description: Names keep their case.
+          example:
+            trace: abc
+        headersBase64:
+          type: object
+          additionalProperties:
+            type: string
+          description: The headers whose values are not UTF-8, in base64.
+      required:
+        - topic
+        - partition
+        - offset
+        - timestamp
+      description: A tombstone has none of value, text and base64.
     TopicPage:
       type: object
       properties:
@@ -5159,6 +5634,30 @@ paths:
           in: query
         - schema:
             type: string
+            pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,248}$
+            description: The name of a consumer group.
+            example: mailer
+          required: false
+          description: Shares the records with the other subscribers of this consumer group. A record is acknowledged when the client has received it. A new group starts at `from`, by default at the earliest record.
+          name: group
+          in: query
+        - schema:
+            $ref: "#/components/schemas/GroupMode"
+          required: false
+          description: "The mode of the group. Default for a new group: ordered."
+          name: mode
+          in: query
+        - schema:
+            type: string
+            pattern: ^[A-Za-z0-9_][A-Za-z0-9._-]{0,63}$
+            description: The name of a member of an ordered group.
+            example: worker-1
+          required: false
+          description: A member with a name keeps its partitions for one lease after it disconnects.
+          name: member
+          in: query
+        - schema:
+            type: string
             description: A comma-separated list of partition@offset from receipts. The read waits for these records, so you can read your own writes on any broker.
             example: 0@17
           required: false
@@ -5202,7 +5701,13 @@ paths:
               schema:
                 $ref: "#/components/schemas/Problem"
         "404":
-          description: "`topic-not-found`, `partition-not-found`"
+          description: "`topic-not-found`, `partition-not-found`, `group-not-found`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "409":
+          description: "`group-config-differs`, `too-many-groups`, `upgrade-unfinished`"
           content:
             application/problem+json:
               schema:

@@ -112,7 +112,7 @@ export class OrderedConsumer implements Consumer, MemberListener {
         gap: undefined,
       })
     }
-this.#context.report({ type: 'assigned', partitions: [...assignments] })
+    this.#context.report({ type: 'assigned', partitions: [...assignments] })
     this.#setState(assignments, 'reading')
   }
 

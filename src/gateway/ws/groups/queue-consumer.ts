@@ -114,12 +114,17 @@ export class QueueConsumer implements Consumer {
   #fetch({ records, bytes }: Credit): Promise<Fetched> {
     const { gateway, group } = this.#context
     const { signal } = this.#outbox
-const bytesMax = Math.min(bytes, FETCH_BYTES_MAX)
-// Records that do not fit must be released again, which costs a log entry.
-const fitting = Math.max(1, Math.floor(bytesMax / this.#meanRecordBytes))
+    const bytesMax = Math.min(bytes, FETCH_BYTES_MAX)
+    // Records that do not fit must be released again, which costs a log entry.
+    const fitting = Math.max(1, Math.floor(bytesMax / this.#meanRecordBytes))
     const request = {
       mode: 'queue',
-      limit: Math.min(records, fitting, GROUP_LIMITS.recordsPerDelivery, HELD_RECORDS_MAX - this.#held.recordCount),
+      limit: Math.min(
+        records,
+        fitting,
+        GROUP_LIMITS.recordsPerDelivery,
+        HELD_RECORDS_MAX - this.#held.recordCount,
+      ),
       bytesMax,
       waitMs: WAIT_MS,
       signal,
@@ -132,8 +137,8 @@ const fitting = Math.max(1, Math.floor(bytesMax / this.#meanRecordBytes))
     const { timers } = this.#context
     const expiresAtMs = timers.nowMs() + leaseMs
     const bytes = records.reduce((sum, { record }) => sum + creditBytesOf(record), 0)
-this.#meanRecordBytes = bytes / records.length
-await READER_SCHEDULER.enter(bytes)
+    this.#meanRecordBytes = bytes / records.length
+    await READER_SCHEDULER.enter(bytes)
     if (!this.#outbox.isOpen || !this.#isClientAlive()) {
       await this.#settlements.addAlone({ delivery, rest: { as: 'released' } })
       return

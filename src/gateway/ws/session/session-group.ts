@@ -82,18 +82,18 @@ export class SessionGroup extends GroupSubscription {
       })
     const ack = readAck(frame, this.mode)
     const bytes = frameBytes + ACK_OVERHEAD_BYTES
-const isAdmitted = parts.budget.take(bytes)
-try {
-if (!isAdmitted) throw new SynodError('overloaded', 'This broker has too many pending requests.')
+    const isAdmitted = parts.budget.take(bytes)
+    try {
+      if (!isAdmitted) throw new SynodError('overloaded', 'This broker has too many pending requests.')
       const { lost, leaseMs } = await this.ack(ack)
       if (frame.type === 'ack' && frame.id !== undefined)
         send({ type: 'acked', id: frame.id, sid, lost: [...new Set(lost.map(recordIdText))], leaseMs })
     } catch (error) {
-// If the ack named a failed record, the client's next position would skip it.
-if (error instanceof SynodError && error.code === 'overloaded') onFailed(error)
-throw error
-} finally {
-if (isAdmitted) parts.budget.give(bytes)
+      // If the ack named a failed record, the client's next position would skip it.
+      if (error instanceof SynodError && error.code === 'overloaded') onFailed(error)
+      throw error
+    } finally {
+      if (isAdmitted) parts.budget.give(bytes)
     }
   }
 }
