@@ -32,7 +32,8 @@ async function handle(record: GroupRecord): Promise<void> {
     try {
       const [receipt] = await client.produce(`${topic}-out`, [{ key: id, text: randomUUID() }], { from: record })
       say(`output ${id} ${receipt?.duplicate === true ? 'duplicate' : 'stored'}`)
-    } catch {
+    } catch (error) {
+      process.stderr.write(`${String(error)}\n`)
       say(`output ${id} refused`)
     }
   }

@@ -4,8 +4,17 @@ import { consume, work, type ConsumeOptions, type Handler, type WorkOptions } fr
 import type { GroupRecord } from './groups/lease.ts'
 import { produceOnce, type Output } from './groups/output.ts'
 import { ingest, type IngestResult, type IngestTopic } from './ingest.ts'
-import type { CallOptions, ClientOptions, IngestOptions, PageOptions, ProduceBytesOptions } from './options.ts'
-import type { ProduceOptions, ReadOptions, StreamOptions, TopicSpec } from './options.ts'
+import type {
+  CallOptions,
+  ClientOptions,
+  IngestOptions,
+  PageOptions,
+  ProduceBytesOptions,
+  ProduceOptions,
+  ReadOptions,
+  StreamOptions,
+  TopicSpec,
+} from './options.ts'
 import { Reachability } from './reachability.ts'
 import { placesOf } from './records.ts'
 import type { Receipt, RecordBatch, RecordInput, RecordPage, SynodRecord } from './records.ts'

@@ -129,6 +129,7 @@ async function extend(scene: GroupScene): Promise<void> {
 }
 
 async function frozen(scene: GroupScene): Promise<void> {
+  await scene.createOutput()
   await scene.create(2, 1, { leaseMs: LEASE_MS })
   const first = scene.start('work')
   await first.holds(2)

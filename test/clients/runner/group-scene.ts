@@ -77,6 +77,10 @@ export class GroupScene {
     assert.deepEqual({ overlaps: this.overlaps, lost: this.workers.flatMap(({ lost }) => lost) }, { overlaps: [], lost: [] })
   }
 
+  createOutput(): Promise<void> {
+    return this.#client.createTopic(`${this.#topic}-out`, { partitions: 1 })
+  }
+
   /** The keys of the stored outputs. */
   async outputs(): Promise<string[]> {
     const page = await this.#client.get(`/v1/topics/${this.#topic}-out/records?linearizable=true`)

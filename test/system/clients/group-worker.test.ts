@@ -10,9 +10,11 @@ test('a second attempt with another output gets duplicate receipts for all parti
   const broker = await launchBroker(tempDir(t))
   t.after(() => broker.stop())
   const client = createSynodClient(broker.url, { WebSocket })
+  await client.createTopic('in')
   await client.produce('in', [{}])
   for (const mode of GROUP_MODES) {
     await client.createTopic(mode, { partitions: 3 })
+    await client.createTopic(`${mode}-raw`)
     const receipts: Receipt[] = []
     for await (const from of client.consume('in', { group: mode, mode })) {
       const records = [2, 1].map((partition) => ({ partition, value: from.attempt }))
