@@ -68,3 +68,22 @@ test('it does what a plain map would, however deadlines are moved about', () => 
     { numRuns: 60 },
   )
 })
+
+test('with a tie-break, the order and the count of due items do not depend on the history', () => {
+  fc.assert(
+    fc.property(fc.array(fc.tuple(fc.nat(6), fc.option(fc.nat(2))), { size: 'medium' }), (changes) => {
+      const heap = new DeadlineHeap<number>((a, b) => a - b)
+      for (const [item, atMs] of changes) {
+        if (atMs === null) heap.delete(item)
+        else heap.set(item, atMs)
+      }
+      const due = [...new Map(changes)]
+        .filter(([, atMs]) => atMs !== null && atMs <= 1)
+        .sort(([a, aMs], [b, bMs]) => aMs! - bMs! || a - b)
+        .map(([item]) => item)
+      assert.equal(heap.countDue(1, 4), Math.min(4, due.length))
+      if (due.length > 0) assert.equal(heap.first, due[0])
+      assert.deepEqual(heap.takeDue(1), due)
+    }),
+  )
+})

@@ -1,0 +1,204 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { parkedRecords, partitionView } from '../../../src/consumer-groups/machine/queries.ts'
+import { upTo } from '../../support/lists.ts'
+import { ALL_DONE, ALL_FAILED, EPOCH_MS, LEASE_MS, TestGroup, text } from './test-shard.ts'
+
+const NONE = { why: 'no-records' }
+
+function keyed(hashes: (number | null)[], config = {}): TestGroup {
+  const group = new TestGroup('queue', [hashes.length], { order: 'key', ...config })
+  group.logs[0]!.keys = { from: 0, hashes }
+  return group
+}
+
+test('partitions take turns, and retries come before new records', () => {
+  const group = new TestGroup('queue', [4, 3])
+  const first = group.lease(2)
+  assert.equal(text(first), '0@0 0@1')
+  assert.equal(text(group.lease(2)), '1@0 1@1')
+  group.settle(first, { ack: [[0, 0, 1]], ...ALL_FAILED })
+  assert.equal(group.availability.records, 4)
+  const last = group.lease()
+  assert.equal(text(last), '0@1 0@2 0@3 1@2')
+  assert.deepEqual(last.attempts, [2, 1, 1, 1])
+  assert.deepEqual(group.tryLease(), NONE)
+})
+
+test('a repeated lease returns the same delivery, and a repeated settle the same result', () => {
+  const group = new TestGroup('queue', [9])
+  const lease = group.lease(2, 'a')
+  assert.deepEqual(group.lease(2, 'a'), { ...lease, isRepeat: true })
+  const how = { nack: [{ partition: 0, offset: 0 }], ...ALL_DONE }
+  for (const _ of upTo(2))
+    assert.deepEqual(group.settle(lease, how), { settled: 2, lost: [], expiresAt: undefined })
+  assert.deepEqual(group.state.counters, { done: 1, failed: 1, silent: 0, released: 0, moves: 0 })
+})
+
+test('a lease that is repeated after its delivery ended is out of reach of the old token', () => {
+  const group = new TestGroup('queue', [1])
+  const old = group.lease(1, 'a')
+  group.settle(old, ALL_FAILED)
+  assert.equal(text(group.lease(1, 'a')), '0@0')
+  assert.equal(text(group.settle(old, ALL_FAILED).lost), '0@0')
+  assert.deepEqual(group.tryLease(), NONE)
+})
+
+test('a late ack counts until another worker gets the record', () => {
+  const group = new TestGroup('queue', [2])
+  const late = group.lease()
+  group.shard.advance(LEASE_MS - 1)
+  assert.deepEqual(group.tryLease(), NONE)
+  group.shard.advance(1)
+  group.lease(1)
+  assert.equal(text(group.settle(late, ALL_DONE).lost), '0@0')
+  assert.equal(group.state.open, 1)
+})
+
+for (const waitMs of [0, LEASE_MS])
+  test(`\`rest\` never acknowledges a record that was given back ${waitMs} ms into the lease`, () => {
+    const group = new TestGroup('queue', [3], { retryMs: 0 })
+    const lease = group.lease()
+    group.shard.advance(waitMs)
+    group.settle(lease, { nack: [{ partition: 0, offset: 0 }], release: [[0, 1, 1]] })
+    assert.equal(group.settle(lease, ALL_DONE).settled, 1)
+    assert.equal(text(group.lease()), '0@0 0@1')
+  })
+
+test('the backoff doubles up to five minutes, and needs no tick', () => {
+  const group = new TestGroup('queue', [1], { retryMs: 100_000 })
+  for (const delayMs of [100_000, 200_000, 300_000]) {
+    group.settle(group.lease(), { rest: { as: 'failed' } })
+    assert.equal(group.availability.retryAt, group.shard.at + delayMs)
+    assert.equal(group.shard.machine.nextDeadline, undefined)
+    group.shard.at += delayMs - 1
+    assert.deepEqual(group.tryLease(), NONE)
+    group.shard.at++
+  }
+})
+
+test('a release is not an attempt', () => {
+  const group = new TestGroup('queue', [1], { attemptsMax: 1 })
+  group.settle(group.lease(), { rest: { as: 'released' } })
+  assert.deepEqual(group.lease().attempts, [1])
+})
+
+test('an extension restarts the lease, and a lower leaseMs does not shorten it', () => {
+  const group = new TestGroup('queue', [1])
+  const lease = group.lease()
+  group.shard.advance(1_000)
+  assert.equal(group.settle(lease, { extend: true }).expiresAt, 31_000)
+  group.alter({ config: { leaseMs: 5_000 } })
+  assert.equal(group.settle(lease, { extend: true }).expiresAt, 31_000)
+  group.shard.advance(LEASE_MS)
+  assert.equal(text(group.settle(lease, { extend: true }).lost), '0@0')
+})
+
+test('a record is leased alone after two expiries', () => {
+  const group = new TestGroup('queue', [9])
+  for (const _ of upTo(2)) {
+    assert.equal(text(group.lease(2)), '0@0 0@1')
+    group.shard.advance(LEASE_MS)
+  }
+  assert.equal(text(group.lease()), '0@0')
+  assert.ok(group.lease().isIsolated)
+})
+
+test('a record is leased alone for its last attempt, even if it never expired', () => {
+  const group = new TestGroup('queue', [2], { attemptsMax: 2 })
+  group.settle(group.lease(), ALL_FAILED)
+  assert.equal(text(group.lease()), '0@0')
+})
+
+test('parked records keep a short reason, and can be listed, replayed and dismissed', () => {
+  const group = new TestGroup('queue', [2, 2], { attemptsMax: 1 })
+  group.shard.advance(7)
+  group.settle(group.lease(), { rest: { as: 'failed', reason: '€'.repeat(100) } })
+  const first = { partition: 0, offset: 0 }
+  assert.deepEqual(group.parked[0], {
+    ...first,
+    attempts: 1,
+    reason: '€'.repeat(66),
+    parkedAtMs: EPOCH_MS + 7,
+  })
+  assert.equal(text(parkedRecords(group.state, { after: first, limit: 2 })), '0@1 1@0')
+
+  const unpark = { kind: 'unpark', request: 'u', replay: [first], dismiss: 'all' } as const
+  assert.deepEqual(group.send(unpark), { replayed: 1, dismissed: 3 })
+  group.settle(group.lease(), ALL_FAILED)
+  assert.deepEqual(group.send(unpark), { replayed: 1, dismissed: 3 })
+  assert.equal(text(group.parked), '0@0', 'the repetition spares a record that was parked since')
+})
+
+test('at openMax only retries are leased, until a trim makes room', () => {
+  const group = new TestGroup('queue', [9], { openMax: 1, attemptsMax: 2 })
+  for (const _ of upTo(2)) group.settle(group.lease(), ALL_FAILED)
+  assert.deepEqual(group.tryLease(), { why: 'open-full' })
+  assert.equal(group.shard.machine.blockedBy(group.state), 'parked')
+  group.logs[0]!.start = 1
+  assert.equal(group.availability.records, 1)
+  assert.equal(text(group.lease()), '0@1')
+})
+
+test('a delivery has at most 10 runs and 1,000 records', () => {
+  const scattered = new TestGroup('queue', upTo(12).fill(1))
+  assert.equal(scattered.lease(100).runs.length, 10)
+  assert.equal(text(scattered.lease()), '10@0 11@0')
+  assert.deepEqual(new TestGroup('queue', [5_000]).lease(5_000).runs, [[0, 0, 1_000]])
+})
+
+test('records of one key are leased one at a time, and records without a key are independent', () => {
+  const group = keyed([7, 7, 8, null, null, 7])
+  for (const expected of ['0@0 0@2 0@3 0@4', '0@1', '0@5']) {
+    const lease = group.lease()
+    assert.equal(text(lease), expected)
+    assert.deepEqual(group.tryLease(), NONE)
+    group.settle(lease, ALL_DONE)
+  }
+})
+
+test('a parked record frees its key, and waits for it again when it is replayed', () => {
+  const group = keyed([7, 7, 7], { attemptsMax: 1 })
+  group.settle(group.lease(), ALL_FAILED)
+  const second = group.lease()
+  group.send({ kind: 'unpark', request: 'u', replay: 'all' })
+  assert.deepEqual(group.tryLease(), NONE)
+  group.settle(second, ALL_DONE)
+  assert.equal(text(group.lease()), '0@0')
+})
+
+test('a busy key can fill openMax, and a record with an unknown key is not leased', () => {
+  const busy = keyed([7, 7, 7, 8], { openMax: 3 })
+  busy.lease()
+  assert.equal(busy.shard.machine.blockedBy(busy.state), 'key')
+  const unknown = keyed([7, 8])
+  unknown.logs[0]!.keys = { from: 1, hashes: [8] }
+  assert.deepEqual(unknown.tryLease(), NONE)
+})
+
+test('trimmed records count as lost, but a worker can finish the ones that it holds', () => {
+  const group = new TestGroup('queue', [9])
+  const lease = group.lease(3)
+  group.settle(lease, { release: [[0, 2, 1]] })
+  const { lag, oldestOffset, leased, waiting } = partitionView(group.state, 0, { start: 1, end: 9 }, 0)
+  assert.deepEqual({ lag, oldestOffset, leased, waiting }, { lag: 8, oldestOffset: 1, leased: 2, waiting: 1 })
+  group.trim(0, 5)
+  assert.equal(group.state.lost, 3)
+  group.settle(lease, { ack: [[0, 0, 1]], ...ALL_FAILED })
+  assert.equal(group.state.lost, 4)
+  assert.equal(text(group.lease(1)), '0@5')
+})
+
+test('a seek waits for running leases, which cannot be extended meanwhile', () => {
+  const group = new TestGroup('queue', [9])
+  const before = group.lease(1)
+  group.shard.advance(10_000)
+  assert.equal(group.seek(0, 0).withinMs, 20_000)
+  assert.deepEqual(group.tryLease(), NONE)
+  assert.equal(group.settle(before, { extend: true }).expiresAt, undefined)
+  group.shard.advance(20_000)
+  assert.equal(text(group.settle(before, ALL_DONE).lost), '0@0')
+  const after = group.lease(1)
+  assert.deepEqual([text(after), after.attempts], ['0@0', [1]])
+  assert.notDeepEqual(after.seekFences, before.seekFences)
+})
