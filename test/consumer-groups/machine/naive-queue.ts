@@ -121,7 +121,7 @@ export class NaiveQueue {
     if (as === 'abandoned') record.expiries++
     const backoffMs = Math.min(300_000, this.#config.retryMs * 2 ** (record.attempts - 1))
     record.state = record.attempts === this.#config.attemptsMax ? 'parked' : 'waiting'
-    record.until = this.#now + (as === 'failed' ? (delayMs ?? backoffMs) : 0)
+    record.until = this.#now + (as === 'abandoned' ? 0 : (delayMs ?? (as === 'failed' ? backoffMs : 0)))
   }
 
   #isSeeking({ partition }: RecordId): boolean {

@@ -32,6 +32,9 @@ export function randomSettle(
       rest,
       extend: random.chance(0.4),
     },
-    outcomes: named.map((as, index) => [ids[index]!, as === undefined ? rest : { as, delayMs }]),
+    outcomes: named.map((as, index) => [
+      ids[index]!,
+      as === undefined ? rest : { as, delayMs: as === 'failed' ? delayMs : undefined },
+    ]),
   }
 }
