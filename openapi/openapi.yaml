@@ -2167,7 +2167,7 @@ components:
             pattern: ^(\d{1,5})@(\d{1,15})$
             description: A record, as partition@offset.
             example: 0@17
-          description: Records that the worker no longer held. Another worker may process them.
+          description: Records that the delivery does not hold, or whose lease could not be extended.
       required:
         - leaseMs
         - records
@@ -2262,7 +2262,7 @@ components:
             pattern: ^(\d{1,5})@(\d{1,15})$
             description: A record, as partition@offset.
             example: 0@17
-          description: Records that the worker no longer held. Another worker may process them.
+          description: Records that the delivery does not hold, or whose lease could not be extended.
         leaseMs:
           type: integer
           minimum: 0
@@ -2611,6 +2611,10 @@ components:
           format: date-time
           description: When the group was last used.
           example: 2026-01-31T12:00:00.000Z
+        coordinator:
+          type: string
+          description: The broker that currently manages the group.
+          example: "1"
         open:
           type: integer
           minimum: 0
@@ -2651,6 +2655,7 @@ components:
         - lagMs
         - parked
         - usedAt
+        - coordinator
         - open
         - lost
         - members

@@ -104,15 +104,14 @@ export class Deliveries {
       ticket: 0,
       reply: undefined,
     }
-    try {
-      return await this.#attempts(fetch)
-    } catch (error) {
+    const attempts = this.#attempts(fetch).catch((error: unknown) => {
       if (!isTransient(error, 'read') && !hasCode(error, 'outcome-unknown')) throw error
       this.#cancel(fetch)
       // The client must learn that its settlements have taken effect. Its next fetch reports the error.
       if (settle.length > 0 && fetch.reply !== undefined) return nothing(fetch.reply)
       throw error
-    }
+    })
+    return unlessAborted(fetch, attempts)
   }
 
   /** Waiting fetches resolve without records. */
@@ -212,6 +211,19 @@ export class Deliveries {
     this.#inboxes.set(shard.group, (inbox = new Inbox(this.#host.newId(), calls, this.#host.clock)))
     return inbox
   }
+}
+
+/**
+ * A repeated attempt can wait for a leader for longer than a broker drains, so an abort does not wait for it once the
+ * settlements have taken effect. The attempt still ends in the background, and releases what it has leased.
+ */
+function unlessAborted(fetch: Fetch, attempts: Promise<Fetched>): Promise<Fetched> {
+  const { signal } = fetch.options
+  return new Promise((resolve, reject) => {
+    const abort = () => fetch.reply && resolve(nothing(fetch.reply))
+    signal?.addEventListener('abort', abort)
+    void attempts.then(resolve, reject).then(() => signal?.removeEventListener('abort', abort))
+  })
 }
 
 function settleCommand(

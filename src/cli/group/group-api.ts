@@ -14,7 +14,10 @@ export interface GroupName {
 
 export type GroupInfoJson = Pick<GroupStatus, 'mode' | 'config'>
 export type GroupSummaryJson = Omit<GroupSummary, 'usedAtMs'> & { readonly usedAt: string }
-export type GroupStatusJson = Omit<GroupStatus, 'id' | 'revision' | 'usedAtMs' | 'partitions'> & {
+export type GroupStatusJson = Omit<
+  GroupStatus,
+  'id' | 'coordinator' | 'revision' | 'usedAtMs' | 'partitions'
+> & {
   readonly partitions: readonly Omit<GroupPartitionStatus, 'oldestAtMs'>[]
 }
 

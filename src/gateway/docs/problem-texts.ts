@@ -93,7 +93,7 @@ export const CAUSES: Readonly<Record<ErrorCode, string>> = {
   'too-many-groups': 'A topic has at most 1,000 groups, and a shard at most 10,000. Groups never expire.',
   'too-many-members': 'An ordered group has at most 1,000 members.',
   'invalid-delivery':
-    'The delivery is corrupt, belongs to another group, or does not contain a record that the request names.',
+    'The delivery is corrupt, or belongs to another group. That can be a deleted group with the same name.',
 }
 
 type Example = readonly [curlOptions: string, target: string, detail: string, facts?: ErrorFacts]

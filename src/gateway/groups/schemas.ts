@@ -2,7 +2,15 @@ import { z } from '@hono/zod-openapi'
 
 import { groupSettings } from '../../types/group-settings.ts'
 import { groupModeSchema, groupNameSchema, memberNameSchema, positionShape } from '../api/group-schemas.ts'
-import { count, listSchema, partitionNumber, settingsShape, time, topicNameSchema } from '../api/schemas.ts'
+import {
+  brokerIdSchema,
+  count,
+  listSchema,
+  partitionNumber,
+  settingsShape,
+  time,
+  topicNameSchema,
+} from '../api/schemas.ts'
 
 const configShape = settingsShape(groupSettings)
 const configChangeSchema = z.strictObject(configShape).partial().openapi('GroupConfigChange', {
@@ -93,6 +101,7 @@ export const groupStatusSchema = z
   .object({
     ...definitionShape,
     ...progressShape,
+    coordinator: brokerIdSchema('The broker that currently manages the group.'),
     open: count('Records that count towards `openMax`: leased, waiting or parked.'),
     lost: count('Records that were trimmed before they were acknowledged.'),
     blockedBy: z

@@ -18,6 +18,7 @@ export function groupStatusJson(group: GroupStatus): z.infer<typeof groupStatusS
   return {
     ...definitionJson(group.topic, group),
     ...progressJson(group),
+    coordinator: String(group.coordinator),
     open: group.open,
     lost: group.lost,
     blockedBy: group.blockedBy,

@@ -73,7 +73,7 @@ const why = z
   )
 const lost = z
   .array(recordIdSchema)
-  .describe('Records that the worker no longer held. Another worker may process them.')
+  .describe('Records that the delivery does not hold, or whose lease could not be extended.')
 
 const lostHeaders = responseHeaders.extend({
   'Synod-Lost': z

@@ -16,6 +16,7 @@ export async function startGroupBroker(t: TestContext, more: Record<string, stri
     dataFolder: tempDir(t),
     'public.port': '0',
     'internal.port': '0',
+    groupShards: '3',
     logLevel: 'error',
     ...more,
   }

@@ -54,9 +54,9 @@ test('administering groups', async (t) => {
       { order: 'key' },
       { deadLetterTopic: name },
       { deadLetterTopic: 'missing' },
-      { deadLetterTopic: '_synod.groups' },
     ]
     for (const config of invalid) await put({ config }).expect(problem('invalid-config'))
+    await put({ config: { deadLetterTopic: '_synod.groups' } }).expect(400, /reserved/)
     await put(QUEUE).expect(201)
     for (const config of invalid) await api.patch(group).send({ config }).expect(problem('invalid-config'))
   })

@@ -31,7 +31,7 @@ test('HTTP workers', async (t) => {
         .post(`${group}/next?wait=0&done=${second.headers['synod-delivery']}`)
         .expect(204)
         .expect('Synod-Why', 'no-records')
-      await api.get(group).expect(fields({ mode: 'queue', lag: 0, open: 0 }))
+      await api.get(group).expect(fields({ mode: 'queue', lag: 0, open: 0, coordinator: '1' }))
     },
   )
 
@@ -138,8 +138,7 @@ test('HTTP workers', async (t) => {
       await settle({ delivery: wrong, rest: 'done' }).expect(problem('invalid-delivery'))
       await api.post(`${group}/next?done=${wrong}`).expect(problem('invalid-delivery'))
     }
-    for (const never of ['0@99', '7@0'])
-      await settle({ delivery, done: ['0@0', never] }).expect(problem('invalid-delivery'))
+    await settle({ delivery, done: ['0@99', '7@0'] }).expect({ settled: 0, lost: ['0@99', '7@0'] })
     for (const body of [
       {},
       { done: [0] },
