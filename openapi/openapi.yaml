@@ -2404,12 +2404,6 @@ components:
         - lagMs
         - parked
         - usedAt
-    GroupMode:
-      type: string
-      enum:
-        - ordered
-        - queue
-      description: "`ordered`: each partition has one owner at a time. `queue`: each record is leased to one worker at a time."
     GroupInfo:
       type: object
       properties:

@@ -99,7 +99,11 @@ export function configError({ field, detail, hint }: ConfigProblem): SynodError 
 
 export function groupConfigDiffers(name: string, differences: readonly Difference[]): SynodError {
   const detail = `Group '${name}' exists with different settings (${describeDifferences(differences)}).`
-  return new SynodError('group-config-differs', detail, { facts: { differences } })
+  const isMode = differences.some(({ field }) => field === 'mode')
+  const hint = isMode
+    ? 'The mode of a group cannot change. Omit the mode, or use another group name.'
+    : undefined
+  return new SynodError('group-config-differs', detail, { hint, facts: { differences } })
 }
 
 /** Call this with `metadata.level` before proposing data that brokers below level `needed` cannot read. */

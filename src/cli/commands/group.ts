@@ -165,8 +165,9 @@ async function setPaused(run: Run, paused: boolean): Promise<void> {
 async function seek(run: Run<{ to: string; partition?: number[]; dryRun?: boolean }>): Promise<void> {
   const { to, partition: partitions, dryRun = false } = run
   const json = { to, partitions, dryRun }
+  const before = await callJson<GroupStatusJson>(run.url, groupPath(run))
   const result = await callJson<SeekJson>(run.url, groupPath(run, 'seek'), { method: 'POST', json })
-  print(run, result, seekText(result, dryRun))
+  print(run, result, seekText(result, before, dryRun))
 }
 
 async function parked(run: Run<{ replay?: string[] | true; dismiss?: string[] | true }>): Promise<void> {

@@ -91,12 +91,14 @@ export function failureText({
   return `after ${countText(attempts, 'attempt')}${why}`
 }
 
-export function seekText({ positions, withinMs }: SeekJson, isDryRun: boolean): string {
+export function seekText(
+  { positions, withinMs }: SeekJson,
+  { partitions }: GroupStatusJson,
+  isDryRun: boolean,
+): string {
   const rows = positions.map(({ partition, before, after, records }) => [
     ...[partition, before, after].map(String),
-    records === 0
-      ? 'same position'
-      : `${records < 0 ? 'repeats' : 'skips'} ${countText(Math.abs(records), 'record')}`,
+    seekEffect(records, partitions[partition]),
   ])
   const moved =
     withinMs === 0
@@ -104,6 +106,13 @@ export function seekText({ positions, withinMs }: SeekJson, isDryRun: boolean): 
       : `The group moves within ${durationText(withinMs)}, when its running leases have ended.`
   const result = isDryRun ? 'This was a dry run. Nothing has changed.' : moved
   return `${table(['partition', 'before', 'after', 'effect'], rows)}\n\n${result}`
+}
+
+function seekEffect(records: number, { parked, waiting } = { parked: 0, waiting: 0 }): string {
+  const move = `${records < 0 ? 'repeats' : 'skips'} ${countText(Math.abs(records), 'record')}`
+  const cleared =
+    parked + waiting === 0 ? '' : `, clears ${countText(parked + waiting, 'parked or waiting record')}`
+  return `${records === 0 ? 'same position' : move}${cleared}`
 }
 
 function modeText({ mode, paused }: Pick<GroupSummaryJson, 'mode' | 'paused'>): string {

@@ -119,9 +119,8 @@ export class GroupAdmin {
     const repeated = group.unparkRequests.find(([known]) => known === request)
     if (repeated !== undefined) return repeated[1]
     if (group.mode === 'ordered' && (replay === 'all' || replay.length > 0)) {
-      const detail =
-        'An ordered group cannot replay parked records, because they would be out of order. Dismiss them, or seek back.'
-      return { error: 'invalid-field', detail }
+      const detail = 'An ordered group cannot replay parked records, because they would be out of order.'
+      return { error: 'invalid-field', detail, hint: 'Dismiss them, or seek back.' }
     }
     const replayed = this.#replaceParked(group, replay, ({ key }) => ({
       ...UNTRIED,

@@ -161,7 +161,10 @@ test('administering groups', async (t) => {
   await t.test('an ordered group replays nothing, and removes only its members', async () => {
     const { group, fetch } = await scene([1], { config: { attemptsMax: 1 } })
     await fetch(`wait=0&failed=${(await fetch()).delivery}`)
-    await api.post(`${group}/parked`).send({ all: 'replay' }).expect(problem('invalid-field'))
+    await api
+      .post(`${group}/parked`)
+      .send({ all: 'replay' })
+      .expect(problem('invalid-field', { hint: /Dismiss/ }))
     await api
       .post(`${group}/parked`)
       .send({ dismiss: ['0@0'] })

@@ -7,7 +7,7 @@ import { call } from '../api.ts'
 test('a flood of group names stops at the limit of its topic, and disturbs no other group', async (t) => {
   const { url, scene } = await startGroupBroker(t)
   const flooded = await scene([1], QUEUE)
-  const names = Array.from({ length: 1_500 }, (_, index) => `name-${index}`)
+  const names = Array.from({ length: GROUP_LIMITS.groupsPerTopic + 200 }, (_, index) => `name-${index}`)
   let groupCount = 1
   const flood = async (): Promise<void> => {
     while (names.length > 0) {
