@@ -93,7 +93,7 @@ export class HeldPartitions {
       if (known === undefined || (isKept && !wasKept))
         assigned.push({ partition, fence, nextOffset, attempt, source: parts.sourceOf(own) })
       if (wasKept && !isKept) revoking.push(held)
-      held.releaseByMs = wasKept ? releaseByMs : Math.max(held.releaseByMs, releaseByMs)
+      if (wasKept !== isKept) held.releaseByMs = releaseByMs
       this.#held.set(partition, held)
       this.#lastFences.set(partition, fence)
     }

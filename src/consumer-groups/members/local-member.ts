@@ -166,12 +166,14 @@ export class LocalMember implements GroupMember, Beating {
   async #send(commit: MemberCommit): Promise<readonly number[]> {
     const { clock } = this.#link
     const giveUpMs = clock.nowMs() + Math.min(this.#config.leaseMs, COMMIT_RETRIES_MS_MAX)
+    let unknownOutcome: SynodError | undefined
     while (this.#failure === undefined) {
       try {
         return await this.#link.commit(commit)
       } catch (error) {
         if (!isRetryable(error)) throw error
-        if (clock.nowMs() >= giveUpMs) this.fail(error)
+        if (error.code === 'outcome-unknown') unknownOutcome = error
+        if (clock.nowMs() >= giveUpMs) this.fail(unknownOutcome ?? error)
         else await sleep(clock, retryDelayMs(clock))
       }
     }
