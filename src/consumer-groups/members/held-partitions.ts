@@ -22,7 +22,7 @@ interface Held extends Claim {
   givenUp: 'released' | 'failed' | undefined
 }
 
-/** The partitions that a client was told it has. Turns the coordinator's views and the passing of time into events. */
+/** The partitions that were announced to a client. Turns the coordinator's views and the passing of time into events. */
 export class HeldPartitions {
   readonly #parts: Parts
   readonly #held = new Map<number, Held>()
