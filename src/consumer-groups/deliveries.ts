@@ -173,7 +173,8 @@ export class Deliveries {
     if (failure !== undefined && options.idempotencyKey !== undefined) throw failure
     if (records.length < lease.attempts.length) await this.#releaseRest(ref, group.id, lease, content)
     if (failure !== undefined && records.length === 0) throw failure
-    const leaseMs = Math.floor(lease.endsMs - clock.nowMs())
+    // The two brokers' clocks can drift apart during a long wait.
+    const leaseMs = Math.min(group.leaseMs, Math.floor(lease.endsMs - clock.nowMs()))
     if (records.length === 0 || leaseMs <= 0) return undefined
     const delivery = encodeToken(ref, { group: group.id, delivery: lease.delivery, runs: read })
     return { delivery, leaseMs, records, why: undefined, lost, isIsolated: lease.isIsolated }

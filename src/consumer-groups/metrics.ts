@@ -1,7 +1,9 @@
 import type { Metrics, Sample } from '../observability/metrics.ts'
 import type { GroupSummary } from '../types/group-status.ts'
 import type { Coordinator } from './coordinator/coordinator.ts'
+import { ignoreExpected } from './coordinator/errors.ts'
 import { eachOf, measure, partitionViews, totalLag } from './coordinator/status.ts'
+import { recordTrims } from './coordinator/topic-sync.ts'
 import type { Group } from './machine/state.ts'
 
 /** A broker reports only the groups with the most lag, because clients can create any number of groups. */
@@ -52,8 +54,10 @@ async function report(coordinators: readonly Coordinator[]): Promise<Reported[]>
     await eachOf(machine.topicIds(), (id) => host.ends.of(id).refreshIfStale())
     for (const group of machine.groups()) {
       const topic = host.topics.byId(group.topicId)
-      if (topic !== undefined)
-        ranked.push({ leadership, group, topic, lag: totalLag(partitionViews(leadership, group, topic)) })
+      if (topic === undefined) continue
+      // A group without workers would otherwise never count what it loses. The next scrape shows the result.
+      void recordTrims(leadership, group, host.ends.of(topic.id).known())?.catch(ignoreExpected)
+      ranked.push({ leadership, group, topic, lag: totalLag(partitionViews(leadership, group, topic)) })
     }
     // Lets heartbeats through between two large shards.
     await new Promise<void>((resolve) => clock.soon(resolve))

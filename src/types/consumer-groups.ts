@@ -59,7 +59,7 @@ export interface ConsumerGroups {
   /** Error: 'not-found'. */
   removeMember(group: GroupRef, member: string): Promise<void>
 
-  /** Leases records and reads them, in either mode. Errors: 'group-config-differs', 'invalid-delivery'. */
+  /** Leases records and reads them, in either mode. Errors: 'group-config-differs', 'invalid-delivery', 'replica-damaged'. */
   fetch(group: GroupRef, request: FetchRequest): Promise<Fetched>
   /** Error: 'invalid-delivery'. */
   settle(group: GroupRef, settlement: Settlement): Promise<Settled>

@@ -1,4 +1,4 @@
-import { SynodError } from '../../errors.ts'
+import { isLeaderless, SynodError } from '../../errors.ts'
 import type { GroupId } from '../../types/ids.ts'
 import type { Log } from '../../types/log.ts'
 import type { CommittedBatch } from '../../types/record.ts'
@@ -54,7 +54,10 @@ export class RecordReader {
   async #read(topic: Topic, partition: number, fromOffset: number, limits: typeof PAGE) {
     const freshness = { consistency: 'local', afterOffset: fromOffset } as const
     const request = { topic, partition, fromOffset, ...limits, freshness, waitMs: 0, signal: undefined }
-    const { batches } = await this.#log.read(request)
+    const { batches } = await this.#log.read(request).catch((error: unknown) => {
+      // The worker did not ask for this offset, so the missing leader explains more than 'replica-behind' does.
+      throw error instanceof SynodError && isLeaderless(error.cause) ? error.cause : error
+    })
     if (batches.length > 0 && batches[0]!.baseOffset <= fromOffset) return batches
     const detail = `Record ${partition}@${fromOffset} cannot be read at the moment.`
     throw new SynodError('replica-behind', detail, { retryAfterMs: 1_000 })

@@ -1,5 +1,4 @@
 import type { Timer } from '../../time/clock.ts'
-import { GROUP_LIMITS } from '../../types/group-settings.ts'
 import type { TopicRanges } from '../consumed/topic-ranges.ts'
 import type { Group } from '../machine/state.ts'
 import type { Availability } from '../machine/views.ts'
@@ -10,8 +9,8 @@ import { usableLogs, withKeys } from './lease-logs.ts'
 import type { Alarm } from './shard-time.ts'
 import { recordTrims } from './topic-sync.ts'
 
-/** The pause after a lease that should have found records, but changed nothing. */
-const FRUITLESS_PAUSE_MS = 100
+/** The pause before the next lease, if the keys of new records cannot be read. */
+const UNREADABLE_PAUSE_MS = 250
 
 interface Waiter {
   readonly timer: Timer
@@ -156,9 +155,10 @@ export class FetchQueue {
     const isKeyed = group.config.order === 'key'
     for (let keyCount = this.#reserved + 2 * limit; ; keyCount *= 8) {
       const before = this.#positionSum()
-      let logs = usableLogs(leadership, group, this.ranges.known(), this.#leasing.size)
-      if (isKeyed)
-        logs = await withKeys(leadership, group, logs, Math.min(keyCount, GROUP_LIMITS.recordsPerDelivery))
+      const usable = usableLogs(leadership, group, this.ranges.known(), this.#leasing.size)
+      const logs = isKeyed ? await withKeys(leadership, group, usable, keyCount) : usable
+      if (logs.length === 0 && usable.length > 0)
+        this.#pausedUntilAt = leadership.time.atMs() + UNREADABLE_PAUSE_MS
       const toClockMs = leadership.time.toClockMs()
       const result = await leadership.submit({ kind: 'lease', group: group.id, request, limit, logs })
       if (!('why' in result)) {
@@ -166,11 +166,9 @@ export class FetchQueue {
         this.#resolve(request, granted)
         return granted
       }
-      if (!isKeyed || this.availability().records === 0) return undefined
-      // The lease has skipped records of busy keys, and later records may have other keys.
-      if (this.#positionSum() > before) continue
-      this.#pausedUntilAt = leadership.time.atMs() + FRUITLESS_PAUSE_MS
-      return undefined
+      // If the lease has skipped records of busy keys, later records may have other keys.
+      const hasSkipped = isKeyed && this.#positionSum() > before
+      if (!hasSkipped || this.availability().records === 0) return undefined
     }
   }
 

@@ -30,7 +30,7 @@ export function usableLogs(
   return inTurn(group, logs).slice(0, countMax)
 }
 
-/** Adds the key hashes of the next `count` new records. It omits partitions that are not needed or cannot be read. */
+/** Adds the key hashes of up to `count` new records. It omits partitions that are not needed or cannot be read. */
 export async function withKeys(
   { host }: Leadership,
   group: Group,
@@ -40,6 +40,7 @@ export async function withKeys(
   const topic = host.topics.byId(group.topicId)
   const keyed: LogRange[] = []
   if (topic === undefined) return keyed
+  count = Math.min(count, GROUP_LIMITS.recordsPerDelivery)
   let bytes = 0
   for (const log of logs) {
     const from = Math.max(log.start, group.partitions[log.partition]?.next ?? 0)
