@@ -143,7 +143,7 @@ export class Deliveries {
     const ticket = (fetch.ticket = inbox.open())
     try {
       const { group, lost, outcome } = await this.#shards.limited(shard, this.#calls.fetch, {
-        key: groupKey({ ...ref, id: reply?.group.id ?? ref.id }),
+        key: groupKey({ topic: ref.topic, name: ref.name, id: reply?.group.id ?? ref.id }),
         mode: options.mode,
         settle: reply === undefined ? fetch.settle : [],
         request,
@@ -233,10 +233,10 @@ function settleCommand(
 ): SettleCommand {
   const token = decodeToken(ref, delivery)
   // The machine cuts a reason exactly. This keeps a long one out of the log.
-  const short = <Own extends { reason?: string | undefined }>(failure: Own): Own => ({
-    ...failure,
-    reason: failure.reason?.slice(0, GROUP_LIMITS.reasonBytes),
-  })
+  const short = <Own extends { reason?: string | undefined }>(failure: Own): Own =>
+    failure.reason === undefined
+      ? failure
+      : { ...failure, reason: failure.reason.slice(0, GROUP_LIMITS.reasonBytes) }
   const named = { ack: done && toRuns(done), nack: failed?.map(short), release: released && toRuns(released) }
   return { kind: 'settle', ...token, ...named, rest: rest && short(rest), extend }
 }

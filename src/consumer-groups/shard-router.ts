@@ -9,7 +9,7 @@ import type { GroupRef } from '../types/consumer-groups.ts'
 import type { GroupId } from '../types/ids.ts'
 import type { PartitionPlacement } from '../types/topic.ts'
 import { CallLimit } from './call-limit.ts'
-import { topicKey, type ConsumedTopics } from './consumed/consumed-topics.ts'
+import type { ConsumedTopics } from './consumed/consumed-topics.ts'
 import type { Coordinator } from './coordinator/coordinator.ts'
 import type { Coordinators } from './coordinator/coordinators.ts'
 import { groupNotFound, hasCode } from './coordinator/errors.ts'
@@ -117,5 +117,5 @@ export function shardIndex(topicId: string, name: string, shardCount: number): n
 }
 
 export function groupKey({ topic, name, id }: GroupRef): GroupKey {
-  return { ...topicKey(topic), name, id }
+  return { topic: topic.name, topicId: topic.id, partitions: topic.partitions.length, name, id }
 }

@@ -62,7 +62,3 @@ export class ConsumedTopics {
     return missing.filter(isMissing)
   }
 }
-
-export function topicKey({ name, id, partitions }: Topic): TopicKey {
-  return { topic: name, topicId: id, partitions: partitions.length }
-}

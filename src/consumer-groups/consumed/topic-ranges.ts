@@ -9,7 +9,7 @@ import type { RangeSources, ReplicaRange } from './range-sources.ts'
 const WATCH_MS = 10_000
 /** The pause after a watch request that ended early and without news. */
 const RETRY_MS = 200
-/** While workers are busy with a backlog, nobody watches. Other partitions are then checked this often. */
+/** While workers are busy with a backlog, no watch runs. Other partitions are then checked this often. */
 const STALE_MS = 500
 
 type Placements = readonly PartitionPlacement[]

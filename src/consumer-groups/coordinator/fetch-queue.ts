@@ -155,14 +155,15 @@ export class FetchQueue {
     const isKeyed = group.config.order === 'key'
     for (let keyCount = this.#reserved + 2 * limit; ; keyCount *= 8) {
       const before = this.#positionSum()
-      const usable = usableLogs(leadership, group, this.ranges.known(), this.#leasing.size)
+      const demand = { leases: this.#leasing.size, records: this.#reserved + limit }
+      const usable = usableLogs(leadership, group, this.ranges.known(), demand)
       const logs = isKeyed ? await withKeys(leadership, group, usable, keyCount) : usable
       if (logs.length === 0 && usable.length > 0)
         this.#pausedUntilAt = leadership.time.atMs() + UNREADABLE_PAUSE_MS
       const toClockMs = leadership.time.toClockMs()
       const result = await leadership.submit({ kind: 'lease', group: group.id, request, limit, logs })
       if (!('why' in result)) {
-        const granted: Granted = { ...result, kind: 'granted', endsMs: result.expiresAt + toClockMs }
+        const granted: Granted = { kind: 'granted', endsMs: result.expiresAt + toClockMs, ...result }
         this.#resolve(request, granted)
         return granted
       }

@@ -11,14 +11,14 @@ import type { Leadership } from './leadership.ts'
 /** The size of the records that one lease reads for their keys. */
 const HASHED_BYTES_MAX = 4 * 1024 * 1024
 
-/** The next partitions in turn that have new records. Each of the `leasesAhead` can use up one of them first. */
+/** The next partitions in turn that have new records. `demand` includes the leases that will be applied first. */
 export function usableLogs(
   { machine, time }: Leadership,
   group: Group,
   known: readonly LogRange[],
-  leasesAhead: number,
+  demand: { readonly leases: number; readonly records: number },
 ): readonly LogRange[] {
-  const countMax = GROUP_LIMITS.runsPerDelivery + leasesAhead
+  const countMax = GROUP_LIMITS.runsPerDelivery + demand.leases
   let logs = known.filter(
     (log) => unreadCount(group, log) > 0 && group.partitions[log.partition]?.seekTo === undefined,
   )
@@ -27,7 +27,11 @@ export function usableLogs(
     const at = time.atMs()
     logs = logs.filter((log) => machine.availability(group, [log], at).records > 0)
   }
-  return inTurn(group, logs).slice(0, countMax)
+  logs = inTurn(group, logs).slice(0, countMax)
+  if (group.mode === 'ordered' || group.config.order === 'key') return logs
+  let missing = demand.records
+  const last = logs.findIndex((log) => (missing -= unreadCount(group, log)) <= 0)
+  return last < 0 ? logs : logs.slice(0, last + 1)
 }
 
 /** Adds the key hashes of up to `count` new records. It omits partitions that are not needed or cannot be read. */

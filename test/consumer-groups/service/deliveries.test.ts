@@ -61,6 +61,19 @@ test("a fetch finds acknowledged records that the coordinator's replica lacks", 
   assert.equal(valuesOf(await fetch({}, coordinator())), 'a')
 })
 
+test('a backlog in one partition does not starve the others, also at other brokers', async (t) => {
+  const { cluster, produce, fetch } = await groupScene(t, { partitions: 3, replicationFactor: 1 })
+  await produce('a'.repeat(100))
+  let last = await fetch({ limit: 1 })
+  await produce('b', 1)
+  await produce('c', 2)
+  await cluster.pass(500)
+  let values = ''
+  while (values.length < 5)
+    values += valuesOf((last = await fetch({ limit: 1, settle: [all(last, 'done')] })))
+  assert.match(values, /b.*c|c.*b/)
+})
+
 test('a token fits into 200 characters, and only its own group accepts it', async (t) => {
   const { cluster, ref, groups, produce, fetch, startFetch } = await groupScene(t)
   const runs = Array.from({ length: 10 }, (_, index) => [990 + index, 2 ** 47, 100] as const)
