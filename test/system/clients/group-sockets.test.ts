@@ -93,11 +93,23 @@ describe('group subscriptions over time', { concurrency: true }, () => {
 
     const automatic = await create('queue', staying.url)
     const simple = await (await automatic.joinSimple('', { autoPong: false }, leaving.url)).received(2)
-    cluster.signal(leaving.id, 'SIGTERM')
-    await Promise.all([member.next('goaway'), worker.next('goaway')])
-    member.send({ type: 'ack', sid: 'a', positions: [{ partition: 0, nextOffset: 3 }] })
-    member.socket.close(1000)
-    await queue.produce(1)
+const late = await create('queue', staying.url)
+const paused = await (await late.joinSimple('', {}, leaving.url)).received(2)
+await late.until(({ lag }) => lag, 0)
+paused.socket.pause()
+await late.produce(2)
+await late.until(({ open }) => open, 2)
+member.socket.on('message', () => {
+ if (member.frames.at(-1)?.type !== 'goaway') return
+ member.send({ type: 'ack', sid: 'a', positions: [{ partition: 0, nextOffset: 3 }] })
+ member.socket.close(1000)
+ // These pongs arrive after the broker has sent its close frame.
+ paused.socket.resume()
+})
+cluster.signal(leaving.id, 'SIGTERM')
+await worker.next('goaway')
+await queue.produce(1)
+await late.until(({ lag }) => lag, 0)
     assert.deepEqual([await worker.closed, await simple.closed], [1001, 1012])
     assert.deepEqual([member.of('revoked'), member.of('error'), worker.of('error'), worker.records.length], [[], [], [], 4])
 

@@ -33,6 +33,7 @@ export class Session implements ServedSocket {
   readonly #subscriptions: SubscriptionTable
   readonly #produces: SessionProduces
   #unfinished: UnfinishedMessage | undefined
+  #hasFailed = false
   #heartbeatAtMs: number
 
   constructor(connection: WebSocketConnection, options: SessionOptions) {
@@ -142,13 +143,15 @@ export class Session implements ServedSocket {
 
   #giveUp(error: SynodError, code: number): void {
     if (!this.#connection.isOpen) return
+    this.#hasFailed = true
     this.#sendError(error, {})
     this.#subscriptions.stopAll()
     this.#connection.giveUp(code, error.code)
   }
 
   #take(data: Buffer, isBinary: boolean): void {
-    if (!this.#connection.isOpen || this.#produces.isFenced) return
+    const { isOpen } = this.#connection
+    if (this.#hasFailed || this.#produces.isFenced) return
     let frame: ClientFrame
     try {
       frame = this.#options.codec.read(data, isBinary)
@@ -156,7 +159,8 @@ export class Session implements ServedSocket {
       this.#fail(error, {}, CLOSE_CODE.BAD_FRAME)
       return
     }
-    this.#handle(frame, data)
+    // An ack that crosses the broker's close frame still saves its work from being repeated.
+    if (isOpen || frame.type === 'ack') this.#handle(frame, data)
   }
 
   #handle(frame: ClientFrame, data: Buffer): void {
@@ -200,6 +204,7 @@ export class Session implements ServedSocket {
   }
 
   #fail(error: unknown, about: { readonly id?: string }, code: number): void {
+    this.#hasFailed = true
     this.#sendError(error, about)
     this.close(code, error instanceof SynodError ? error.code : 'internal')
   }

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import type { TestContext } from 'node:test'
 import { WebSocket, type ClientOptions } from 'ws'
+import { BATCH_RECORDS_MAX } from '../../../../src/gateway/records/batch-body.ts'
 import type { GroupConfig, GroupMode } from '../../../../src/types/group-settings.ts'
 import { within } from '../../../support/eventually.ts'
 import { pluck, upTo } from '../../../support/lists.ts'
@@ -69,7 +70,10 @@ export class GroupScene {
   }
 
   async produce(count: number, partition = 0, text = 'job'): Promise<void> {
-    await this.call('POST', '/batches', { records: upTo(count).map(() => ({ partition, text })) })
+    for (let left = count; left > 0; left -= BATCH_RECORDS_MAX)
+      await this.call('POST', '/batches', {
+        records: upTo(Math.min(left, BATCH_RECORDS_MAX)).map(() => ({ partition, text })),
+      })
   }
 
   async status(): Promise<Status> {
