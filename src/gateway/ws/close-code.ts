@@ -38,6 +38,11 @@ export function findsNoQuorum(error: unknown): boolean {
   return isLeaderless(error) || (error instanceof SynodError && error.code === 'replica-behind')
 }
 
+/** Only the calls to its group can fail a subscription this way, and they are all safe to repeat. */
+export function isUnconfirmed(error: unknown): boolean {
+  return error instanceof SynodError && error.code === 'outcome-unknown'
+}
+
 /** The close code for a simple subscription that failed. */
 export function closeCodeOf(error: unknown): number {
   if (!(error instanceof SynodError)) return CLOSE_CODE.FAILED
@@ -45,6 +50,6 @@ export function closeCodeOf(error: unknown): number {
   if (error.code === 'draining') return CLOSE_CODE.STOPPING
   if (error.code === 'overloaded') return CLOSE_CODE.TRY_LATER
   if (error.code === 'member-fenced') return CLOSE_CODE.FENCED
-  if (error.code === 'internal' || error.code === 'outcome-unknown') return CLOSE_CODE.FAILED
+  if (error.code === 'internal' || isUnconfirmed(error)) return CLOSE_CODE.FAILED
   return PROBLEMS[error.code].retryable ? CLOSE_CODE.FAILED : CLOSE_CODE.ENDED
 }

@@ -12,7 +12,7 @@ import { TEXT_CODEC } from './session/session-json.ts'
 import { draining, toProblem, type Problem } from '../problem.ts'
 import { SYSTEM_CLOCK, type Timers } from '../../time/clock.ts'
 import { checkHandshake, rejection } from './handshake.ts'
-import { CLOSE_CODE } from './close-code.ts'
+import { CLOSE_CODE, isUnconfirmed } from './close-code.ts'
 import { WebSocketConnection } from './connection.ts'
 import type { SessionParts } from './session/session-produces.ts'
 import { Session, SESSION_PATH } from './session/session.ts'
@@ -249,7 +249,7 @@ export class UpgradeHandler {
     return (error) => {
       if (!(error instanceof SynodError))
         this.#dependencies.sessions.gateway.options.log.error({ error, requestId }, 'A subscription failed')
-      return toProblem(error, requestId, instance)
+      return toProblem(error, requestId, instance, isUnconfirmed(error))
     }
   }
 }

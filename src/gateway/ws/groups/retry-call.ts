@@ -1,5 +1,6 @@
-import { isTransient, SynodError } from '../../../errors.ts'
+import { isTransient } from '../../../errors.ts'
 import { retryFor, UNREADABLE_MS_MAX } from '../../follow/retry.ts'
+import { isUnconfirmed } from '../close-code.ts'
 import type { ConsumerContext } from './consumer.ts'
 
 /** Repeats a call while the group has no coordinator. All calls about groups are safe to repeat. */
@@ -9,7 +10,8 @@ export function retryCall<T>(
   signal: AbortSignal = gateway.closing,
 ): Promise<T> {
   return retryFor(UNREADABLE_MS_MAX, timers, call, (error) => {
-    const isUnknown = error instanceof SynodError && error.code === 'outcome-unknown'
-    return !signal.aborted && (isUnknown || isTransient(error, 'read') || isTransient(error, 'append'))
+    return (
+      !signal.aborted && (isUnconfirmed(error) || isTransient(error, 'read') || isTransient(error, 'append'))
+    )
   })
 }

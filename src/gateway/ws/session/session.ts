@@ -1,7 +1,7 @@
 import { SynodError } from '../../../errors.ts'
 import { toProblem } from '../../problem.ts'
 import type { Timers } from '../../../time/clock.ts'
-import { CLOSE_CODE, findsNoQuorum } from '../close-code.ts'
+import { CLOSE_CODE, findsNoQuorum, isUnconfirmed } from '../close-code.ts'
 import type { WebSocketConnection } from '../connection.ts'
 import { SERVER_FRAME_BYTES_MAX } from '../frame-size.ts'
 import type { SessionCodec } from './session-codec.ts'
@@ -48,7 +48,7 @@ export class Session implements ServedSocket {
       host,
       connection,
       send: (frame) => this.#send(frame),
-      sendError: (error, about, isIdempotent) => this.#sendError(error, about, isIdempotent),
+      sendError: (error, about) => this.#sendError(error, about, isUnconfirmed(error)),
       sendHeartbeat: () => this.#sendHeartbeat(),
       onFull: (error, id) => this.#fail(error, { id }, CLOSE_CODE.TOO_MANY_SUBSCRIPTIONS),
       onFailed: (error) => this.#closeIfNoQuorum(error),

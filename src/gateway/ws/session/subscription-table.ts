@@ -18,7 +18,6 @@ export interface SubscriptionTableOptions extends Omit<SessionGroupOptions, 'pin
   readonly sendError: (
     error: unknown,
     about: { readonly id?: string | undefined; readonly sid?: string },
-    isIdempotent?: boolean,
   ) => void
   readonly sendHeartbeat: () => void
   /** The request `id` asked for one subscription too many. */
@@ -80,7 +79,7 @@ export class SubscriptionTable {
     const subscription = this.#subscriptions.get(sid)
     if (subscription === undefined) return id === undefined ? undefined : this.#rejectUnknownSid(id, sid)
     const reject = (error: unknown): void =>
-      id === undefined ? this.#fail(sid, subscription, error) : this.#options.sendError(error, { id }, true)
+      id === undefined ? this.#fail(sid, subscription, error) : this.#options.sendError(error, { id })
     if (subscription instanceof SessionGroup)
       return void subscription.handleAck(frame, frameBytes).catch(reject)
     const hint = 'Subscribe with `group`, or resume from the cursor instead.'
@@ -218,7 +217,7 @@ export class SubscriptionTable {
   #drop(sid: string, subscription: Subscription, error: unknown, id?: string): void {
     void this.#end(subscription, 'detach')
     this.#subscriptions.delete(sid)
-    this.#options.sendError(error, { id, sid }, subscription instanceof SessionGroup)
+    this.#options.sendError(error, { id, sid })
   }
 
   #hasTooManyStarts(): boolean {
