@@ -2670,7 +2670,7 @@ components:
             maximum: 99999
             description: The partition number, starting at 0.
             format: int64
-          description: Empty for a member that stands by.
+          description: Empty for a standby member.
         heardMs:
           type: integer
           minimum: 0

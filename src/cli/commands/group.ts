@@ -51,7 +51,7 @@ export function addCommand(program: Command, output: Output): void {
     .option(
       '--partition <number>',
       'move only this partition; can be repeated',
-      (text, before: number[] = []) => [...before, wholeNumber(text)],
+      (text, before: number[] | undefined) => [...(before ?? []), wholeNumber(text)],
     )
     .option('--dry-run', 'show the effect, but change nothing')
   add('pause', 'stop delivering records', (run: Run) => setPaused(run, true))

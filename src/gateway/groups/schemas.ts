@@ -65,7 +65,7 @@ export const groupListSchema = listSchema(groupSummarySchema).openapi('GroupList
 const memberSchema = z
   .object({
     member: memberNameSchema,
-    partitions: z.array(partitionNumber).describe('Empty for a member that stands by.'),
+    partitions: z.array(partitionNumber).describe('Empty for a standby member.'),
     heardMs: count('The time since the member’s lease was last renewed.'),
   })
   .openapi('GroupMember')
