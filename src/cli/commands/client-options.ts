@@ -1,6 +1,9 @@
 import { InvalidArgumentError, Option, type Command } from 'commander'
 import { DEFAULT_URL } from '../http.ts'
 
+/** Where a consumer group can start. */
+export const POSITIONS = 'earliest, latest, -N, time:RFC3339 or 0@17,1@12'
+
 /** Options of every command that calls a cluster. */
 export interface ClientOptions {
   readonly url: string

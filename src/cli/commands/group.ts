@@ -15,13 +15,11 @@ import { failureText, listText, seekText, statusText } from '../group/group-text
 import { call, callJson, ProblemError } from '../http.ts'
 import { countText, outColors, settingsText, type Output } from '../output.ts'
 import { topicPath } from '../topic-api.ts'
-import { setting, wholeNumber, withClientOptions, type ClientOptions } from './client-options.ts'
+import { setting, wholeNumber, POSITIONS, withClientOptions, type ClientOptions } from './client-options.ts'
 import { recordText } from './record-text.ts'
 
 /** The group, the options and the output of one run of a subcommand. */
 type Run<Options = unknown> = GroupName & ClientOptions & Readonly<Options> & { readonly output: Output }
-
-const POSITIONS = 'earliest, latest, -N, time:RFC3339 or 0@17,1@12'
 
 export function addCommand(program: Command, output: Output): void {
   const group = program.command('group').description('inspect and manage consumer groups')

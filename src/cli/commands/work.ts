@@ -5,7 +5,7 @@ import { countText, type Output } from '../output.ts'
 import { stopRequest } from '../signals.ts'
 import { modeOption, runWorker, type WorkerOptions } from '../worker/group-worker.ts'
 import { RecordCommand } from '../worker/record-command.ts'
-import { wholeNumber, withClientOptions } from './client-options.ts'
+import { POSITIONS, wholeNumber, withClientOptions } from './client-options.ts'
 
 /** A released record comes back at once, so without a pause the command would spin. */
 const RELEASE_PAUSE_MS = 1_000
@@ -33,10 +33,7 @@ export function addCommand(program: Command, output: Output): void {
       .argument('<command...>')
       .requiredOption('--group <name>', 'the consumer group; it is created on first use')
       .addOption(modeOption())
-      .option(
-        '--from <position>',
-        'where a new group begins: earliest (default), latest, -N or time:2026-01-31T12:00:00Z',
-      )
+      .option('--from <position>', `where a new group starts: ${POSITIONS} (default: earliest)`)
       .option('--concurrency <count>', 'how many commands run at once', concurrency, 1)
       .addHelpText('after', HELP),
   ).action((topic: string, words: string[], options: WorkerOptions) =>

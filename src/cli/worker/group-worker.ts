@@ -7,13 +7,22 @@ import {
   type WorkOptions,
 } from '../../../clients/typescript/src/client.ts'
 import { GROUP_MODES, type GroupMode } from '../../types/group-settings.ts'
-import type { ClientOptions } from '../commands/client-options.ts'
+import { TOPIC_NAME, TOPIC_NAME_HINT } from '../../types/topic.ts'
+import { POSITIONS, type ClientOptions } from '../commands/client-options.ts'
+import { CommandError, EXIT } from '../exit-codes.ts'
 import { ProblemError } from '../http.ts'
 import { countText, type Output } from '../output.ts'
 import { getTopic } from '../topic-api.ts'
 
 export interface WorkerOptions
   extends ClientOptions, Pick<WorkOptions, 'group' | 'mode' | 'from' | 'concurrency' | 'signal'> {}
+
+/** The broker's hints name HTTP calls. */
+const HINTS: Readonly<Record<string, string>> = {
+  'group-config-differs': 'The mode of a group is fixed. Leave out --mode, or use another group.',
+  'group-not-found': 'Create the group with `synod group create`.',
+  'invalid-offset': `A position is ${POSITIONS}.`,
+}
 
 export function modeOption(): Option {
   return new Option(
@@ -30,6 +39,8 @@ export async function runWorker(
   handler: Handler,
 ): Promise<void> {
   const { url, group, concurrency = 1, signal } = options
+  if (!TOPIC_NAME.test(group))
+    throw new CommandError(EXIT.usage, `'${group}' is not a valid group name.`, { hint: TOPIC_NAME_HINT })
   const client = createSynodClient(url, { WebSocket, onWarning: output.note })
   try {
     // The library would keep trying a wrong URL.
@@ -48,7 +59,9 @@ export async function runWorker(
     await client.work(topic, { ...options, onOpen, onError: rethrow }, handler)
   } catch (error) {
     if (error === signal?.reason) return
-    throw error instanceof SynodProblem ? new ProblemError(error.problem.status, error.problem) : error
+    if (!(error instanceof SynodProblem)) throw error
+    const { problem } = error
+    throw new ProblemError(problem.status, { ...problem, hint: HINTS[problem.code] ?? problem.hint })
   }
 }
 

@@ -22,6 +22,8 @@ export interface FollowOptions {
   readonly ends: ReadonlyMap<number, number> | undefined
   /** Limits each chunk (except for its first batch), and the total of chunks that are ready but not yet taken. */
   readonly bytesMax: number
+  /** Limits the next chunk, even inside a batch, so that the partitions take shorter turns. */
+  readonly turnRecords?: () => number
   readonly timers: Timers
   /** Fail if no partition is readable for this long. If undefined, retry forever. */
   readonly retryForMs?: number
@@ -191,19 +193,20 @@ export class TopicFollower {
 
   async #read(cursor: ReadCursor, waits: boolean): Promise<void> {
     const startedAtMs = this.#options.timers.nowMs()
+    const turnRecords = this.#options.turnRecords?.() ?? Infinity
     if (!waits) this.#catchUpReads++
     try {
       const result = await this.#log.read({
         topic: this.#topic,
         partition: cursor.partition,
         fromOffset: cursor.nextOffset,
-        recordsMax: RECORDS_MAX,
+        recordsMax: Math.min(RECORDS_MAX, turnRecords),
         bytesMax: this.#options.bytesMax,
         waitMs: waits ? WAIT_MS : 0,
         signal: this.#abort.signal,
         isFollowing: this.#options.ends === undefined,
       })
-      if (!this.#isStopped) this.#keep(cursor, result, { waits, startedAtMs })
+      if (!this.#isStopped) this.#keep(cursor, result, { waits, startedAtMs, turnRecords })
     } catch (error) {
       if (!this.#isStopped) this.#onError(cursor, error)
     } finally {
@@ -215,9 +218,9 @@ export class TopicFollower {
   #keep(
     cursor: ReadCursor,
     result: ReadResult,
-    how: { readonly waits: boolean; readonly startedAtMs: number },
+    how: { readonly waits: boolean; readonly startedAtMs: number; readonly turnRecords: number },
   ): void {
-    const chunk = chunkFrom(cursor, result.batches)
+    const chunk = chunkFrom(cursor, result.batches, how.turnRecords)
     if (chunk === undefined && result.isLeaderless === true && this.#options.retryForMs !== undefined) {
       this.#onError(cursor, noLeader(cursor.partition))
       return
@@ -303,8 +306,12 @@ function noLeader(partition: number): SynodError {
   return new SynodError('no-leader', `This broker knows no leader of partition ${partition}.`)
 }
 
-/** The records at or after the cursor. A high watermark is never inside a batch, so the last batch is used whole. */
-function chunkFrom(cursor: ReadCursor, batches: readonly CommittedBatch[]): Chunk | undefined {
+/** The records at or after the cursor. A high watermark is never inside a batch, so only `recordsMax` cuts the last one. */
+function chunkFrom(
+  cursor: ReadCursor,
+  batches: readonly CommittedBatch[],
+  recordsMax: number,
+): Chunk | undefined {
   let nextOffset = cursor.nextOffset
   let byteLength = 0
   const wanted: CommittedBatch[] = []
@@ -322,7 +329,7 @@ function chunkFrom(cursor: ReadCursor, batches: readonly CommittedBatch[]): Chun
     partition: cursor.partition,
     batches: wanted,
     fromOffset: cursor.nextOffset,
-    nextOffset,
+    nextOffset: Math.min(nextOffset, cursor.nextOffset + recordsMax),
     byteLength,
   }
 }

@@ -12,6 +12,8 @@ import { retryCall } from './retry-call.ts'
 
 /** Small, since a member without credit holds one. */
 const CHUNK_BYTES_MAX = 64 * 1024
+/** Shorter turns would read the same batch too often. */
+const TURN_RECORDS_MIN = 50
 
 export interface ReadPosition {
   readonly assignment: Assignment
@@ -31,6 +33,8 @@ export class AssignmentReader<Position extends ReadPosition> {
   #positions: ReadonlyMap<number, Position> = new Map()
   #follower: TopicFollower | undefined
   #isRunning = false
+  /** The most records that the member has asked for at once. */
+  #turnRecords = TURN_RECORDS_MIN
 
   /** `onTrimmed`: the reader has skipped the records between `fromOffset` and the position. */
   constructor(
@@ -81,6 +85,8 @@ export class AssignmentReader<Position extends ReadPosition> {
     const follower = new TopicFollower(gateway.ports.log, this.#topic, starts, {
       ends: undefined,
       bytesMax: CHUNK_BYTES_MAX,
+      // A member works on its partitions in parallel, so the backlog of one must not fill its buffer.
+      turnRecords: () => (positions.size === 1 ? Infinity : this.#turnRecords),
       timers,
       retryForMs: UNREADABLE_MS_MAX,
       findTopic: undefined,
@@ -106,8 +112,10 @@ export class AssignmentReader<Position extends ReadPosition> {
     while (position.sentOffset < chunk.nextOffset) {
       const allowance = await this.#outbox.allowance()
       if (allowance === undefined || !this.#outbox.isOpen || this.#positions !== positions) return
+      this.#turnRecords = Math.max(this.#turnRecords, allowance.records)
       const fromOffset = position.sentOffset
-      const next = recordsOf({ ...chunk, fromOffset, nextOffset: fromOffset + allowance.records })
+      const endOffset = Math.min(chunk.nextOffset, fromOffset + allowance.records)
+      const next = recordsOf({ ...chunk, fromOffset, nextOffset: endOffset })
       const records = next
         .slice(0, recordsAllowed(allowance, next.map(creditBytesOf), true))
         .map((record) => ({ partition, record, attempt: record.offset === nextOffset ? attempt : 1 }))

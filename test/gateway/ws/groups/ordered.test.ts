@@ -35,6 +35,18 @@ describe('an ordered group in a session', { concurrency: 4 }, () => {
     await scene.untilPositions([2])
   })
 
+  test('partitions with a backlog take turns after each small grant', async (t) => {
+    const scene = await open(t, { partitions: 3, records: 500 })
+    const client = await scene.join({ credit: 0 })
+    for (const turn of upTo(9)) {
+      client.grant(50)
+      await client.received(50 * (turn + 1))
+    }
+    assert.equal(new Set(client.records.map(({ id }) => id.split('@')[0])).size, 3)
+    client.grant(2_000)
+    assert.equal(new Set(pluck(await client.received(1_500), 'id')).size, 1_500)
+  })
+
   test('a partition moves only after its release, and the other one continues', async (t) => {
     const scene = await open(t, { partitions: 2, records: 2 })
     const first = await scene.join()
