@@ -83,7 +83,7 @@ export class GroupScene {
 
   /** The keys of the stored outputs. */
   async outputs(): Promise<string[]> {
-    const page = await this.#client.get(`/v1/topics/${this.#topic}-out/records?linearizable=true`)
+    const page = await this.#client.get(`/v1/topics/${this.#topic}-out/records?consistency=linearizable`)
     return (page as { records: { key: string }[] }).records.map(({ key }) => key).toSorted()
   }
 }
