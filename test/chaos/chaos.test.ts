@@ -22,6 +22,7 @@ test('keeps all guarantees under crashes, pauses, network partitions and disk lo
     quietMs: { min: 500, max: 1_500 },
     producerPauseMs: 20,
     retentionMs: null,
+    hasGroups: true,
     say: (sentence) => t.diagnostic(sentence),
   })
   assert.ok(isClean(report), `${showReport(report)}\n\nThe history is ${report.historyPath}.`)
@@ -29,5 +30,6 @@ test('keeps all guarantees under crashes, pauses, network partitions and disk lo
   assert.ok(report.faults.size >= 4, `${report.faults.size} kinds of fault`)
   assert.ok(report.verdict.seen > 3 * report.verdict.produced.ok, 'every reader reads everything')
   assert.ok(report.trims.done > 0, 'something is trimmed')
+  for (const { name, work } of report.groups) assert.ok(work.records > 0, `group ${name} processed nothing`)
   rmSync(folder, { recursive: true })
 })

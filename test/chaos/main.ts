@@ -7,9 +7,10 @@ import { isClean, showReport } from './report.ts'
 import { runChaos } from './run-chaos.ts'
 import { DISK_KINDS, FAULT_KINDS } from './schedule.ts'
 
-const USAGE = `npm run chaos -- --minutes N [--brokers 3] [--partitions 12] [--seed S] [--retention-s 60] [--only KIND,KIND] [--keep]
+const USAGE = `npm run chaos -- --minutes N [--brokers 3] [--partitions 12] [--seed S] [--retention-s 60] [--only KIND,KIND] [--groups] [--keep]
 kinds: ${FAULT_KINDS.join(', ')}
 --retention-s: how long the topic keeps records; 0: until they are trimmed.
+--groups adds consumer groups, and kills and freezes their workers, members and coordinators.
 --keep keeps the history, data and logs of a run that is clean, too.`
 
 async function main(): Promise<number> {
@@ -20,6 +21,7 @@ async function main(): Promise<number> {
       partitions: { type: 'string', default: '12' },
       'retention-s': { type: 'string', default: '60' },
       only: { type: 'string' },
+      groups: { type: 'boolean', default: false },
       keep: { type: 'boolean', default: false },
       seed: { type: 'string', default: String(Math.floor(Math.random() * 2 ** 31)) },
     },
@@ -60,6 +62,7 @@ async function main(): Promise<number> {
     durationMs: { min: 2_000, max: 10_000 },
     quietMs: { min: 2_000, max: 6_000 },
     kinds,
+    hasGroups: values.groups,
     diskShim: 'library' in shim ? shim.library : undefined,
     producerPauseMs: 20,
     retentionMs: retentionS === 0 ? null : Math.ceil(retentionS * 1_000),

@@ -1,8 +1,35 @@
 import { ANOMALIES } from '../history/findings.ts'
-import type { ChaosReport } from './run-chaos.ts'
+import type { Verdict } from '../history/check-history.ts'
+import { GROUP_ANOMALIES, type GroupAnomalyName } from '../history/groups/anomalies.ts'
+import type { Outcome } from '../history/operation.ts'
+import type { Recovery } from './disk/damaged-disks.ts'
+import type { Gap, GapKind } from './gaps.ts'
+import type { GroupReport } from './groups/group-run.ts'
+import type { TrimCounts } from './load/trimmer.ts'
+import type { MemoryUse } from './memory.ts'
+import type { FaultKind } from './schedule.ts'
 
-export function isClean({ verdict, wrongs }: ChaosReport): boolean {
-  return verdict.anomalies.size === 0 && wrongs.length === 0
+export interface ChaosReport {
+  readonly verdict: Verdict
+  readonly historyPath: string
+  /** Operation counts by producer and outcome. */
+  readonly operations: ReadonlyMap<string, Readonly<Record<Outcome, number>>>
+  readonly faults: ReadonlyMap<FaultKind, number>
+  /** Start of the fault phase. */
+  readonly startMs: number
+  readonly gaps: ReadonlyMap<GapKind, Gap>
+  /** Resident MiB of each broker when the load had begun, at the end, and the most seen. */
+  readonly memory: ReadonlyMap<number, MemoryUse>
+  /** Disks that were damaged and have recovered. */
+  readonly recoveries: readonly Recovery[]
+  readonly trims: TrimCounts
+  readonly groups: readonly GroupReport[]
+  /** Failures other than anomalies in the history. */
+  readonly wrongs: readonly string[]
+}
+
+export function isClean({ verdict, groups, wrongs }: ChaosReport): boolean {
+  return [verdict, ...groups].every(({ anomalies }) => anomalies.size === 0) && wrongs.length === 0
 }
 
 /** Formats the report as text. */
@@ -45,9 +72,46 @@ export function showReport(report: ChaosReport): string {
       ]),
     ),
     ...[...verdict.anomalies].map(([name, { examples }]) => `${name}:\n${examples.map(indented).join('\n')}`),
+    ...(report.groups.length === 0 ? [] : showGroups(report.groups)),
     ...(wrongs.length === 0 ? [] : [`also wrong:\n${wrongs.map(indented).join('\n')}`]),
   ]
   return sections.join('\n\n')
+}
+
+function showGroups(groups: readonly GroupReport[]): readonly string[] {
+  const head = (title: string) => [title, ...groups.map(({ name }) => name)]
+  const row = (title: string, cell: (group: GroupReport) => string | number) => [title, ...groups.map(cell)]
+  const causes = [...new Set(groups.flatMap(({ work }) => [...work.repeats.keys()]))].sort()
+  return [
+    table(head('consumer groups'), [
+      row('jobs', ({ work }) => work.records),
+      row('outputs', ({ outputs }) => outputs ?? ''),
+      row('parked', ({ parked }) => parked.all),
+      row('  although harmless', ({ parked }) => parked.harmless),
+      row('seeks', ({ seeks }) => seeks),
+      ...(['killed', 'frozen'] as const).flatMap((fault) => [
+        row(`consumers ${fault}`, ({ consumerFaults }) => consumerFaults[fault]),
+        row(`coordinators ${fault}`, ({ coordinatorFaults }) => coordinatorFaults[fault]),
+      ]),
+    ]),
+    table(head('repeated work, by cause'), [
+      ...causes.map((cause) => row(cause, ({ work }) => work.repeats.get(cause) ?? 0)),
+      row('total', ({ work }) => work.attempts - work.records),
+      row('  per 100 jobs', ({ work }) => (100 * (work.attempts / work.records - 1)).toFixed(2)),
+      row('  completed twice', ({ work }) => work.doneTwice),
+    ]),
+    table(
+      head('group anomalies'),
+      (Object.keys(GROUP_ANOMALIES) as GroupAnomalyName[]).map((name) =>
+        row(name, ({ anomalies }) => anomalies.get(name)?.count ?? 0),
+      ),
+    ),
+    ...groups.flatMap((group) =>
+      [...group.anomalies].map(
+        ([name, { examples }]) => `${name} in ${group.name}:\n${examples.map(indented).join('\n')}`,
+      ),
+    ),
+  ]
 }
 
 function showRecoveries(recoveries: ChaosReport['recoveries']): string {

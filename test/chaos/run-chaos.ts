@@ -1,18 +1,19 @@
 import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
-import type { Verdict } from '../history/check-history.ts'
 import { checkHistoryFile, HistoryFile } from '../history/history-file.ts'
 import type { Operation, Outcome } from '../history/operation.ts'
 import { Random } from '../support/random.ts'
 import { eventually } from '../support/eventually.ts'
 import { ChaosCluster } from './chaos-cluster.ts'
 import { startProducers, startReaders } from './load/clients.ts'
-import { DamagedDisks, type Recovery } from './disk/damaged-disks.ts'
+import { DamagedDisks } from './disk/damaged-disks.ts'
 import { inflict } from './faults.ts'
 import { compareBrokers, untilEqualFirstOffsets, untilInSync } from './final-state.ts'
-import { GapWatch, type Gap, type GapKind, type PastEpisode } from './gaps.ts'
-import { MemoryWatch, type MemoryUse } from './memory.ts'
+import { GapWatch, type PastEpisode } from './gaps.ts'
+import { GroupLoad } from './groups/group-load.ts'
+import type { ChaosReport } from './report.ts'
+import { MemoryWatch } from './memory.ts'
 import { Operator } from './disk/operator.ts'
 import { createTopic, disableRetention } from './load/topic.ts'
 import { Trimmer, type TrimCounts } from './load/trimmer.ts'
@@ -46,25 +47,9 @@ export interface ChaosOptions {
   readonly producerPauseMs: number
   /** How long the topic keeps records. With null, only explicit trims remove them. */
   readonly retentionMs: number | null
+  /** Adds consumer groups to the load. */
+  readonly hasGroups: boolean
   say(sentence: string): void
-}
-
-export interface ChaosReport {
-  readonly verdict: Verdict
-  readonly historyPath: string
-  /** Operation counts by producer and outcome. */
-  readonly operations: ReadonlyMap<string, Readonly<Record<Outcome, number>>>
-  readonly faults: ReadonlyMap<FaultKind, number>
-  /** Start of the fault phase. */
-  readonly startMs: number
-  readonly gaps: ReadonlyMap<GapKind, Gap>
-  /** Resident MiB of each broker when the load had begun, at the end, and the most seen. */
-  readonly memory: ReadonlyMap<number, MemoryUse>
-  /** Disks that were damaged and have recovered. */
-  readonly recoveries: readonly Recovery[]
-  readonly trims: TrimCounts
-  /** Failures other than anomalies in the history. */
-  readonly wrongs: readonly string[]
 }
 
 const TOPIC = 'chaos'
@@ -106,13 +91,23 @@ class ChaosRun {
   }
 
   async run(): Promise<ChaosReport> {
-    const { brokers, partitions, retentionMs } = this.#options
+    const { brokers, partitions, retentionMs, folder, hasGroups } = this.#options
     const replicas = Math.min(brokers, REPLICAS)
     const { urls } = this.#cluster
     const load = { urls, topic: TOPIC, partitions }
     await createTopic(urls, TOPIC, { partitions, replicationFactor: replicas, config: { retentionMs } })
     await untilInSync(urls, TOPIC, { replicas, timeoutMs: HEAL_MS_MAX })
     const wrong = (sentence: string): void => this.#wrong(sentence)
+    const groupLoad = hasGroups
+      ? await GroupLoad.start({
+          urls,
+          folder,
+          replicas,
+          wrong,
+          random: this.#random.fork('groups'),
+          timeoutMs: HEAL_MS_MAX,
+        })
+      : undefined
     const heldMs = (broker: number): number => this.#cluster.heldMs(broker)
     const trimmer = new Trimmer({ ...load, random: this.#random.fork('trims'), retentionMs, heldMs, wrong })
     const clients = {
@@ -136,17 +131,21 @@ class ChaosRun {
       say: this.#options.say,
     })
     let trims: TrimCounts
+    let groups: ChaosReport['groups']
     try {
-      await this.#inject()
+      await this.#inject(groupLoad)
+      groupLoad?.endFaults()
       await Promise.all([trimmer, ...producers].map((each) => each.stop()))
       await this.#untilWell(operator)
       await disableRetention(urls, TOPIC).catch((error: unknown) => this.#wrong(String(error)))
       await this.#settle(readers, { replicas, trimmer })
+      await groupLoad?.drain().catch((error: unknown) => this.#wrong(String(error)))
     } finally {
       clearInterval(sampling)
       await Promise.all([operator, trimmer, ...producers, ...readers].map((each) => each.stop()))
       trims = trimmer.finish((partition, below) => this.#history.add({ type: 'trim', partition, below }))
       await this.#history.close()
+      groups = (await groupLoad?.finish()) ?? []
     }
     const { unexpectedEnds } = this.#cluster
     for (const { broker, reason } of unexpectedEnds)
@@ -162,12 +161,13 @@ class ChaosRun {
       memory: new Map([...this.#memory].map(([id, watch]) => [id, watch.use])),
       recoveries: this.#damagedDisks.recoveries,
       trims,
+      groups,
       wrongs: this.#wrongs,
     }
   }
 
   /** Alternates faults and quiet periods until the time is up. No fault is active afterwards. */
-  async #inject(): Promise<void> {
+  async #inject(groupLoad: GroupLoad | undefined): Promise<void> {
     const { faultsMs, say, durationMs, quietMs, kinds, diskShim } = this.#options
     const startMs = performance.now()
     this.#startMs = startMs
@@ -186,11 +186,10 @@ class ChaosRun {
     await pause(quietMs.min)
     for (const episode of episodes) {
       if (performance.now() - startMs > faultsMs) return
+      const faults = episode.faults.map((fault) => groupLoad?.aim(fault) ?? fault)
       const atS = ((performance.now() - startMs) / 1_000).toFixed(1)
-      say(
-        `${atS} s: ${episode.faults.map(showFault).join(' and ')} for ${(episode.durationMs / 1_000).toFixed(1)} s`,
-      )
-      await this.#suffer(episode)
+      say(`${atS} s: ${faults.map(showFault).join(' and ')} for ${(episode.durationMs / 1_000).toFixed(1)} s`)
+      await this.#suffer({ ...episode, faults })
       await pause(episode.quietMs)
     }
   }

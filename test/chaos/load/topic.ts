@@ -19,7 +19,8 @@ export function disableRetention(urls: readonly string[], topic: string): Promis
   return change(urls, `/v1/topics/${topic}`, json('PATCH', { config: { retentionMs: null } }, MERGE_PATCH))
 }
 
-async function change(urls: readonly string[], path: string, request: RequestInit): Promise<void> {
+/** Retries the request until it succeeds. */
+export async function change(urls: readonly string[], path: string, request: RequestInit): Promise<void> {
   await eventually(
     async () => {
       const { status, body } = await call(urls[0]!, path, request)
