@@ -35,6 +35,7 @@ export interface BrokersSwarm extends SharedSwarm {
 
   /** Entries between two checkpoints of the metadata. */
   readonly checkpointEntries: number
+  readonly groupShards: number
   readonly heartbeatMs: number
   readonly suspectMs: number
   readonly produceTimeoutMs: number
@@ -48,6 +49,8 @@ export interface BrokersSwarm extends SharedSwarm {
   readonly retryAfterMs: number
   readonly recordsMax: number
   readonly valueBytesMax: number
+  /** The number of different record keys. With 0, records have no key. */
+  readonly keyCount: number
   readonly allAcksRate: number
   readonly consumerCount: number
   readonly readEveryMs: number
@@ -155,6 +158,7 @@ function drawDataLoss(random: Random, brokerCount: number): DataLoss {
 function drawSettings(random: Random) {
   const heartbeatMs = random.between(80, 200)
   return {
+    groupShards: 1,
     heartbeatMs,
     suspectMs: heartbeatMs * random.between(3, 8),
     produceTimeoutMs: random.pick([600, 2_000, 8_000]),
@@ -171,6 +175,7 @@ function drawClients(random: Random) {
     retryAfterMs: random.pick([30, 300]),
     recordsMax: random.pick([1, 3]),
     valueBytesMax: random.pick([0, 300]),
+    keyCount: 0,
     allAcksRate: random.pick([0, 0.3, 1]),
     consumerCount: 1 + random.integer(3),
     readEveryMs: random.pick([30, 150, 1_000]),

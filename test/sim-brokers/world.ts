@@ -33,12 +33,23 @@ const FULL_NOTICED_MS = 5_000
 /** Peers notice a lost store within this many multiples of `suspectMs`. */
 const MISSED_TIMEOUTS = 3
 
+/** Further clients, faults and oracles that take part in a run. */
+export interface Workload {
+  /** Runs before the fault phase. */
+  begin(): Promise<void>
+  /** Runs after all faults and the other clients have ended. The brokers must become idle afterwards. */
+  finish(): Promise<void>
+}
+
+export type NewWorkload = (clients: Clients, runner: Runner, injected: Set<string>) => Workload
+
 /** Runs one seed: the fault phase, healing in two steps, and the final comparison. */
 export function runBrokers(
   seed: number,
   { mutant = NO_MUTANT, isTraced = false }: RunOptions<BrokersMutant> = {},
+  newWorkload?: NewWorkload,
 ) {
-  return new World(seed, mutant, isTraced).run()
+  return new World(seed, mutant, isTraced).run(newWorkload)
 }
 
 class World implements BrokersContext {
@@ -89,8 +100,9 @@ class World implements BrokersContext {
     this.#runner.failed(error)
   }
 
-  async run() {
-    const result = await this.#runner.run(this.mutant, () => this.#scenario())
+  async run(newWorkload: NewWorkload | undefined) {
+ const workload = newWorkload?.(this.#clients, this.#runner, this.#injected)
+    const result = await this.#runner.run(this.mutant, () => this.#scenario(workload))
     for (const broker of this.brokers.values()) broker.crash()
     const statistics = {
       'records stored': this.#clients.histories.producedCount,
@@ -100,10 +112,11 @@ class World implements BrokersContext {
     return { ...result, statistics, injected: this.#injected }
   }
 
-  async #scenario(): Promise<void> {
+  async #scenario(workload: Workload | undefined): Promise<void> {
     const { queue, swarm, brokers } = this
     for (const id of this.founders) queue.after(this.#random.exponential(20), () => brokers.get(id)?.start())
     if (swarm.isFormedFirst) await this.#runner.until(FOUNDED_MAX_MS, () => this.#whyNotFounded())
+    await workload?.begin()
     const victim = brokers.get(this.#random.fork('harm').pick(this.founders)) as SimulatedBroker
     if (swarm.dataLoss === 'wipe')
       wipeOnce(this, victim, {
@@ -122,11 +135,11 @@ class World implements BrokersContext {
     this.#healAll()
     this.#clients.isOver = true
     const startMs = queue.nowMs
-    await this.#runner.until(PROGRESS_MAX_MS, () =>
-      this.#clients.busy.size > 0
-        ? `${[...this.#clients.busy].join(', ')} wait`
-        : (whyNotPlaced(this) ?? whyNotConverged(this)),
-    )
+    if (workload !== undefined) {
+      await this.#runner.until(PROGRESS_MAX_MS, () => this.#whyBusy())
+      await workload.finish()
+    }
+    await this.#runner.until(PROGRESS_MAX_MS, () => this.#whyBusy() ?? whyNotConverged(this))
     this.#healedAfterMs = queue.nowMs - startMs
     await this.#runner.until(IDLE_MAX_MS, () => whyNotIdle(this), 'idle')
     await this.#runner.pass(this.#indexedWithinMs() + this.#trimmedWithinMs())
@@ -138,6 +151,11 @@ class World implements BrokersContext {
     this.#clients.operator?.finish()
     for (const reason of this.#clients.trims.finish(this.#clients.histories)) this.#injected.add(reason)
     this.#clients.histories.finish(this.judge, (topic) => this.#clients.topicOracle.isKept(topic))
+  }
+
+  #whyBusy(): string | undefined {
+    const { busy } = this.#clients
+    return busy.size > 0 ? `${[...busy].join(', ')} wait` : whyNotPlaced(this)
   }
 
   async #search(broker: SimulatedBroker): Promise<void> {

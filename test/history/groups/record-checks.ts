@@ -84,9 +84,7 @@ export class RecordChecks {
   }
 
   #checkDelays(offset: number, attempts: readonly Attempt[]): void {
-    for (const { number, rank, finishedMs, delayMs } of attempts.filter(isCountedFailure)) {
-      // An ordered group may make the first retry at once.
-      if (this.#group.mode === 'ordered' && number === 1) continue
+    for (const { rank, finishedMs, delayMs } of attempts.filter(isCountedFailure)) {
       const retry = attempts.find((attempt) => attempt.rank > rank)
       if (retry !== undefined && retry.receivedMs < finishedMs + delayMs * CLOCK_MARGIN)
         this.#findings.add(

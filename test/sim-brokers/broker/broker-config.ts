@@ -12,6 +12,7 @@ export function brokerConfig(
   return {
     ...testConfig(id, seeds),
     produceTimeoutMs: swarm.produceTimeoutMs,
+    groupShards: swarm.groupShards,
     heartbeatMs: swarm.heartbeatMs,
     suspectMs: swarm.suspectMs,
     // The simulator starts scrubs itself.

@@ -15,7 +15,7 @@ import { Trimmer } from './trimmer.ts'
 import { TrimOracle } from '../oracles/trim-oracle.ts'
 
 /** Topics that are never deleted. */
-const PERMANENT_NAMES: readonly string[] = ['lasting-0', 'lasting-1']
+export const PERMANENT_NAMES: readonly string[] = ['lasting-0', 'lasting-1']
 export const ALL_NAMES: readonly string[] = [...PERMANENT_NAMES, ...TEMPORARY_NAMES]
 const RETRY_MS = 100
 

@@ -163,7 +163,7 @@ export class Producer {
       topic,
       partition,
       values,
-      records: values.map((value) => textRecord(value + padding)),
+      records: values.map((value) => ({ ...textRecord(value + padding), key: swarm.keyCount > 0 ? `k${random.integer(swarm.keyCount)}` : undefined })),
       idempotency: this.#idempotency(values[0] as string),
       acks: random.chance(swarm.allAcksRate) ? 'all' : 'majority',
       tryCountMax: this.#identity === 'none' ? PLAIN_TRIES_MAX : Infinity,
@@ -179,4 +179,4 @@ export class Producer {
   }
 }
 
-const FINGERPRINT = new Uint8Array(32).fill(7)
+export const FINGERPRINT = new Uint8Array(32).fill(7)

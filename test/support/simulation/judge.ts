@@ -40,7 +40,10 @@ type BrokerRule =
   | 'bounds'
   | 'answer'
 
-export type Rule = ClientRule | ProtocolRule | HostRule | BrokerRule
+/** The guarantees of consumer groups (test/sim-brokers/README.md). */
+export const GROUP_RULES = ['G1','G2','G3','G4','G5','G6','G7','G8','G9','G10','G11','G12'] as const
+
+export type Rule = ClientRule | ProtocolRule | HostRule | BrokerRule | (typeof GROUP_RULES)[number]
 
 /** A broken rule. */
 export class Violation extends Error {

@@ -13,6 +13,7 @@ export class Machine {
   readonly #context: SimulationContext
   readonly #random: Random
   readonly #clockStartMs: number
+  #pausedSinceMs = 0
   #pausedUntilMs = 0
   #deferred: (() => void)[] = []
 
@@ -21,6 +22,12 @@ export class Machine {
     this.#random = random
     this.#clockStartMs = random.between(0, 1e6)
     this.clockRate = 1 + random.between(-1, 1) * context.swarm.clockDrift
+  }
+
+  /** Undefined unless the process is paused. */
+  get pausedForMs(): number | undefined {
+    const { nowMs } = this.#context.queue
+    return this.#pausedUntilMs > nowMs ? nowMs - this.#pausedSinceMs : undefined
   }
 
   /** Creates the clock of the current process. */
@@ -51,6 +58,7 @@ export class Machine {
   /** Like SIGSTOP: the disk and the network continue to work. */
   pause(durationMs: number): void {
     const { queue } = this.#context
+    if (this.pausedForMs === undefined) this.#pausedSinceMs = queue.nowMs
     this.#pausedUntilMs = Math.max(this.#pausedUntilMs, queue.nowMs + durationMs)
     queue.after(this.#pausedUntilMs - queue.nowMs, () => {
       if (this.#pausedUntilMs <= queue.nowMs) this.wake()

@@ -54,7 +54,7 @@ export class Runner {
   async until(
     withinMs: number,
     whyNot: () => string | undefined,
-    rule: Extract<Rule, 'progress' | 'idle'> = 'progress',
+    rule: Rule = 'progress',
   ): Promise<void> {
     const { queue, judge } = this.#context
     const deadlineMs = queue.nowMs + withinMs
