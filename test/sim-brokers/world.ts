@@ -101,7 +101,7 @@ class World implements BrokersContext {
   }
 
   async run(newWorkload: NewWorkload | undefined) {
- const workload = newWorkload?.(this.#clients, this.#runner, this.#injected)
+    const workload = newWorkload?.(this.#clients, this.#runner, this.#injected)
     const result = await this.#runner.run(this.mutant, () => this.#scenario(workload))
     for (const broker of this.brokers.values()) broker.crash()
     const statistics = {

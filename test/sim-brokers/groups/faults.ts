@@ -23,11 +23,31 @@ export function shardLeaders({ brokers }: BrokersContext): Leader[] {
 
 /** These come on top of the faults of every run. */
 export const GROUP_FAULTS: readonly Fault<GroupsContext, SimulatedBroker>[] = [
-  { name: 'crash a coordinator', everyMs: (swarm) => swarm.coordinatorCrashEveryMs, inject: atCoordinator((tools, { broker }) => crash(tools, broker)) },
-  { name: 'move a coordinator', everyMs: (swarm) => swarm.coordinatorMoveEveryMs, inject: atCoordinator(move) },
-  { name: 'pause a coordinator', everyMs: (swarm) => swarm.coordinatorPauseEveryMs, inject: atCoordinator((tools, { broker }) => pause(tools, [broker])) },
-  { name: 'cut off a coordinator', everyMs: (swarm) => swarm.coordinatorCutEveryMs, inject: atCoordinator(cutOff) },
-  { name: 'pause the cluster', everyMs: (swarm) => swarm.clusterPauseEveryMs, inject: (tools) => pause(tools, tools.context.brokers.values()) },
+  {
+    name: 'crash a coordinator',
+    everyMs: (swarm) => swarm.coordinatorCrashEveryMs,
+    inject: atCoordinator((tools, { broker }) => crash(tools, broker)),
+  },
+  {
+    name: 'move a coordinator',
+    everyMs: (swarm) => swarm.coordinatorMoveEveryMs,
+    inject: atCoordinator(move),
+  },
+  {
+    name: 'pause a coordinator',
+    everyMs: (swarm) => swarm.coordinatorPauseEveryMs,
+    inject: atCoordinator((tools, { broker }) => pause(tools, [broker])),
+  },
+  {
+    name: 'cut off a coordinator',
+    everyMs: (swarm) => swarm.coordinatorCutEveryMs,
+    inject: atCoordinator(cutOff),
+  },
+  {
+    name: 'pause the cluster',
+    everyMs: (swarm) => swarm.clusterPauseEveryMs,
+    inject: (tools) => pause(tools, tools.context.brokers.values()),
+  },
 ]
 
 function atCoordinator(inject: (tools: Tools, leader: Leader) => void) {

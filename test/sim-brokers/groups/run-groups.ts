@@ -9,7 +9,10 @@ import { GroupsWorkload } from './workload.ts'
 /** Runs one seed of whole brokers with consumer groups. */
 export async function runGroups(
   seed: number,
-  { mutant = NO_MUTANT, isTraced = false }: RunOptions<SharedMutant & { readonly swarm?: Partial<GroupsSwarm> }> = {},
+  {
+    mutant = NO_MUTANT,
+    isTraced = false,
+  }: RunOptions<SharedMutant & { readonly swarm?: Partial<GroupsSwarm> }> = {},
 ) {
   const random = new Random(crc32(`groups ${seed}`))
   const swarm = { ...drawGroupsSwarm(random.fork('swarm')), ...mutant.swarm }
@@ -18,7 +21,11 @@ export async function runGroups(
     const removals = [mutant.install?.(), workload.observer.install()]
     return () => removals.reverse().forEach((remove) => remove?.())
   }
-  const report = await runBrokers(seed, { mutant: { ...mutant, swarm, install }, isTraced }, (...parts) => (workload = new GroupsWorkload(...parts, random)))
+  const report = await runBrokers(
+    seed,
+    { mutant: { ...mutant, swarm, install }, isTraced },
+    (...parts) => (workload = new GroupsWorkload(...parts, random)),
+  )
   const lines = isTraced ? [JSON.stringify(swarm), ...report.lines] : []
   return { ...report, lines, statistics: { ...report.statistics, ...workload.statistics } }
 }

@@ -40,7 +40,8 @@ const STRETCH = 6
 export function drawGroupsSwarm(random: Random): GroupsSwarm {
   const base = drawBrokersSwarm(random.fork('brokers'))
   const stretched = Object.entries(base).filter(([name]) => /EveryMs$|^faultPhaseMs$/.test(name))
-  const every = (probability: number) => (random.chance(probability) ? random.between(4_000, 15_000) : Infinity)
+  const every = (probability: number) =>
+    random.chance(probability) ? random.between(4_000, 15_000) : Infinity
   return {
     ...base,
     ...Object.fromEntries(stretched.map(([name, ms]) => [name, ms * STRETCH])),

@@ -13,7 +13,14 @@ import { GroupAdministrator } from './clients/group-administrator.ts'
 import { Member } from './clients/member.ts'
 import { Worker } from './clients/worker.ts'
 import { GROUP_FAULTS, type GroupsContext } from './faults.ts'
-import { checkDeadLetters, checkHistory, checkOutputs, hasCaughtUp, whyNotBalanced, whyNotClean } from './oracles/final-checks.ts'
+import {
+  checkDeadLetters,
+  checkHistory,
+  checkOutputs,
+  hasCaughtUp,
+  whyNotBalanced,
+  whyNotClean,
+} from './oracles/final-checks.ts'
 import { ShardObserver } from './oracles/shard-observer.ts'
 import { LEASE_MS, type Style } from './swarm.ts'
 import { OUTPUT_TOPIC, TestedGroup } from './tested-group.ts'
@@ -46,7 +53,13 @@ export class GroupsWorkload implements Workload {
 
   constructor(clients: Clients, runner: Runner, injected: Set<string>, random: Random) {
     setMaxListeners(0, this.#over.signal)
-    this.#stage = { context: clients.context as GroupsContext, clients, injected, running: new Set(), over: this.#over.signal }
+    this.#stage = {
+      context: clients.context as GroupsContext,
+      clients,
+      injected,
+      running: new Set(),
+      over: this.#over.signal,
+    }
     this.#runner = runner
     this.#random = random
     this.#caller = new Caller('director', this.#stage, random)
@@ -69,7 +82,11 @@ export class GroupsWorkload implements Workload {
     await runner.until(CATCH_UP_MAX_MS, () => this.#whyBehind())
     await this.#checkMembersStay()
     this.#over.abort()
-    await runner.until(PROGRESS_MAX_MS, () => [...running].map(({ name }) => `${name} waits`).at(-1), 'answer')
+    await runner.until(
+      PROGRESS_MAX_MS,
+      () => [...running].map(({ name }) => `${name} waits`).at(-1),
+      'answer',
+    )
     await runner.until(PROGRESS_MAX_MS, () => whyNotClean(this.#stage, this.observer.groups()), 'idle')
     await runner.finish(this.#checkResults())
   }
@@ -80,7 +97,9 @@ export class GroupsWorkload implements Workload {
     const topic = await caller.insist('find the topic', ({ topics }) => topics.find(swarm.consumedTopic))
     if (swarm.hasOutputs || swarm.hasDeadLetters) {
       const spec = { partitions: 1, replicationFactor: undefined, config: {} }
-      this.#outputTopic = (await caller.insist('create the output topic', ({ topics }) => topics.create(OUTPUT_TOPIC, spec))).topic
+      this.#outputTopic = (
+        await caller.insist('create the output topic', ({ topics }) => topics.create(OUTPUT_TOPIC, spec))
+      ).topic
     }
     await Promise.all(swarm.styles.map((style, index) => this.#startTeam(`${style}-${index}`, style, topic)))
     if (swarm.hasChurn) await churn(new Caller('churn', this.#stage, this.#random))
@@ -91,12 +110,17 @@ export class GroupsWorkload implements Workload {
     const group = new TestedGroup(name, style, topic, stage)
     const { mode, config } = group
     this.#groups.set(name, group)
-    const created = await this.#caller.insist(`create ${name}`, (ports) => ports.groups.create(group.refAt(ports), { mode, config, starts: [] }))
+    const created = await this.#caller.insist(`create ${name}`, (ports) =>
+      ports.groups.create(group.refAt(ports), { mode, config, starts: [] }),
+    )
     group.revision = created.group.revision
     const members: Member[] = []
     for (let index = 0; index < stage.context.swarm.clientsPerGroup; index++) {
       const caller = new Caller(`${name}-c${index}`, stage, this.#random)
-      const client = style === 'members' || (style === 'mixed' && index === 0) ? new Member(caller, group) : new Worker(caller, group)
+      const client =
+        style === 'members' || (style === 'mixed' && index === 0)
+          ? new Member(caller, group)
+          : new Worker(caller, group)
       if (client instanceof Member) members.push(client)
       caller.spawn('run', client.run())
     }
@@ -129,7 +153,14 @@ export class GroupsWorkload implements Workload {
 
   #whyNotBalanced(): string | undefined {
     const states = this.observer.groups()
-    return this.#teams.map(({ group, members }) => whyNotBalanced(states.find(({ name }) => name === group.name)!, members)).find((reason) => reason !== undefined)
+    return this.#teams
+      .map(({ group, members }) =>
+        whyNotBalanced(
+          states.find(({ name }) => name === group.name)!,
+          members,
+        ),
+      )
+      .find((reason) => reason !== undefined)
   }
 
   /** G9: without faults, the members keep their partitions for longer than a lease. */
@@ -139,7 +170,9 @@ export class GroupsWorkload implements Workload {
     const whyNotStable = (): string | undefined => {
       const owned = members.flatMap(({ connection }) => [...(connection?.owned.values() ?? [])])
       const isStable = owned.every(({ sinceMs }) => queue.nowMs - sinceMs > 1.2 * LEASE_MS)
-      return isStable ? (this.#whyNotBalanced() ?? this.#whyBehind()) : 'live members keep losing their partitions'
+      return isStable
+        ? (this.#whyNotBalanced() ?? this.#whyBehind())
+        : 'live members keep losing their partitions'
     }
     await this.#runner.until(PROGRESS_MAX_MS, whyNotStable, 'G9')
   }
@@ -149,12 +182,21 @@ export class GroupsWorkload implements Workload {
     const stored = await this.#takeOutputs()
     const logStarts = await this.#caller.insist('find the log starts', async ({ topics, log }) => {
       const topic = (await topics.find(stage.context.swarm.consumedTopic, { linearizable: true }))!
-      return Promise.all(topic.partitions.map(({ partition }) => log.resolve(topic, partition, { kind: 'earliest' }, LINEARIZABLE)))
+      return Promise.all(
+        topic.partitions.map(({ partition }) =>
+          log.resolve(topic, partition, { kind: 'earliest' }, LINEARIZABLE),
+        ),
+      )
     })
     for (const { group, status } of this.#teams) {
       const { partitions, lost } = status!
       if (lost > 0) stage.injected.add('records lost')
-      group.history.push({ type: 'end', ends: partitions.map(({ nextOffset }) => nextOffset), logStarts, lost })
+      group.history.push({
+        type: 'end',
+        ends: partitions.map(({ nextOffset }) => nextOffset),
+        logStarts,
+        lost,
+      })
       const { records, doneTwice } = checkHistory(stage, group)
       this.statistics['records processed'] += records
       this.statistics['done twice'] += doneTwice
@@ -168,14 +210,28 @@ export class GroupsWorkload implements Workload {
     const topic = this.#outputTopic
     const stored: StoredRecord[] = []
     if (topic === undefined) return stored
-    const page = { partition: 0, recordsMax: 1e6, bytesMax: 1e9, waitMs: 0, signal: undefined, freshness: LINEARIZABLE }
-    for (let end = Infinity; stored.length < end; ) {
-      const read = await this.#caller.insist('read the outputs', (ports) => ports.log.read({ ...page, topic: this.#stage.clients.asKnownTo(ports, topic), fromOffset: stored.length }))
+    const page = {
+      partition: 0,
+      recordsMax: 1e6,
+      bytesMax: 1e9,
+      waitMs: 0,
+      signal: undefined,
+      freshness: LINEARIZABLE,
+    }
+    for (let end = Infinity; stored.length < end;) {
+      const read = await this.#caller.insist('read the outputs', (ports) =>
+        ports.log.read({
+          ...page,
+          topic: this.#stage.clients.asKnownTo(ports, topic),
+          fromOffset: stored.length,
+        }),
+      )
       stored.push(...read.batches.flatMap(({ records }) => records))
       end = read.highWatermark
     }
     await this.#caller.insist('delete the outputs', async ({ topics }) => {
-      if (await topics.find(OUTPUT_TOPIC, { linearizable: true })) await topics.delete(OUTPUT_TOPIC, undefined)
+      if (await topics.find(OUTPUT_TOPIC, { linearizable: true }))
+        await topics.delete(OUTPUT_TOPIC, undefined)
       return true
     })
     return stored

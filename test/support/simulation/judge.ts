@@ -41,7 +41,20 @@ type BrokerRule =
   | 'answer'
 
 /** The guarantees of consumer groups (test/sim-brokers/README.md). */
-export const GROUP_RULES = ['G1','G2','G3','G4','G5','G6','G7','G8','G9','G10','G11','G12'] as const
+export const GROUP_RULES = [
+  'G1',
+  'G2',
+  'G3',
+  'G4',
+  'G5',
+  'G6',
+  'G7',
+  'G8',
+  'G9',
+  'G10',
+  'G11',
+  'G12',
+] as const
 
 export type Rule = ClientRule | ProtocolRule | HostRule | BrokerRule | (typeof GROUP_RULES)[number]
 

@@ -51,11 +51,7 @@ export class Runner {
   }
 
   /** Runs until `whyNot` returns undefined. If the time runs out first, its last result is reported as a violation. */
-  async until(
-    withinMs: number,
-    whyNot: () => string | undefined,
-    rule: Rule = 'progress',
-  ): Promise<void> {
+  async until(withinMs: number, whyNot: () => string | undefined, rule: Rule = 'progress'): Promise<void> {
     const { queue, judge } = this.#context
     const deadlineMs = queue.nowMs + withinMs
     let reason: string | undefined = 'it has just begun'

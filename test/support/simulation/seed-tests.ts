@@ -38,9 +38,9 @@ export function testRegressionSeeds(simulate: Simulate, path: string): void {
   )
 }
 
-export function testDeterminism(simulate: Simulate): void {
+export function testDeterminism(simulate: Simulate, seedCount = 5): void {
   test('the same seed gives the same trace, and a different seed a different one', LONG, async () => {
-    for (const seed of seedsFrom(1, 5)) {
+    for (const seed of seedsFrom(1, seedCount)) {
       const first = await simulate(seed)
       const second = await simulate(seed)
       const other = await simulate(seed + 1000)

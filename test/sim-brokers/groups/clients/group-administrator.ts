@@ -120,7 +120,7 @@ export class GroupAdministrator {
     if (partitions.length >= PARTITIONS_MAX) return
     this.#caller.stage.clients.topicOracle.maybeAltered(name)
     const response = await this.#caller.call('add a partition', ({ topics }) => topics.alter(name, { config: {}, partitions: partitions.length + 1 }, undefined), {
-      expected: ['invalid-config', 'not-enough-brokers'],
+      expected: ['invalid-config', 'etag-mismatch', 'not-enough-brokers'],
     })
     if ('value' in response) this.#group.topic = response.value
   }

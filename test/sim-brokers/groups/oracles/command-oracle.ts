@@ -12,7 +12,12 @@ function snapshot({ revision, paused, partitions, members, deliveries }: Group) 
     members: new Map([...members].map(([name, { id, instance }]) => [name, { id, instance }])),
     deliveries: [...deliveries.values()].map(({ id }) => id),
     partitions: partitions.map(({ index, next, start, fence, seekFence, attempts, records }) => ({
-      index, next, start, fence, seekFence, attempts,
+      index,
+      next,
+      start,
+      fence,
+      seekFence,
+      attempts,
       records: new Map(records?.byOffset),
     })),
   }
@@ -57,29 +62,45 @@ export class CommandOracle {
     const { config, mode } = this.#tested
     const open = partitions.flatMap(({ records }) => [...records.values()])
     this.#demand(open.length <= config.openMax, 'G7', `left ${open.length} records open`)
-    const holders = mode === 'queue' ? open.filter(({ state }) => state === 'leased').map(({ delivery }) => delivery) : partitions.map(({ fence }) => fence)
-    this.#demand(deliveries.every((id) => holders.includes(id)), 'G7', 'left a delivery that holds nothing')
+    const holders =
+      mode === 'queue'
+        ? open.filter(({ state }) => state === 'leased').map(({ delivery }) => delivery)
+        : partitions.map(({ fence }) => fence)
+    this.#demand(
+      deliveries.every((id) => holders.includes(id)),
+      'G7',
+      'left a delivery that holds nothing',
+    )
   }
 
   #checkDeliveries(before: Snapshot, after: Snapshot): void {
     const command = this.#command
     const { leases, failedDeliveries } = this.#tested
-    if (before.paused) this.#demand(after.deliveries.length <= before.deliveries.length, 'G8', 'ignored the pause')
+    if (before.paused)
+      this.#demand(after.deliveries.length <= before.deliveries.length, 'G8', 'ignored the pause')
     if (command.kind === 'tick')
       for (const id of before.deliveries.filter((old) => !after.deliveries.includes(old))) {
         this.#stage.injected.add('delivery expired')
         leases.expired(`delivery ${id}`)
       }
     if (command.kind !== 'settle') return
-    const isCounted = (command.nack?.length ?? 0) > 0 || command.rest?.as === 'failed' || command.rest?.as === 'abandoned'
-    this.#demand(!isCounted || failedDeliveries.has(command.delivery), 'G5', 'counted an attempt that no worker made')
+    const isCounted =
+      (command.nack?.length ?? 0) > 0 || command.rest?.as === 'failed' || command.rest?.as === 'abandoned'
+    this.#demand(
+      !isCounted || failedDeliveries.has(command.delivery),
+      'G5',
+      'counted an attempt that no worker made',
+    )
   }
 
   #checkMembers(before: Snapshot, after: Snapshot): void {
     const command = this.#command
     for (const [member, { id, instance }] of before.members) {
       if (after.members.has(member)) continue
-      const why = command.kind === 'leave' && command.members.some((named) => named.instance === instance) && command.why
+      const why =
+        command.kind === 'leave' &&
+        command.members.some((named) => named.instance === instance) &&
+        command.why
       this.#demand(why !== false, 'G12', `removed instance ${instance} of ${member}`)
       this.#stage.injected.add(`member ${why}`)
       if (why === 'expired') this.#tested.leases.expired(`member ${id}`)
@@ -99,7 +120,11 @@ export class CommandOracle {
     const command = this.#command
     if (command.kind !== 'settle' && command.kind !== 'commit') return
     const fences =
-      command.kind === 'settle' ? [command.delivery] : [command.positions, command.failed, command.release].flatMap((claims = []) => claims.map(({ fence }) => fence))
+      command.kind === 'settle'
+        ? [command.delivery]
+        : [command.positions, command.failed, command.release].flatMap((claims = []) =>
+            claims.map(({ fence }) => fence),
+          )
     if (this.#tested.mode === 'queue') {
       for (const [offset, record] of old.records)
         if (!fences.includes(record.delivery) && !isDeepStrictEqual(record, current.records.get(offset)))
@@ -115,7 +140,11 @@ export class CommandOracle {
     const { history, config, dismissed } = this.#tested
     for (const [offset, { state, attempts }] of records) {
       if (state !== 'parked' || old.records.get(offset)?.state === 'parked') continue
-      this.#demand(attempts === config.attemptsMax, 'G5', `parked ${partition}@${offset} after ${attempts} attempts`)
+      this.#demand(
+        attempts === config.attemptsMax,
+        'G5',
+        `parked ${partition}@${offset} after ${attempts} attempts`,
+      )
       history.push({ type: 'parked', records: [{ partition, offset }] })
     }
     if (this.#command.kind === 'unpark')
@@ -123,6 +152,10 @@ export class CommandOracle {
   }
 
   #demand(isKept: boolean, rule: Rule, what: string): void {
-    this.#stage.context.judge.demand(isKept, rule, () => `in ${this.#tested.name}, ${JSON.stringify(this.#command)} ${what}`)
+    this.#stage.context.judge.demand(
+      isKept,
+      rule,
+      () => `in ${this.#tested.name}, ${JSON.stringify(this.#command)} ${what}`,
+    )
   }
 }

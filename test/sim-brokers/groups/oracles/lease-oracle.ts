@@ -31,6 +31,10 @@ export class LeaseOracle {
 
   #check(holder: string): void {
     const earlyMs = (this.#promisedMs.get(holder) ?? 0) - (this.#expiredMs.get(holder) ?? Infinity)
-    this.#context.judge.demand(earlyMs <= 0, 'G9', () => `${holder} of ${this.#group} expired ${earlyMs.toFixed(0)} ms early`)
+    this.#context.judge.demand(
+      earlyMs <= 0,
+      'G9',
+      () => `${holder} of ${this.#group} expired ${earlyMs.toFixed(0)} ms early`,
+    )
   }
 }

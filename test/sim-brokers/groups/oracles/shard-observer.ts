@@ -1,7 +1,11 @@
 import { MemberRequests } from '../../../../src/consumer-groups/coordinator/member-requests.ts'
 import { ShardTopic } from '../../../../src/consumer-groups/coordinator/shard.ts'
 import type { Command } from '../../../../src/consumer-groups/machine/commands.ts'
-import { decodeEntry, encodeCommands, stampEntry } from '../../../../src/consumer-groups/machine/entry-codec.ts'
+import {
+  decodeEntry,
+  encodeCommands,
+  stampEntry,
+} from '../../../../src/consumer-groups/machine/entry-codec.ts'
 import { ShardMachine } from '../../../../src/consumer-groups/machine/shard-machine.ts'
 import type { Group } from '../../../../src/consumer-groups/machine/state.ts'
 import { ENTRY_KIND, type Entry } from '../../../../src/paxos/state.ts'
@@ -50,26 +54,43 @@ export class ShardObserver {
     const follow = this.#follow.bind(this)
     const renewal = this.#renewal.bind(this)
     const removals = [
-      replaced(ShardTopic.prototype, 'open', (open) =>
-        function (this: ShardTopic, start) {
-          const shard = open.call(this, start)
-          follow(start.group, shard.machine)
-          return shard
-        }),
-      replaced(MemberRequests.prototype, 'heartbeat', (heartbeat) =>
-        async function (this: MemberRequests, request) {
-          const renewals = request.members.map((beat) => (beat.client === 'silent' ? undefined : renewal(beat)))
-          const reply = await heartbeat.call(this, request)
-          for (const [index, state] of reply.states.entries()) if (typeof state !== 'string') renewals[index]?.()
-          return reply
-        }),
+      replaced(
+        ShardTopic.prototype,
+        'open',
+        (open) =>
+          function (this: ShardTopic, start) {
+            const shard = open.call(this, start)
+            follow(start.group, shard.machine)
+            return shard
+          },
+      ),
+      replaced(
+        MemberRequests.prototype,
+        'heartbeat',
+        (heartbeat) =>
+          async function (this: MemberRequests, request) {
+            const renewals = request.members.map((beat) =>
+              beat.client === 'silent' ? undefined : renewal(beat),
+            )
+            const reply = await heartbeat.call(this, request)
+            for (const [index, state] of reply.states.entries())
+              if (typeof state !== 'string') renewals[index]?.()
+            return reply
+          },
+      ),
     ]
     this.#countPauses()
     return () => removals.forEach((remove) => remove())
   }
 
   /** Returns a function that records a member's new lease, counted from now. */
-  #renewal({ member, instance }: { readonly member: string; readonly instance: string }): (() => void) | undefined {
+  #renewal({
+    member,
+    instance,
+  }: {
+    readonly member: string
+    readonly instance: string
+  }): (() => void) | undefined {
     const group = this.groups().find(({ members }) => members.get(member)?.instance === instance)
     const leases = group && this.#tested.get(group.name)?.leases
     if (leases === undefined) return undefined
@@ -83,14 +104,20 @@ export class ShardObserver {
     const leaders = shardLeaders(context)
     for (const [id, { machine }] of this.#references) {
       const own = leaders.filter(({ shard }) => shard.replica.group === id)
-      if (own.length === 0 || own.some(({ broker }) => (broker.machine.pausedForMs ?? 0) < LONG_PAUSE_MS)) continue
-      for (const { name, topic, leases } of this.#tested.values()) if (machine.find(topic.id, name) !== undefined) leases.pausedMs += POLL_MS
+      if (own.length === 0 || own.some(({ broker }) => (broker.machine.pausedForMs ?? 0) < LONG_PAUSE_MS))
+        continue
+      for (const { name, topic, leases } of this.#tested.values())
+        if (machine.find(topic.id, name) !== undefined) leases.pausedMs += POLL_MS
     }
     if (!context.isHealed) context.queue.after(POLL_MS, () => this.#countPauses())
   }
 
   #follow(shard: GroupId, machine: ShardMachine): void {
-    const reference = this.#references.get(shard) ?? { machine: new ShardMachine(), slot: 0, rowsBySlot: new Map<number, string>() }
+    const reference = this.#references.get(shard) ?? {
+      machine: new ShardMachine(),
+      slot: 0,
+      rowsBySlot: new Map<number, string>(),
+    }
     this.#references.set(shard, reference)
     const apply = machine.apply.bind(machine)
     machine.apply = (entry: Entry) => {
@@ -118,7 +145,12 @@ export class ShardObserver {
       const single = encodeCommands([command])
       stampEntry(single, at, wallMs)
       const { results, changed } = machine.apply({ kind, body: single })
-      this.#stage.context.trace.note(TRACED.APPLY, shard, slot, () => `shard g${shard} at ${at}: ${JSON.stringify(command)} gives ${JSON.stringify(results[0])}`)
+      this.#stage.context.trace.note(
+        TRACED.APPLY,
+        shard,
+        slot,
+        () => `shard g${shard} at ${at}: ${JSON.stringify(command)} gives ${JSON.stringify(results[0])}`,
+      )
       for (const group of changed) this.#check(command, group)
     }
     if (slot % COMPARE_EVERY_SLOTS !== 0) return

@@ -1,0 +1,30 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { SKIPPED_WITH_FEW_SEEDS, testDeterminism, testRegressionSeeds, testSeeds } from '../../support/simulation/seed-tests.ts'
+import { GROUP_FAULTS } from './faults.ts'
+import { runGroups } from './run-groups.ts'
+import { ADMIN_ACTIONS, STYLES } from './swarm.ts'
+
+const occurred = new Set<string>()
+
+async function runAndCollect(seed: number) {
+  const report = await runGroups(seed)
+  for (const name of report.injected) occurred.add(name)
+  return report
+}
+
+testSeeds(runAndCollect, 1, 52)
+testRegressionSeeds(runGroups, 'test/sim-brokers/groups/seeds.txt')
+testDeterminism(runGroups, 1)
+
+test('those seeds reach every kind of group, fault and outcome', { skip: SKIPPED_WITH_FEW_SEEDS }, () => {
+  const expected = [
+    STYLES,
+    GROUP_FAULTS.map(({ name }) => name),
+    ADMIN_ACTIONS.map((action) => `administrator: ${action}`),
+    ['crash a worker', 'crash a member', 'hang', 'hang up', 'lose a response', 'repeat a request', 'extend'],
+    ['delivery expired', 'member expired', 'member removed', 'records lost', 'dead letter', 'duplicate output'],
+    ['released', 'lease', 'seek', 'failed', 'fenced'].map((reason) => `revoked: ${reason}`),
+  ]
+  assert.deepEqual(expected.flat().filter((name) => !occurred.has(name)), [])
+})
