@@ -1,6 +1,11 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { SKIPPED_WITH_FEW_SEEDS, testDeterminism, testRegressionSeeds, testSeeds } from '../../support/simulation/seed-tests.ts'
+import {
+  SKIPPED_WITH_FEW_SEEDS,
+  testDeterminism,
+  testRegressionSeeds,
+  testSeeds,
+} from '../../support/simulation/seed-tests.ts'
 import { GROUP_FAULTS } from './faults.ts'
 import { runGroups } from './run-groups.ts'
 import { ADMIN_ACTIONS, STYLES } from './swarm.ts'
@@ -23,8 +28,18 @@ test('those seeds reach every kind of group, fault and outcome', { skip: SKIPPED
     GROUP_FAULTS.map(({ name }) => name),
     ADMIN_ACTIONS.map((action) => `administrator: ${action}`),
     ['crash a worker', 'crash a member', 'hang', 'hang up', 'lose a response', 'repeat a request', 'extend'],
-    ['delivery expired', 'member expired', 'member removed', 'records lost', 'dead letter', 'duplicate output'],
+    [
+      'delivery expired',
+      'member expired',
+      'member removed',
+      'records lost',
+      'dead letter',
+      'duplicate output',
+    ],
     ['released', 'lease', 'seek', 'failed', 'fenced'].map((reason) => `revoked: ${reason}`),
   ]
-  assert.deepEqual(expected.flat().filter((name) => !occurred.has(name)), [])
+  assert.deepEqual(
+    expected.flat().filter((name) => !occurred.has(name)),
+    [],
+  )
 })

@@ -12,17 +12,28 @@ const SEEDS_MAX = 12
 const MUTANTS = [...HOST_MUTANTS, ...MACHINE_MUTANTS]
 
 test('each guarantee has a mutant', () => {
-  assert.deepEqual(GROUP_RULES.filter((rule) => !MUTANTS.some((mutant) => mutant.rule === rule)), [])
+  assert.deepEqual(
+    GROUP_RULES.filter((rule) => !MUTANTS.some((mutant) => mutant.rule === rule)),
+    [],
+  )
 })
 
 for (const mutant of MUTANTS)
-  test(`${mutant.rule} catches ${mutant.name}: ${mutant.about}`, { skip: SKIPPED_WITH_FEW_SEEDS }, async (t) => {
-    for (const seed of seedsFrom(1, SEEDS_MAX)) {
-      const { violation } = await runGroups(seed, { mutant })
-      if (violation?.rule !== mutant.rule) continue
-      const control = await runGroups(seed, { mutant: { ...NO_MUTANT, swarm: mutant.swarm } })
-      assert.equal(control.violation?.message, undefined, `Seed ${seed} also fails without the mutant: ${control.violation?.message}`)
-      return t.diagnostic(`seed ${seed}`)
-    }
-    assert.fail(`None of ${SEEDS_MAX} seeds catches ${mutant.name}.`)
-  })
+  test(
+    `${mutant.rule} catches ${mutant.name}: ${mutant.about}`,
+    { skip: SKIPPED_WITH_FEW_SEEDS },
+    async (t) => {
+      for (const seed of seedsFrom(1, SEEDS_MAX)) {
+        const { violation } = await runGroups(seed, { mutant })
+        if (violation?.rule !== mutant.rule) continue
+        const control = await runGroups(seed, { mutant: { ...NO_MUTANT, swarm: mutant.swarm } })
+        assert.equal(
+          control.violation?.message,
+          undefined,
+          `Seed ${seed} also fails without the mutant: ${control.violation?.message}`,
+        )
+        return t.diagnostic(`seed ${seed}`)
+      }
+      assert.fail(`None of ${SEEDS_MAX} seeds catches ${mutant.name}.`)
+    },
+  )

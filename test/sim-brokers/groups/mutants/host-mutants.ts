@@ -45,7 +45,13 @@ const MUTANTS: readonly GroupsMutant[] = [
     name: 'skips-barrier',
     about: 'A coordinator describes a group without a read barrier.',
     rule: 'G8',
-    swarm: { styles: ['queue'], brokerCount: 3, coordinatorPauseEveryMs: 4_000, adminActions: ['describe', 'lease'], adminEveryMs: 300 },
+    swarm: {
+      styles: ['queue'],
+      brokerCount: 3,
+      coordinatorPauseEveryMs: 4_000,
+      adminActions: ['describe', 'lease'],
+      adminEveryMs: 300,
+    },
     install: inLeadership((leadership) => Object.assign(leadership, { confirm: () => Promise.resolve() })),
   },
   {
@@ -93,7 +99,8 @@ const MUTANTS: readonly GroupsMutant[] = [
   },
   {
     name: 'hears-answers-only',
-    about: 'A coordinator watches a member only after its first heartbeat, so a member that dies earlier stays forever.',
+    about:
+      'A coordinator watches a member only after its first heartbeat, so a member that dies earlier stays forever.',
     rule: 'G10',
     swarm: { styles: ['members'], mishapRate: 0.2, diskMeanMs: 50, diskMaxMs: 200 },
     install: () => {
@@ -103,7 +110,11 @@ const MUTANTS: readonly GroupsMutant[] = [
           for (const { instance } of request.members) heard.add(instance)
           return heartbeat(request)
         }),
-        rewriting((command) => (command.kind === 'leave' ? { ...command, members: command.members.filter(({ instance }) => heard.has(instance)) } : command)),
+        rewriting((command) =>
+          command.kind === 'leave'
+            ? { ...command, members: command.members.filter(({ instance }) => heard.has(instance)) }
+            : command,
+        ),
       )()
     },
   },
@@ -137,7 +148,13 @@ const MUTANTS: readonly GroupsMutant[] = [
     install: rewriting((command) => {
       if (command.kind !== 'lease') return command
       const shift = <Hash>(hashes: readonly Hash[]) => [...hashes.slice(1), ...hashes.slice(-1)]
-      return { ...command, logs: command.logs.map(({ keys, ...log }) => ({ ...log, keys: keys && { ...keys, hashes: shift(keys.hashes) } })) }
+      return {
+        ...command,
+        logs: command.logs.map(({ keys, ...log }) => ({
+          ...log,
+          keys: keys && { ...keys, hashes: shift(keys.hashes) },
+        })),
+      }
     }),
   },
   {
@@ -146,14 +163,23 @@ const MUTANTS: readonly GroupsMutant[] = [
     rule: 'G5',
     swarm: { styles: ['queue'], mishapRate: 0.2, clientsPerGroup: 6, diskMeanMs: 20 },
     // A settlement of a client always has `ack` here.
-    install: rewriting((command) => (command.kind === 'settle' && command.ack === undefined && command.rest !== undefined ? { ...command, rest: { as: 'abandoned' } } : command)),
+    install: rewriting((command) =>
+      command.kind === 'settle' && command.ack === undefined && command.rest !== undefined
+        ? { ...command, rest: { as: 'abandoned' } }
+        : command,
+    ),
   },
   {
     name: 'drops-dead-letters',
     about: 'A parked record is dismissed although its dead letter was not stored.',
     rule: 'G2',
     swarm: { styles: ['queue'], hasDeadLetters: true, attemptsMax: 2, poisonRate: 0.15 },
-    install: wrapping(PartitionLog, 'append', (append) => async (request) => (request.records[0]!.headers.length > 0 ? ({} as never) : append(request))),
+    install: wrapping(
+      PartitionLog,
+      'append',
+      (append) => async (request) =>
+        request.records[0]!.headers.length > 0 ? ({} as never) : append(request),
+    ),
   },
   {
     name: 'outputs-per-fence',
@@ -162,7 +188,11 @@ const MUTANTS: readonly GroupsMutant[] = [
     swarm: { styles: ['borrowers'], hasOutputs: true, mishapRate: 0.15, partitionsMax: 4 },
     install: wrapping(PartitionLog, 'append', (append) => (request) => {
       const { idempotency: own } = request
-      return append(own?.kind === 'producer' ? { ...request, idempotency: { ...own, id: `${own.id}.${own.epoch}` } } : request)
+      return append(
+        own?.kind === 'producer'
+          ? { ...request, idempotency: { ...own, id: `${own.id}.${own.epoch}` } }
+          : request,
+      )
     }),
   },
 ]

@@ -13,16 +13,24 @@ const MUTANTS: readonly GroupsMutant[] = [
     about: 'Some acks are confirmed but not stored.',
     rule: 'G1',
     swarm: { styles: ['queue'] },
-    install: wrapping(QueueRecords, 'settleRecord', (settle) => (group, delivery, id, outcome) =>
-      (outcome.as === 'done' && delivery % 7 === 0) || settle(group, delivery, id, outcome)),
+    install: wrapping(
+      QueueRecords,
+      'settleRecord',
+      (settle) => (group, delivery, id, outcome) =>
+        (outcome.as === 'done' && delivery % 7 === 0) || settle(group, delivery, id, outcome),
+    ),
   },
   {
     name: 'release-acks',
     about: 'A released record counts as done.',
     rule: 'G2',
     swarm: { styles: ['queue'] },
-    install: wrapping(QueueRecords, 'settleRecord', (settle) => (group, delivery, id, outcome) =>
-      settle(group, delivery, id, outcome.as === 'released' ? { as: 'done' } : outcome)),
+    install: wrapping(
+      QueueRecords,
+      'settleRecord',
+      (settle) => (group, delivery, id, outcome) =>
+        settle(group, delivery, id, outcome.as === 'released' ? { as: 'done' } : outcome),
+    ),
   },
   {
     name: 'hides-lost',
@@ -45,7 +53,14 @@ const MUTANTS: readonly GroupsMutant[] = [
     name: 'no-time-to-release',
     about: 'A rebalance moves a partition without waiting for its owner.',
     rule: 'G3',
-    swarm: { styles: ['members'], brokerCount: 3, partitionsMax: 8, delayMeanMs: 40, coordinatorCutEveryMs: 4_000, mishapRate: 0.15 },
+    swarm: {
+      styles: ['members'],
+      brokerCount: 3,
+      partitionsMax: 8,
+      delayMeanMs: 40,
+      coordinatorCutEveryMs: 4_000,
+      mishapRate: 0.15,
+    },
     install: wrapping(Membership, 'leaseEndsAt', () => () => 0),
   },
   {
@@ -63,22 +78,35 @@ const MUTANTS: readonly GroupsMutant[] = [
     about: 'An ordered group passes a record that has failed.',
     rule: 'G4',
     swarm: { styles: ['borrowers'], poisonRate: 0.15 },
-    install: wrapping(OrderedPartitions, 'fail', (_, self) => (partition) => self.commit(partition, partition.next + 1)),
+    install: wrapping(
+      OrderedPartitions,
+      'fail',
+      (_, self) => (partition) => self.commit(partition, partition.next + 1),
+    ),
   },
   {
     name: 'ignores-delay',
     about: 'A failed record is retried at once.',
     rule: 'G5',
     swarm: { styles: ['queue'], mishapRate: 0.05 },
-    install: wrapping(QueueRecords, 'retry', (retry) => (partition, offset, record, outcome) => retry(partition, offset, record, { ...outcome, delayMs: 0 })),
+    install: wrapping(
+      QueueRecords,
+      'retry',
+      (retry) => (partition, offset, record, outcome) =>
+        retry(partition, offset, record, { ...outcome, delayMs: 0 }),
+    ),
   },
   {
     name: 'forgets-attempts',
     about: 'Some failures do not count as attempts.',
     rule: 'G5',
     swarm: { styles: ['queue'], attemptsMax: 2, poisonRate: 0.15 },
-    install: wrapping(QueueRecords, 'retry', (retry) => (partition, offset, record, outcome) =>
-      retry(partition, offset, record, record.delivery % 2 === 0 ? { as: 'released' } : outcome)),
+    install: wrapping(
+      QueueRecords,
+      'retry',
+      (retry) => (partition, offset, record, outcome) =>
+        retry(partition, offset, record, record.delivery % 2 === 0 ? { as: 'released' } : outcome),
+    ),
   },
   {
     name: 'ignores-keys',
@@ -99,14 +127,24 @@ const MUTANTS: readonly GroupsMutant[] = [
     about: 'A change overwrites a later one.',
     rule: 'G8',
     swarm: { styles: ['queue'], adminActions: ['pause'], adminEveryMs: 50 },
-    install: wrapping(GroupAdmin, 'alter', (alter) => (group, command) => alter(group, { ...command, ifRevision: undefined })),
+    install: wrapping(
+      GroupAdmin,
+      'alter',
+      (alter) => (group, command) => alter(group, { ...command, ifRevision: undefined }),
+    ),
   },
   {
     name: 'forgets-extensions',
     about: 'An extension is confirmed but not stored.',
     rule: 'G9',
     swarm: { styles: ['queue', 'borrowers'], mishapRate: 0.15 },
-    install: wrapping(ShardState, 'extend', (_, state) => ({ group }) => state.now + group.config.leaseMs),
+    install: wrapping(
+      ShardState,
+      'extend',
+      (_, state) =>
+        ({ group }) =>
+          state.now + group.config.leaseMs,
+    ),
   },
   {
     name: 'never-rebalances',
@@ -130,15 +168,30 @@ const MUTANTS: readonly GroupsMutant[] = [
     about: 'A member can commit under a former fence.',
     rule: 'G12',
     swarm: { styles: ['members'], adminActions: ['seek'], mishapRate: 0.08 },
-    install: wrapping(Membership, 'owned', (owned) => (group, member, { partition }) => owned(group, member, { partition, fence: group.partitions[partition]!.fence })),
+    install: wrapping(
+      Membership,
+      'owned',
+      (owned) =>
+        (group, member, { partition }) =>
+          owned(group, member, { partition, fence: group.partitions[partition]!.fence }),
+    ),
   },
   {
     name: 'any-delivery-settles',
     about: 'A former delivery can settle a record that another worker holds.',
     rule: 'G12',
     swarm: { styles: ['queue'], mishapRate: 0.15, clientsPerGroup: 6 },
-    install: wrapping(QueueRecords, 'settleRecord', (settle) => (group, delivery, id, outcome) =>
-      settle(group, group.partitions[id.partition]?.records?.get(id.offset)?.delivery ?? delivery, id, outcome)),
+    install: wrapping(
+      QueueRecords,
+      'settleRecord',
+      (settle) => (group, delivery, id, outcome) =>
+        settle(
+          group,
+          group.partitions[id.partition]?.records?.get(id.offset)?.delivery ?? delivery,
+          id,
+          outcome,
+        ),
+    ),
   },
 ]
 

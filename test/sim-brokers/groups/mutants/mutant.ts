@@ -51,10 +51,14 @@ export function wrapping<Owner extends object, Name extends keyof Owner>(
 ): () => () => void {
   type Method = (...given: unknown[]) => unknown
   return () =>
-    replaced(prototype, name, (original) =>
-      function (this: Owner, ...given: unknown[]) {
-        return (wrap((original as Method).bind(this) as Owner[Name], this) as Method)(...given)
-      } as Owner[Name])
+    replaced(
+      prototype,
+      name,
+      (original) =>
+        function (this: Owner, ...given: unknown[]) {
+          return (wrap((original as Method).bind(this) as Owner[Name], this) as Method)(...given)
+        } as Owner[Name],
+    )
 }
 
 export function together(...installs: (() => () => void)[]): () => () => void {
