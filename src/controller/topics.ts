@@ -73,6 +73,14 @@ export class TopicDirectory {
     const known = metadata.topic(name)
     if (known !== undefined) return known
     await this.#calls.catchUp()
+    // Workers often start together with a new cluster, and would give up after 'upgrade-unfinished'.
+    if (metadata.level < level && metadata.awaitedFounders.length > 0) {
+      const detail = `The new cluster is still waiting for broker ${metadata.awaitedFounders.join(', ')} to register.`
+      throw new SynodError('no-leader', detail, {
+        hint: 'Try again in a moment, and check that all brokers are running.',
+        retryAfterMs: 1_000,
+      })
+    }
     requireLevel(metadata.level, level, `The internal topic ${name}`)
     try {
       return (await this.#create(name, { partitions, replicationFactor: undefined, config: {} })).topic

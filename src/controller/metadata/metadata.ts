@@ -63,6 +63,11 @@ export class Metadata implements StateMachine<MetadataApplied> {
     return this.#tables.cluster.level
   }
 
+  /** The founding brokers that have not registered yet. A new cluster stays at the lowest level until they have. */
+  get awaitedFounders(): readonly BrokerId[] {
+    return this.#tables.cluster.awaitedFounders
+  }
+
   get appliedSlot(): Slot {
     return this.#appliedSlot
   }

@@ -74,6 +74,9 @@ test('an internal topic needs its feature level, and an unknown one is never tak
     'upgrade-unfinished',
   )
   assert.match(error.message, /internal topic _synod.counter needs feature level 2/)
+  // A new cluster is about to raise its level, so the client gets an error that it retries.
+  t.mock.getter(cluster.broker(1).engine.metadata, 'awaitedFounders', () => [3])
+  await cluster.refused(cluster.services(1).directory.internal(COUNTER_TOPIC), 'no-leader')
   const unknown = { ...(await cluster.topic()), name: '_synod.newer' }
   assert.throws(() => groupKinds(cluster.broker(1).engine)(unknown), /_synod.newer.*upgrade this broker/)
 })
