@@ -159,8 +159,8 @@ const CASES: Record<GroupAnomalyName, Case> = {
   'lost-update': {
     group: QUEUE,
     history: [seek(0, 0, { ifRevision: 1, revision: 2 })],
-    wrong: [[seek(0, 0, { ifRevision: 1, revision: 3 })], [seek(0, 0, { ifRevision: 1, revision: 2 })]],
-    right: [[seek(0, 9, { ifRevision: 2, revision: 3 })], [seek(0, 0, { revision: 3 })]],
+    wrong: [[seek(0, 0, { ifRevision: 1, revision: 3 })], [seek(0, -9, { revision: 2 })]],
+    right: [[seek(0, 9, { ifRevision: 2, revision: 3 })], [seek(0, 0, { revision: 2 })]],
   },
   'repeated-seek': {
     group: QUEUE,

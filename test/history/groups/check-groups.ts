@@ -108,19 +108,18 @@ export class GroupHistoryChecker {
     }
   }
 
-  /** No other change may lie between the revision that a change required and the one that it created. */
+  /** The response to a repeated change may show a later revision than the change created, so only real time orders them. */
   #checkRevisions(findings: GroupFindings): void {
-    let previous = -Infinity
-    for (const { ifRevision, revision } of this.#changes.toSorted(
-      (a, b) => (a.revision ?? 0) - (b.revision ?? 0),
-    )) {
-      if (revision === undefined) continue
-      if (ifRevision !== undefined && ifRevision < previous)
+    for (const change of this.#changes) {
+      const { ifRevision, startMs } = change
+      if (ifRevision === undefined) continue
+      const conflicts = (other: AlterOperation): boolean =>
+        other.ifRevision === ifRevision || (other.endMs < startMs && (other.revision ?? 0) > ifRevision)
+      if (this.#changes.some((other) => other !== change && conflicts(other)))
         findings.add(
           'lost-update',
-          `A change that required revision ${ifRevision} overwrote revision ${previous}.`,
+          `The change at ${startMs} succeeded, but another one had replaced revision ${ifRevision}.`,
         )
-      previous = revision
     }
   }
 

@@ -71,16 +71,21 @@ function pause({ random, note }: Tools, brokers: Iterable<SimulatedBroker>): voi
   }
 }
 
-/** After a one-way cut, the coordinator still receives heartbeats, so it notices nothing at first. */
+/** A coordinator that is also paused resumes in the belief that it leads, and no message can correct it. */
 function cutOff({ context, random, ids, note }: Tools, { broker }: Leader): void {
   const { network, queue } = context
+  // The end of an earlier cut would end this one too.
+  if (ids.some((id) => network.isCut(id, broker.id) || network.isCut(broker.id, id))) return
+  const durationMs = random.between(1_000, 2.5 * LEASE_MS)
+  const isPaused = random.chance(0.35)
+  if (isPaused) broker.pause(0.8 * durationMs)
   const isOneWay = random.chance(0.3)
   for (const id of ids.filter((other) => other !== broker.id)) {
     network.cut(broker.id, id)
     if (!isOneWay) network.cut(id, broker.id)
   }
-  note(`coordinator ${broker.id} is cut off${isOneWay ? ', one-way' : ''}`)
-  queue.after(random.between(1_000, 2 * LEASE_MS), () => {
+  note(`coordinator ${broker.id} is cut off${isOneWay ? ', one-way' : ''}${isPaused ? ', and paused' : ''}`)
+  queue.after(durationMs, () => {
     if (!context.isHealed) network.reconnect()
   })
 }

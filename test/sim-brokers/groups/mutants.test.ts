@@ -8,7 +8,7 @@ import { MACHINE_MUTANTS } from './mutants/machine-mutants.ts'
 import { runGroups } from './run-groups.ts'
 
 /** Most mutants need one or two seeds, but any change to the code changes which. */
-const SEEDS_MAX = 12
+const SEEDS_MAX = 100
 const MUTANTS = [...HOST_MUTANTS, ...MACHINE_MUTANTS]
 
 test('each guarantee has a mutant', () => {

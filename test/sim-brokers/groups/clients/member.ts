@@ -62,7 +62,9 @@ export class Member {
   async #consume(session: Session): Promise<void> {
     const caller = this.#caller
     const { connection } = session
-    while (connection.poll() && (connection.broker.machine.pausedForMs ?? 0) < LEASE_MS / 2) {
+    // A library leaves a silent broker, but a plain WebSocket client stays.
+    const patienceMs = caller.random.pick([LEASE_MS / 2, Infinity])
+    while (connection.poll() && (connection.broker.machine.pausedForMs ?? 0) < patienceMs) {
       if (caller.stage.over.aborted || caller.suffers('leave', 0.3)) return this.#end(session, 'leave', 0)
       if (caller.suffers('crash a member', 0.3)) return this.#end(session, 'detach', caller.random.pick([0, LEASE_MS]))
       // After a hang, the member carries on with partitions that it may have lost.

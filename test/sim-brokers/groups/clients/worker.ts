@@ -50,9 +50,9 @@ export class Worker {
       const signal = caller.timeout(patienceMs)
       const broker = stage.clients.anyBroker(random)
       const { incarnation, machine } = broker
-      // A paused broker notices the closed connection only when it resumes.
+      // A paused broker notices the closed connection only when it resumes. Behind a proxy, it may never notice.
       const closed = new AbortController()
-      signal.addEventListener('abort', () => machine.inProcess(incarnation, () => closed.abort(null)))
+      if (request.waitMs === FINAL_WAIT_MS || random.chance(0.7)) signal.addEventListener('abort', () => machine.inProcess(incarnation, () => closed.abort(null)))
       const response = await caller.call('fetch', (ports) => ports.groups.fetch(group.refAt(ports), { ...request, signal: closed.signal }), { broker, signal })
       if ('value' in response && !caller.suffers('lose a response')) {
         const { lost, delivery } = response.value

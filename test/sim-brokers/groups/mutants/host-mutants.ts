@@ -5,6 +5,7 @@ import { Inbox } from '../../../../src/consumer-groups/inbox.ts'
 import type { Command } from '../../../../src/consumer-groups/machine/commands.ts'
 import { encodeCommands, stampEntry } from '../../../../src/consumer-groups/machine/entry-codec.ts'
 import { ShardMachine } from '../../../../src/consumer-groups/machine/shard-machine.ts'
+import { HeldPartitions } from '../../../../src/consumer-groups/members/held-partitions.ts'
 import { PartitionLog } from '../../../../src/partition/log/partition-log.ts'
 import { ENTRY_KIND } from '../../../../src/paxos/state.ts'
 import { LEASE_MS } from '../swarm.ts'
@@ -38,8 +39,32 @@ const MUTANTS: readonly GroupsMutant[] = [
     name: 'asks-deposed',
     about: 'A coordinator renews members without confirming that it still leads.',
     rule: 'G9',
-    swarm: { styles: ['members', 'members'], brokerCount: 3, coordinatorCutEveryMs: 4_000, mishapRate: 0 },
+    swarm: {
+      styles: ['members'],
+      clientsPerGroup: 10,
+      brokerCount: 3,
+      faultPhaseMs: 40_000, produceEveryMs: 2_000, coordinatorCutEveryMs: 1_000,
+      mishapRate: 0,
+    },
     install: wrapping(Leadership, 'flush', () => () => Promise.resolve()),
+  },
+  {
+    name: 'never-revokes',
+    about: 'A broker lets a member keep its partitions although it cannot renew the lease.',
+    rule: 'G3',
+    swarm: {
+      styles: ['members', 'members', 'members'],
+      brokerCount: 3,
+      coordinatorCutEveryMs: 1_000,
+      faultPhaseMs: 25_000,
+      produceEveryMs: 1_000,
+      mishapRate: 0,
+    },
+    install: wrapping(
+      HeldPartitions,
+      'update',
+      (update) => (owned, viewedAtMs, leaseEndMs) => update(owned, viewedAtMs, leaseEndMs + LEASE_MS),
+    ),
   },
   {
     name: 'skips-barrier',

@@ -50,20 +50,6 @@ const MUTANTS: readonly GroupsMutant[] = [
     }),
   },
   {
-    name: 'no-time-to-release',
-    about: 'A rebalance moves a partition without waiting for its owner.',
-    rule: 'G3',
-    swarm: {
-      styles: ['members'],
-      brokerCount: 3,
-      partitionsMax: 8,
-      delayMeanMs: 40,
-      coordinatorCutEveryMs: 4_000,
-      mishapRate: 0.15,
-    },
-    install: wrapping(Membership, 'leaseEndsAt', () => () => 0),
-  },
-  {
     name: 'commits-backwards',
     about: 'A delayed commit moves the position back.',
     rule: 'G4',
@@ -137,7 +123,7 @@ const MUTANTS: readonly GroupsMutant[] = [
     name: 'forgets-extensions',
     about: 'An extension is confirmed but not stored.',
     rule: 'G9',
-    swarm: { styles: ['queue', 'borrowers'], mishapRate: 0.15 },
+    swarm: { styles: ['queue'], mishapRate: 0.2, clientsPerGroup: 12, produceEveryMs: 100 },
     install: wrapping(
       ShardState,
       'extend',

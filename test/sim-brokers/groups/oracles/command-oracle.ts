@@ -9,7 +9,7 @@ function snapshot({ revision, paused, partitions, members, deliveries }: Group) 
   return {
     revision,
     paused,
-    members: new Map([...members].map(([name, { id, instance }]) => [name, { id, instance }])),
+    members: new Map([...members].map(([name, { instance }]) => [name, instance])),
     deliveries: [...deliveries.values()].map(({ id }) => id),
     partitions: partitions.map(({ index, next, start, fence, seekFence, attempts, records }) => ({
       index,
@@ -95,7 +95,8 @@ export class CommandOracle {
 
   #checkMembers(before: Snapshot, after: Snapshot): void {
     const command = this.#command
-    for (const [member, { id, instance }] of before.members) {
+    if (command.kind === 'join') this.#tested.leases.rejoined(`member ${command.instance}`)
+    for (const [member, instance] of before.members) {
       if (after.members.has(member)) continue
       const why =
         command.kind === 'leave' &&
@@ -103,7 +104,7 @@ export class CommandOracle {
         command.why
       this.#demand(why !== false, 'G12', `removed instance ${instance} of ${member}`)
       this.#stage.injected.add(`member ${why}`)
-      if (why === 'expired') this.#tested.leases.expired(`member ${id}`)
+      if (why === 'expired') this.#tested.leases.expired(`member ${instance}`)
       if (why === 'removed') this.#tested.removals.push({ member, atMs: this.#stage.context.queue.nowMs })
     }
   }

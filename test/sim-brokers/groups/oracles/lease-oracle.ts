@@ -29,6 +29,11 @@ export class LeaseOracle {
     this.#check(holder)
   }
 
+  /** A repeated join can bring back an instance that has expired. */
+  rejoined(holder: string): void {
+    this.#expiredMs.delete(holder)
+  }
+
   #check(holder: string): void {
     const earlyMs = (this.#promisedMs.get(holder) ?? 0) - (this.#expiredMs.get(holder) ?? Infinity)
     this.#context.judge.demand(

@@ -1,6 +1,6 @@
 import { MemberRequests } from '../../../../src/consumer-groups/coordinator/member-requests.ts'
 import { ShardTopic } from '../../../../src/consumer-groups/coordinator/shard.ts'
-import type { Command } from '../../../../src/consumer-groups/machine/commands.ts'
+import type { Command, MemberInstance } from '../../../../src/consumer-groups/machine/commands.ts'
 import {
   decodeEntry,
   encodeCommands,
@@ -83,20 +83,11 @@ export class ShardObserver {
     return () => removals.forEach((remove) => remove())
   }
 
-  /** Returns a function that records a member's new lease, counted from now. */
-  #renewal({
-    member,
-    instance,
-  }: {
-    readonly member: string
-    readonly instance: string
-  }): (() => void) | undefined {
-    const group = this.groups().find(({ members }) => members.get(member)?.instance === instance)
-    const leases = group && this.#tested.get(group.name)?.leases
-    if (leases === undefined) return undefined
-    const { nowMs } = leases
-    const { id } = group!.members.get(member)!
-    return () => this.#guard(() => leases.promised(`member ${id}`, LEASE_MS, nowMs))
+  /** Returns a function that records a member's new lease, counted from now. Its name starts with that of its group. */
+  #renewal({ member, instance }: MemberInstance): () => void {
+    const leases = [...this.#tested.values()].find(({ name }) => member.startsWith(name))?.leases
+    const fromMs = leases?.nowMs
+    return () => this.#guard(() => leases?.promised(`member ${instance}`, LEASE_MS, fromMs))
   }
 
   #countPauses(): void {
