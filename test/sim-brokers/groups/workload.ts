@@ -98,7 +98,9 @@ export class GroupsWorkload implements Workload {
     if (swarm.hasOutputs || swarm.hasDeadLetters) {
       const spec = { partitions: 1, replicationFactor: undefined, config: {} }
       this.#outputTopic = (
-        await caller.insist('create the output topic', ({ topics }) => topics.create(OUTPUT_TOPIC, spec))
+        await caller.insist('create the output topic', ({ topics }) => topics.create(OUTPUT_TOPIC, spec), {
+          expected: ['not-enough-brokers'],
+        })
       ).topic
     }
     await Promise.all(swarm.styles.map((style, index) => this.#startTeam(`${style}-${index}`, style, topic)))

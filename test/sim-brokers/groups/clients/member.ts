@@ -56,7 +56,9 @@ export class Member {
       },
       { broker, signal },
     )
-    return 'value' in response ? response.value : void connection.close()
+    if ('value' in response) return response.value
+connection.close()
+return undefined
   }
 
   async #consume(session: Session): Promise<void> {

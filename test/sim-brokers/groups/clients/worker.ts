@@ -70,12 +70,14 @@ export class Worker {
     const { random } = caller
     for (;;) {
       await caller.sleep(caller.suffers('hang') ? random.between(0, 2 * LEASE_MS) : random.exponential(20))
-      if (caller.suffers('crash a worker', this.#group.isPoison(delivery.open[0]!) ? 10 : 0.5)) return void delivery.crash()
+      if (caller.suffers('crash a worker', this.#group.isPoison(delivery.open[0]!) ? 10 : 0.5)) break
       if (caller.suffers('extend', 3)) await this.#settle(delivery.report(true))
       await this.#process(delivery)
       if (delivery.open.length === 0) return delivery.report(false)
       if (random.chance(0.1)) await this.#settle(delivery.report(false))
     }
+    delivery.crash()
+    return undefined
   }
 
   async #process(delivery: HeldDelivery): Promise<void> {

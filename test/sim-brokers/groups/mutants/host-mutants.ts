@@ -43,10 +43,12 @@ const MUTANTS: readonly GroupsMutant[] = [
       styles: ['members'],
       clientsPerGroup: 10,
       brokerCount: 3,
-      faultPhaseMs: 40_000, produceEveryMs: 2_000, coordinatorCutEveryMs: 1_000,
+      faultPhaseMs: 40_000,
+      produceEveryMs: 2_000,
+      coordinatorCutEveryMs: 1_000,
       mishapRate: 0,
     },
-    install: wrapping(Leadership, 'flush', () => () => Promise.resolve()),
+    install: inLeadership((leadership) => Object.assign(leadership, { flush: () => Promise.resolve() })),
   },
   {
     name: 'never-revokes',
@@ -84,14 +86,10 @@ const MUTANTS: readonly GroupsMutant[] = [
     about: 'A coordinator renews a member whose removal it has already proposed.',
     rule: 'G9',
     swarm: { styles: ['members'], clientsPerGroup: 20, mishapRate: 0.3, diskMeanMs: 300, diskMaxMs: 1_000 },
-    install: together(
-      // Waiting for the proposed entries would hide the bug.
-      wrapping(Leadership, 'flush', (_, leadership) => () => leadership.confirm()),
-      wrapping(MemberLeases, 'stateOf', (stateOf) => (id) => {
-        const state = stateOf(id)
-        return state === 'expiring' ? { paused: false, leaseMs: LEASE_MS, partitions: [] } : state
-      }),
-    ),
+    install: wrapping(MemberLeases, 'stateOf', (stateOf) => (id) => {
+      const state = stateOf(id)
+      return state === 'expiring' ? { paused: false, leaseMs: LEASE_MS, partitions: [] } : state
+    }),
   },
   {
     name: 'counts-pauses',
