@@ -6,7 +6,7 @@ import type { GroupOutput, GroupRecord, RecordLease } from './consumer.ts'
 import type { Pings } from './pings.ts'
 
 /** With automatic acks: records that were sent and whose ack is not yet durable. */
-export const UNACKED_RECORDS_MAX = 1_000
+const UNACKED_RECORDS_MAX = 1_000
 
 export interface OutboxOptions {
   readonly connection: WebSocketConnection

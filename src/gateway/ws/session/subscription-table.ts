@@ -72,7 +72,7 @@ export class SubscriptionTable {
     this.#subscriptions.get(frame.sid)?.grant(frame)
   }
 
-  /** An ack without an id has no response, so its error ends the subscription. Otherwise nobody would notice it. */
+  /** An ack without an id has no response, so its error ends the subscription. The client must not miss it. */
   ack(frame: ClientFrameOf<'ack' | 'release'>, frameBytes: number): void {
     const { sid } = frame
     const id = frame.type === 'ack' ? frame.id : undefined

@@ -65,6 +65,24 @@ describe('a group on the simple WebSocket', { concurrency: 4 }, () => {
     assert.deepEqual(pluck((await second.received(1)).records, 'offset'), [5])
   })
 
+  test('a full group rejects another member with too-many-members', async (t) => {
+    const scene = await open(t)
+    const subscribe = {
+      type: 'subscribe',
+      topic: scene.topic,
+      group: { name: 'g' },
+      credit: { records: 0, bytes: 0 },
+    }
+    for (const _ of upTo(20)) {
+      const session = await scene.join()
+      for (const id of upTo(49).map(String)) session.send({ ...subscribe, id, sid: id })
+      await session.next('subscribed', () => session.of('subscribed').length === 50)
+    }
+    const client = await scene.joinSimple()
+    assert.equal(await client.closed, 4507)
+    assert.match(client.messages[0]!, /"code":"too-many-members"/)
+  })
+
   test('invalid parameters fail the handshake', async (t) => {
     const scene = await open(t, { config: {} })
     for (const query of ['&partition=0', '&mode=qeue', '&member=a%20b', '%20x'])
