@@ -29,6 +29,7 @@ import java.io.IOException;
 
 import dev.synod.client.generated.model.Batch;
 import dev.synod.client.generated.model.BatchReceipt;
+import dev.synod.client.generated.model.GroupMode;
 import java.time.OffsetDateTime;
 import dev.synod.client.generated.model.Page;
 import dev.synod.client.generated.model.Problem;
@@ -710,6 +711,7 @@ public class RecordsApi {
      * @param producerId Identifies a producer. With Producer-Epoch and Producer-Seq, it makes retries safe. (optional)
      * @param producerEpoch A higher epoch fences producers with the same id and a lower epoch. (optional)
      * @param producerSeq The sequence number of the first record. It starts at 0 in each partition. (optional)
+     * @param producerGaps Stores the output of a consumed record once. Producer-Seq then numbers the whole request, may skip numbers, and continues across epochs. (optional)
      * @param expectedOffset Append only if the first record gets this offset. (optional)
      * @param _callback Callback for upload/download progress
      * @return Call to execute
@@ -736,7 +738,7 @@ public class RecordsApi {
         <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
-    public okhttp3.Call produceBatchCall(@javax.annotation.Nonnull String topic, @javax.annotation.Nonnull Batch batch, @javax.annotation.Nullable String acks, @javax.annotation.Nullable String redirect, @javax.annotation.Nullable String idempotencyKey, @javax.annotation.Nullable String producerId, @javax.annotation.Nullable Long producerEpoch, @javax.annotation.Nullable Long producerSeq, @javax.annotation.Nullable Long expectedOffset, final ApiCallback _callback) throws ApiException {
+    public okhttp3.Call produceBatchCall(@javax.annotation.Nonnull String topic, @javax.annotation.Nonnull Batch batch, @javax.annotation.Nullable String acks, @javax.annotation.Nullable String redirect, @javax.annotation.Nullable String idempotencyKey, @javax.annotation.Nullable String producerId, @javax.annotation.Nullable Long producerEpoch, @javax.annotation.Nullable Long producerSeq, @javax.annotation.Nullable Boolean producerGaps, @javax.annotation.Nullable Long expectedOffset, final ApiCallback _callback) throws ApiException {
         String basePath = null;
         // Operation Servers
         String[] localBasePaths = new String[] {  };
@@ -807,6 +809,11 @@ public class RecordsApi {
         }
 
 
+        if (producerGaps != null) {
+            localVarHeaderParams.put("producer-gaps", localVarApiClient.parameterToString(producerGaps));
+        }
+
+
         if (expectedOffset != null) {
             localVarHeaderParams.put("expected-offset", localVarApiClient.parameterToString(expectedOffset));
         }
@@ -817,7 +824,7 @@ public class RecordsApi {
     }
 
     @SuppressWarnings("rawtypes")
-    private okhttp3.Call produceBatchValidateBeforeCall(@javax.annotation.Nonnull String topic, @javax.annotation.Nonnull Batch batch, @javax.annotation.Nullable String acks, @javax.annotation.Nullable String redirect, @javax.annotation.Nullable String idempotencyKey, @javax.annotation.Nullable String producerId, @javax.annotation.Nullable Long producerEpoch, @javax.annotation.Nullable Long producerSeq, @javax.annotation.Nullable Long expectedOffset, final ApiCallback _callback) throws ApiException {
+    private okhttp3.Call produceBatchValidateBeforeCall(@javax.annotation.Nonnull String topic, @javax.annotation.Nonnull Batch batch, @javax.annotation.Nullable String acks, @javax.annotation.Nullable String redirect, @javax.annotation.Nullable String idempotencyKey, @javax.annotation.Nullable String producerId, @javax.annotation.Nullable Long producerEpoch, @javax.annotation.Nullable Long producerSeq, @javax.annotation.Nullable Boolean producerGaps, @javax.annotation.Nullable Long expectedOffset, final ApiCallback _callback) throws ApiException {
         // verify the required parameter 'topic' is set
         if (topic == null) {
             throw new ApiException("Missing the required parameter 'topic' when calling produceBatch(Async)");
@@ -828,7 +835,7 @@ public class RecordsApi {
             throw new ApiException("Missing the required parameter 'batch' when calling produceBatch(Async)");
         }
 
-        return produceBatchCall(topic, batch, acks, redirect, idempotencyKey, producerId, producerEpoch, producerSeq, expectedOffset, _callback);
+        return produceBatchCall(topic, batch, acks, redirect, idempotencyKey, producerId, producerEpoch, producerSeq, producerGaps, expectedOffset, _callback);
 
     }
 
@@ -843,6 +850,7 @@ public class RecordsApi {
      * @param producerId Identifies a producer. With Producer-Epoch and Producer-Seq, it makes retries safe. (optional)
      * @param producerEpoch A higher epoch fences producers with the same id and a lower epoch. (optional)
      * @param producerSeq The sequence number of the first record. It starts at 0 in each partition. (optional)
+     * @param producerGaps Stores the output of a consumed record once. Producer-Seq then numbers the whole request, may skip numbers, and continues across epochs. (optional)
      * @param expectedOffset Append only if the first record gets this offset. (optional)
      * @return BatchReceipt
      * @throws ApiException If fail to call the API, e.g. server error or cannot deserialize the response body
@@ -868,8 +876,8 @@ public class RecordsApi {
         <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
-    public BatchReceipt produceBatch(@javax.annotation.Nonnull String topic, @javax.annotation.Nonnull Batch batch, @javax.annotation.Nullable String acks, @javax.annotation.Nullable String redirect, @javax.annotation.Nullable String idempotencyKey, @javax.annotation.Nullable String producerId, @javax.annotation.Nullable Long producerEpoch, @javax.annotation.Nullable Long producerSeq, @javax.annotation.Nullable Long expectedOffset) throws ApiException {
-        ApiResponse<BatchReceipt> localVarResp = produceBatchWithHttpInfo(topic, batch, acks, redirect, idempotencyKey, producerId, producerEpoch, producerSeq, expectedOffset);
+    public BatchReceipt produceBatch(@javax.annotation.Nonnull String topic, @javax.annotation.Nonnull Batch batch, @javax.annotation.Nullable String acks, @javax.annotation.Nullable String redirect, @javax.annotation.Nullable String idempotencyKey, @javax.annotation.Nullable String producerId, @javax.annotation.Nullable Long producerEpoch, @javax.annotation.Nullable Long producerSeq, @javax.annotation.Nullable Boolean producerGaps, @javax.annotation.Nullable Long expectedOffset) throws ApiException {
+        ApiResponse<BatchReceipt> localVarResp = produceBatchWithHttpInfo(topic, batch, acks, redirect, idempotencyKey, producerId, producerEpoch, producerSeq, producerGaps, expectedOffset);
         return localVarResp.getData();
     }
 
@@ -884,6 +892,7 @@ public class RecordsApi {
      * @param producerId Identifies a producer. With Producer-Epoch and Producer-Seq, it makes retries safe. (optional)
      * @param producerEpoch A higher epoch fences producers with the same id and a lower epoch. (optional)
      * @param producerSeq The sequence number of the first record. It starts at 0 in each partition. (optional)
+     * @param producerGaps Stores the output of a consumed record once. Producer-Seq then numbers the whole request, may skip numbers, and continues across epochs. (optional)
      * @param expectedOffset Append only if the first record gets this offset. (optional)
      * @return ApiResponse&lt;BatchReceipt&gt;
      * @throws ApiException If fail to call the API, e.g. server error or cannot deserialize the response body
@@ -909,8 +918,8 @@ public class RecordsApi {
         <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
-    public ApiResponse<BatchReceipt> produceBatchWithHttpInfo(@javax.annotation.Nonnull String topic, @javax.annotation.Nonnull Batch batch, @javax.annotation.Nullable String acks, @javax.annotation.Nullable String redirect, @javax.annotation.Nullable String idempotencyKey, @javax.annotation.Nullable String producerId, @javax.annotation.Nullable Long producerEpoch, @javax.annotation.Nullable Long producerSeq, @javax.annotation.Nullable Long expectedOffset) throws ApiException {
-        okhttp3.Call localVarCall = produceBatchValidateBeforeCall(topic, batch, acks, redirect, idempotencyKey, producerId, producerEpoch, producerSeq, expectedOffset, null);
+    public ApiResponse<BatchReceipt> produceBatchWithHttpInfo(@javax.annotation.Nonnull String topic, @javax.annotation.Nonnull Batch batch, @javax.annotation.Nullable String acks, @javax.annotation.Nullable String redirect, @javax.annotation.Nullable String idempotencyKey, @javax.annotation.Nullable String producerId, @javax.annotation.Nullable Long producerEpoch, @javax.annotation.Nullable Long producerSeq, @javax.annotation.Nullable Boolean producerGaps, @javax.annotation.Nullable Long expectedOffset) throws ApiException {
+        okhttp3.Call localVarCall = produceBatchValidateBeforeCall(topic, batch, acks, redirect, idempotencyKey, producerId, producerEpoch, producerSeq, producerGaps, expectedOffset, null);
         Type localVarReturnType = new TypeToken<BatchReceipt>(){}.getType();
         return localVarApiClient.execute(localVarCall, localVarReturnType);
     }
@@ -926,6 +935,7 @@ public class RecordsApi {
      * @param producerId Identifies a producer. With Producer-Epoch and Producer-Seq, it makes retries safe. (optional)
      * @param producerEpoch A higher epoch fences producers with the same id and a lower epoch. (optional)
      * @param producerSeq The sequence number of the first record. It starts at 0 in each partition. (optional)
+     * @param producerGaps Stores the output of a consumed record once. Producer-Seq then numbers the whole request, may skip numbers, and continues across epochs. (optional)
      * @param expectedOffset Append only if the first record gets this offset. (optional)
      * @param _callback The callback to be executed when the API call finishes
      * @return The request call
@@ -952,9 +962,9 @@ public class RecordsApi {
         <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
-    public okhttp3.Call produceBatchAsync(@javax.annotation.Nonnull String topic, @javax.annotation.Nonnull Batch batch, @javax.annotation.Nullable String acks, @javax.annotation.Nullable String redirect, @javax.annotation.Nullable String idempotencyKey, @javax.annotation.Nullable String producerId, @javax.annotation.Nullable Long producerEpoch, @javax.annotation.Nullable Long producerSeq, @javax.annotation.Nullable Long expectedOffset, final ApiCallback<BatchReceipt> _callback) throws ApiException {
+    public okhttp3.Call produceBatchAsync(@javax.annotation.Nonnull String topic, @javax.annotation.Nonnull Batch batch, @javax.annotation.Nullable String acks, @javax.annotation.Nullable String redirect, @javax.annotation.Nullable String idempotencyKey, @javax.annotation.Nullable String producerId, @javax.annotation.Nullable Long producerEpoch, @javax.annotation.Nullable Long producerSeq, @javax.annotation.Nullable Boolean producerGaps, @javax.annotation.Nullable Long expectedOffset, final ApiCallback<BatchReceipt> _callback) throws ApiException {
 
-        okhttp3.Call localVarCall = produceBatchValidateBeforeCall(topic, batch, acks, redirect, idempotencyKey, producerId, producerEpoch, producerSeq, expectedOffset, _callback);
+        okhttp3.Call localVarCall = produceBatchValidateBeforeCall(topic, batch, acks, redirect, idempotencyKey, producerId, producerEpoch, producerSeq, producerGaps, expectedOffset, _callback);
         Type localVarReturnType = new TypeToken<BatchReceipt>(){}.getType();
         localVarApiClient.executeAsync(localVarCall, localVarReturnType, _callback);
         return localVarCall;
@@ -972,6 +982,7 @@ public class RecordsApi {
      * @param producerId Identifies a producer. With Producer-Epoch and Producer-Seq, it makes retries safe. (optional)
      * @param producerEpoch A higher epoch fences producers with the same id and a lower epoch. (optional)
      * @param producerSeq The sequence number of the first record. It starts at 0 in each partition. (optional)
+     * @param producerGaps Stores the output of a consumed record once. Producer-Seq then numbers the whole request, may skip numbers, and continues across epochs. (optional)
      * @param expectedOffset Append only if the first record gets this offset. (optional)
      * @param recordHeadersBase64 Record headers with values of any bytes, as &#x60;name&#x3D;base64, name&#x3D;base64&#x60;. Proxies cannot change the case of these names. (optional)
      * @param recordTimestamp The producer’s timestamp. Readers see it, but the broker does not use it. (optional)
@@ -1000,7 +1011,7 @@ public class RecordsApi {
         <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
-    public okhttp3.Call produceRecordCall(@javax.annotation.Nonnull String topic, @javax.annotation.Nonnull byte[] body, @javax.annotation.Nullable String key, @javax.annotation.Nullable String keyBase64, @javax.annotation.Nullable Long partition, @javax.annotation.Nullable String acks, @javax.annotation.Nullable String redirect, @javax.annotation.Nullable String idempotencyKey, @javax.annotation.Nullable String producerId, @javax.annotation.Nullable Long producerEpoch, @javax.annotation.Nullable Long producerSeq, @javax.annotation.Nullable Long expectedOffset, @javax.annotation.Nullable String recordHeadersBase64, @javax.annotation.Nullable OffsetDateTime recordTimestamp, final ApiCallback _callback) throws ApiException {
+    public okhttp3.Call produceRecordCall(@javax.annotation.Nonnull String topic, @javax.annotation.Nonnull byte[] body, @javax.annotation.Nullable String key, @javax.annotation.Nullable String keyBase64, @javax.annotation.Nullable Long partition, @javax.annotation.Nullable String acks, @javax.annotation.Nullable String redirect, @javax.annotation.Nullable String idempotencyKey, @javax.annotation.Nullable String producerId, @javax.annotation.Nullable Long producerEpoch, @javax.annotation.Nullable Long producerSeq, @javax.annotation.Nullable Boolean producerGaps, @javax.annotation.Nullable Long expectedOffset, @javax.annotation.Nullable String recordHeadersBase64, @javax.annotation.Nullable OffsetDateTime recordTimestamp, final ApiCallback _callback) throws ApiException {
         String basePath = null;
         // Operation Servers
         String[] localBasePaths = new String[] {  };
@@ -1083,6 +1094,11 @@ public class RecordsApi {
         }
 
 
+        if (producerGaps != null) {
+            localVarHeaderParams.put("producer-gaps", localVarApiClient.parameterToString(producerGaps));
+        }
+
+
         if (expectedOffset != null) {
             localVarHeaderParams.put("expected-offset", localVarApiClient.parameterToString(expectedOffset));
         }
@@ -1103,7 +1119,7 @@ public class RecordsApi {
     }
 
     @SuppressWarnings("rawtypes")
-    private okhttp3.Call produceRecordValidateBeforeCall(@javax.annotation.Nonnull String topic, @javax.annotation.Nonnull byte[] body, @javax.annotation.Nullable String key, @javax.annotation.Nullable String keyBase64, @javax.annotation.Nullable Long partition, @javax.annotation.Nullable String acks, @javax.annotation.Nullable String redirect, @javax.annotation.Nullable String idempotencyKey, @javax.annotation.Nullable String producerId, @javax.annotation.Nullable Long producerEpoch, @javax.annotation.Nullable Long producerSeq, @javax.annotation.Nullable Long expectedOffset, @javax.annotation.Nullable String recordHeadersBase64, @javax.annotation.Nullable OffsetDateTime recordTimestamp, final ApiCallback _callback) throws ApiException {
+    private okhttp3.Call produceRecordValidateBeforeCall(@javax.annotation.Nonnull String topic, @javax.annotation.Nonnull byte[] body, @javax.annotation.Nullable String key, @javax.annotation.Nullable String keyBase64, @javax.annotation.Nullable Long partition, @javax.annotation.Nullable String acks, @javax.annotation.Nullable String redirect, @javax.annotation.Nullable String idempotencyKey, @javax.annotation.Nullable String producerId, @javax.annotation.Nullable Long producerEpoch, @javax.annotation.Nullable Long producerSeq, @javax.annotation.Nullable Boolean producerGaps, @javax.annotation.Nullable Long expectedOffset, @javax.annotation.Nullable String recordHeadersBase64, @javax.annotation.Nullable OffsetDateTime recordTimestamp, final ApiCallback _callback) throws ApiException {
         // verify the required parameter 'topic' is set
         if (topic == null) {
             throw new ApiException("Missing the required parameter 'topic' when calling produceRecord(Async)");
@@ -1114,7 +1130,7 @@ public class RecordsApi {
             throw new ApiException("Missing the required parameter 'body' when calling produceRecord(Async)");
         }
 
-        return produceRecordCall(topic, body, key, keyBase64, partition, acks, redirect, idempotencyKey, producerId, producerEpoch, producerSeq, expectedOffset, recordHeadersBase64, recordTimestamp, _callback);
+        return produceRecordCall(topic, body, key, keyBase64, partition, acks, redirect, idempotencyKey, producerId, producerEpoch, producerSeq, producerGaps, expectedOffset, recordHeadersBase64, recordTimestamp, _callback);
 
     }
 
@@ -1132,6 +1148,7 @@ public class RecordsApi {
      * @param producerId Identifies a producer. With Producer-Epoch and Producer-Seq, it makes retries safe. (optional)
      * @param producerEpoch A higher epoch fences producers with the same id and a lower epoch. (optional)
      * @param producerSeq The sequence number of the first record. It starts at 0 in each partition. (optional)
+     * @param producerGaps Stores the output of a consumed record once. Producer-Seq then numbers the whole request, may skip numbers, and continues across epochs. (optional)
      * @param expectedOffset Append only if the first record gets this offset. (optional)
      * @param recordHeadersBase64 Record headers with values of any bytes, as &#x60;name&#x3D;base64, name&#x3D;base64&#x60;. Proxies cannot change the case of these names. (optional)
      * @param recordTimestamp The producer’s timestamp. Readers see it, but the broker does not use it. (optional)
@@ -1159,8 +1176,8 @@ public class RecordsApi {
         <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
-    public Receipt produceRecord(@javax.annotation.Nonnull String topic, @javax.annotation.Nonnull byte[] body, @javax.annotation.Nullable String key, @javax.annotation.Nullable String keyBase64, @javax.annotation.Nullable Long partition, @javax.annotation.Nullable String acks, @javax.annotation.Nullable String redirect, @javax.annotation.Nullable String idempotencyKey, @javax.annotation.Nullable String producerId, @javax.annotation.Nullable Long producerEpoch, @javax.annotation.Nullable Long producerSeq, @javax.annotation.Nullable Long expectedOffset, @javax.annotation.Nullable String recordHeadersBase64, @javax.annotation.Nullable OffsetDateTime recordTimestamp) throws ApiException {
-        ApiResponse<Receipt> localVarResp = produceRecordWithHttpInfo(topic, body, key, keyBase64, partition, acks, redirect, idempotencyKey, producerId, producerEpoch, producerSeq, expectedOffset, recordHeadersBase64, recordTimestamp);
+    public Receipt produceRecord(@javax.annotation.Nonnull String topic, @javax.annotation.Nonnull byte[] body, @javax.annotation.Nullable String key, @javax.annotation.Nullable String keyBase64, @javax.annotation.Nullable Long partition, @javax.annotation.Nullable String acks, @javax.annotation.Nullable String redirect, @javax.annotation.Nullable String idempotencyKey, @javax.annotation.Nullable String producerId, @javax.annotation.Nullable Long producerEpoch, @javax.annotation.Nullable Long producerSeq, @javax.annotation.Nullable Boolean producerGaps, @javax.annotation.Nullable Long expectedOffset, @javax.annotation.Nullable String recordHeadersBase64, @javax.annotation.Nullable OffsetDateTime recordTimestamp) throws ApiException {
+        ApiResponse<Receipt> localVarResp = produceRecordWithHttpInfo(topic, body, key, keyBase64, partition, acks, redirect, idempotencyKey, producerId, producerEpoch, producerSeq, producerGaps, expectedOffset, recordHeadersBase64, recordTimestamp);
         return localVarResp.getData();
     }
 
@@ -1178,6 +1195,7 @@ public class RecordsApi {
      * @param producerId Identifies a producer. With Producer-Epoch and Producer-Seq, it makes retries safe. (optional)
      * @param producerEpoch A higher epoch fences producers with the same id and a lower epoch. (optional)
      * @param producerSeq The sequence number of the first record. It starts at 0 in each partition. (optional)
+     * @param producerGaps Stores the output of a consumed record once. Producer-Seq then numbers the whole request, may skip numbers, and continues across epochs. (optional)
      * @param expectedOffset Append only if the first record gets this offset. (optional)
      * @param recordHeadersBase64 Record headers with values of any bytes, as &#x60;name&#x3D;base64, name&#x3D;base64&#x60;. Proxies cannot change the case of these names. (optional)
      * @param recordTimestamp The producer’s timestamp. Readers see it, but the broker does not use it. (optional)
@@ -1205,8 +1223,8 @@ public class RecordsApi {
         <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
-    public ApiResponse<Receipt> produceRecordWithHttpInfo(@javax.annotation.Nonnull String topic, @javax.annotation.Nonnull byte[] body, @javax.annotation.Nullable String key, @javax.annotation.Nullable String keyBase64, @javax.annotation.Nullable Long partition, @javax.annotation.Nullable String acks, @javax.annotation.Nullable String redirect, @javax.annotation.Nullable String idempotencyKey, @javax.annotation.Nullable String producerId, @javax.annotation.Nullable Long producerEpoch, @javax.annotation.Nullable Long producerSeq, @javax.annotation.Nullable Long expectedOffset, @javax.annotation.Nullable String recordHeadersBase64, @javax.annotation.Nullable OffsetDateTime recordTimestamp) throws ApiException {
-        okhttp3.Call localVarCall = produceRecordValidateBeforeCall(topic, body, key, keyBase64, partition, acks, redirect, idempotencyKey, producerId, producerEpoch, producerSeq, expectedOffset, recordHeadersBase64, recordTimestamp, null);
+    public ApiResponse<Receipt> produceRecordWithHttpInfo(@javax.annotation.Nonnull String topic, @javax.annotation.Nonnull byte[] body, @javax.annotation.Nullable String key, @javax.annotation.Nullable String keyBase64, @javax.annotation.Nullable Long partition, @javax.annotation.Nullable String acks, @javax.annotation.Nullable String redirect, @javax.annotation.Nullable String idempotencyKey, @javax.annotation.Nullable String producerId, @javax.annotation.Nullable Long producerEpoch, @javax.annotation.Nullable Long producerSeq, @javax.annotation.Nullable Boolean producerGaps, @javax.annotation.Nullable Long expectedOffset, @javax.annotation.Nullable String recordHeadersBase64, @javax.annotation.Nullable OffsetDateTime recordTimestamp) throws ApiException {
+        okhttp3.Call localVarCall = produceRecordValidateBeforeCall(topic, body, key, keyBase64, partition, acks, redirect, idempotencyKey, producerId, producerEpoch, producerSeq, producerGaps, expectedOffset, recordHeadersBase64, recordTimestamp, null);
         Type localVarReturnType = new TypeToken<Receipt>(){}.getType();
         return localVarApiClient.execute(localVarCall, localVarReturnType);
     }
@@ -1225,6 +1243,7 @@ public class RecordsApi {
      * @param producerId Identifies a producer. With Producer-Epoch and Producer-Seq, it makes retries safe. (optional)
      * @param producerEpoch A higher epoch fences producers with the same id and a lower epoch. (optional)
      * @param producerSeq The sequence number of the first record. It starts at 0 in each partition. (optional)
+     * @param producerGaps Stores the output of a consumed record once. Producer-Seq then numbers the whole request, may skip numbers, and continues across epochs. (optional)
      * @param expectedOffset Append only if the first record gets this offset. (optional)
      * @param recordHeadersBase64 Record headers with values of any bytes, as &#x60;name&#x3D;base64, name&#x3D;base64&#x60;. Proxies cannot change the case of these names. (optional)
      * @param recordTimestamp The producer’s timestamp. Readers see it, but the broker does not use it. (optional)
@@ -1253,9 +1272,9 @@ public class RecordsApi {
         <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
-    public okhttp3.Call produceRecordAsync(@javax.annotation.Nonnull String topic, @javax.annotation.Nonnull byte[] body, @javax.annotation.Nullable String key, @javax.annotation.Nullable String keyBase64, @javax.annotation.Nullable Long partition, @javax.annotation.Nullable String acks, @javax.annotation.Nullable String redirect, @javax.annotation.Nullable String idempotencyKey, @javax.annotation.Nullable String producerId, @javax.annotation.Nullable Long producerEpoch, @javax.annotation.Nullable Long producerSeq, @javax.annotation.Nullable Long expectedOffset, @javax.annotation.Nullable String recordHeadersBase64, @javax.annotation.Nullable OffsetDateTime recordTimestamp, final ApiCallback<Receipt> _callback) throws ApiException {
+    public okhttp3.Call produceRecordAsync(@javax.annotation.Nonnull String topic, @javax.annotation.Nonnull byte[] body, @javax.annotation.Nullable String key, @javax.annotation.Nullable String keyBase64, @javax.annotation.Nullable Long partition, @javax.annotation.Nullable String acks, @javax.annotation.Nullable String redirect, @javax.annotation.Nullable String idempotencyKey, @javax.annotation.Nullable String producerId, @javax.annotation.Nullable Long producerEpoch, @javax.annotation.Nullable Long producerSeq, @javax.annotation.Nullable Boolean producerGaps, @javax.annotation.Nullable Long expectedOffset, @javax.annotation.Nullable String recordHeadersBase64, @javax.annotation.Nullable OffsetDateTime recordTimestamp, final ApiCallback<Receipt> _callback) throws ApiException {
 
-        okhttp3.Call localVarCall = produceRecordValidateBeforeCall(topic, body, key, keyBase64, partition, acks, redirect, idempotencyKey, producerId, producerEpoch, producerSeq, expectedOffset, recordHeadersBase64, recordTimestamp, _callback);
+        okhttp3.Call localVarCall = produceRecordValidateBeforeCall(topic, body, key, keyBase64, partition, acks, redirect, idempotencyKey, producerId, producerEpoch, producerSeq, producerGaps, expectedOffset, recordHeadersBase64, recordTimestamp, _callback);
         Type localVarReturnType = new TypeToken<Receipt>(){}.getType();
         localVarApiClient.executeAsync(localVarCall, localVarReturnType, _callback);
         return localVarCall;
@@ -2190,6 +2209,9 @@ public class RecordsApi {
      * @param batch Send arrays of up to this many records per frame. (optional)
      * @param maxBytes The maximum frame size. A larger record is replaced by a reference: its position, &#x60;omitted: true&#x60;, the &#x60;size&#x60; of its value, and the &#x60;href&#x60; to fetch it from. (optional)
      * @param values &#x60;only&#x60; sends the values without metadata. (optional)
+     * @param group Shares the records with the other subscribers of this consumer group. A record is acknowledged when the client has received it. A new group starts at &#x60;from&#x60;, by default at the earliest record. (optional)
+     * @param mode The mode of the group. Default for a new group: ordered. (optional)
+     * @param member A member with a name keeps its partitions for one lease after it disconnects. (optional)
      * @param readAfter A comma-separated list of partition@offset from receipts. The read waits for these records, so you can read your own writes on any broker. (optional)
      * @param _callback Callback for upload/download progress
      * @return Call to execute
@@ -2202,7 +2224,8 @@ public class RecordsApi {
         <tr><td> 307 </td><td> Another broker leads all partitions of the request. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * Location - The same URL on that broker. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;invalid-offset&#x60;, &#x60;invalid-cursor&#x60; </td><td>  -  </td></tr>
         <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
-        <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;partition-not-found&#x60; </td><td>  -  </td></tr>
+        <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;partition-not-found&#x60;, &#x60;group-not-found&#x60; </td><td>  -  </td></tr>
+        <tr><td> 409 </td><td> &#x60;group-config-differs&#x60;, &#x60;too-many-groups&#x60;, &#x60;upgrade-unfinished&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60;, &#x60;offset-trimmed&#x60; </td><td>  -  </td></tr>
         <tr><td> 416 </td><td> &#x60;offset-out-of-range&#x60; </td><td>  -  </td></tr>
         <tr><td> 426 </td><td> &#x60;upgrade-required&#x60; </td><td>  -  </td></tr>
@@ -2211,7 +2234,7 @@ public class RecordsApi {
         <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
-    public okhttp3.Call subscribeTopicCall(@javax.annotation.Nonnull String topic, @javax.annotation.Nullable String from, @javax.annotation.Nullable Long partition, @javax.annotation.Nullable String consistency, @javax.annotation.Nullable String redirect, @javax.annotation.Nullable Long batch, @javax.annotation.Nullable Long maxBytes, @javax.annotation.Nullable String values, @javax.annotation.Nullable String readAfter, final ApiCallback _callback) throws ApiException {
+    public okhttp3.Call subscribeTopicCall(@javax.annotation.Nonnull String topic, @javax.annotation.Nullable String from, @javax.annotation.Nullable Long partition, @javax.annotation.Nullable String consistency, @javax.annotation.Nullable String redirect, @javax.annotation.Nullable Long batch, @javax.annotation.Nullable Long maxBytes, @javax.annotation.Nullable String values, @javax.annotation.Nullable String group, @javax.annotation.Nullable GroupMode mode, @javax.annotation.Nullable String member, @javax.annotation.Nullable String readAfter, final ApiCallback _callback) throws ApiException {
         String basePath = null;
         // Operation Servers
         String[] localBasePaths = new String[] {  };
@@ -2265,6 +2288,18 @@ public class RecordsApi {
             localVarQueryParams.addAll(localVarApiClient.parameterToPair("values", values));
         }
 
+        if (group != null) {
+            localVarQueryParams.addAll(localVarApiClient.parameterToPair("group", group));
+        }
+
+        if (mode != null) {
+            localVarQueryParams.addAll(localVarApiClient.parameterToPair("mode", mode));
+        }
+
+        if (member != null) {
+            localVarQueryParams.addAll(localVarApiClient.parameterToPair("member", member));
+        }
+
         final String[] localVarAccepts = {
             "application/problem+json"
         };
@@ -2290,13 +2325,13 @@ public class RecordsApi {
     }
 
     @SuppressWarnings("rawtypes")
-    private okhttp3.Call subscribeTopicValidateBeforeCall(@javax.annotation.Nonnull String topic, @javax.annotation.Nullable String from, @javax.annotation.Nullable Long partition, @javax.annotation.Nullable String consistency, @javax.annotation.Nullable String redirect, @javax.annotation.Nullable Long batch, @javax.annotation.Nullable Long maxBytes, @javax.annotation.Nullable String values, @javax.annotation.Nullable String readAfter, final ApiCallback _callback) throws ApiException {
+    private okhttp3.Call subscribeTopicValidateBeforeCall(@javax.annotation.Nonnull String topic, @javax.annotation.Nullable String from, @javax.annotation.Nullable Long partition, @javax.annotation.Nullable String consistency, @javax.annotation.Nullable String redirect, @javax.annotation.Nullable Long batch, @javax.annotation.Nullable Long maxBytes, @javax.annotation.Nullable String values, @javax.annotation.Nullable String group, @javax.annotation.Nullable GroupMode mode, @javax.annotation.Nullable String member, @javax.annotation.Nullable String readAfter, final ApiCallback _callback) throws ApiException {
         // verify the required parameter 'topic' is set
         if (topic == null) {
             throw new ApiException("Missing the required parameter 'topic' when calling subscribeTopic(Async)");
         }
 
-        return subscribeTopicCall(topic, from, partition, consistency, redirect, batch, maxBytes, values, readAfter, _callback);
+        return subscribeTopicCall(topic, from, partition, consistency, redirect, batch, maxBytes, values, group, mode, member, readAfter, _callback);
 
     }
 
@@ -2311,6 +2346,9 @@ public class RecordsApi {
      * @param batch Send arrays of up to this many records per frame. (optional)
      * @param maxBytes The maximum frame size. A larger record is replaced by a reference: its position, &#x60;omitted: true&#x60;, the &#x60;size&#x60; of its value, and the &#x60;href&#x60; to fetch it from. (optional)
      * @param values &#x60;only&#x60; sends the values without metadata. (optional)
+     * @param group Shares the records with the other subscribers of this consumer group. A record is acknowledged when the client has received it. A new group starts at &#x60;from&#x60;, by default at the earliest record. (optional)
+     * @param mode The mode of the group. Default for a new group: ordered. (optional)
+     * @param member A member with a name keeps its partitions for one lease after it disconnects. (optional)
      * @param readAfter A comma-separated list of partition@offset from receipts. The read waits for these records, so you can read your own writes on any broker. (optional)
      * @return Problem
      * @throws ApiException If fail to call the API, e.g. server error or cannot deserialize the response body
@@ -2322,7 +2360,8 @@ public class RecordsApi {
         <tr><td> 307 </td><td> Another broker leads all partitions of the request. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * Location - The same URL on that broker. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;invalid-offset&#x60;, &#x60;invalid-cursor&#x60; </td><td>  -  </td></tr>
         <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
-        <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;partition-not-found&#x60; </td><td>  -  </td></tr>
+        <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;partition-not-found&#x60;, &#x60;group-not-found&#x60; </td><td>  -  </td></tr>
+        <tr><td> 409 </td><td> &#x60;group-config-differs&#x60;, &#x60;too-many-groups&#x60;, &#x60;upgrade-unfinished&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60;, &#x60;offset-trimmed&#x60; </td><td>  -  </td></tr>
         <tr><td> 416 </td><td> &#x60;offset-out-of-range&#x60; </td><td>  -  </td></tr>
         <tr><td> 426 </td><td> &#x60;upgrade-required&#x60; </td><td>  -  </td></tr>
@@ -2331,8 +2370,8 @@ public class RecordsApi {
         <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
-    public Problem subscribeTopic(@javax.annotation.Nonnull String topic, @javax.annotation.Nullable String from, @javax.annotation.Nullable Long partition, @javax.annotation.Nullable String consistency, @javax.annotation.Nullable String redirect, @javax.annotation.Nullable Long batch, @javax.annotation.Nullable Long maxBytes, @javax.annotation.Nullable String values, @javax.annotation.Nullable String readAfter) throws ApiException {
-        ApiResponse<Problem> localVarResp = subscribeTopicWithHttpInfo(topic, from, partition, consistency, redirect, batch, maxBytes, values, readAfter);
+    public Problem subscribeTopic(@javax.annotation.Nonnull String topic, @javax.annotation.Nullable String from, @javax.annotation.Nullable Long partition, @javax.annotation.Nullable String consistency, @javax.annotation.Nullable String redirect, @javax.annotation.Nullable Long batch, @javax.annotation.Nullable Long maxBytes, @javax.annotation.Nullable String values, @javax.annotation.Nullable String group, @javax.annotation.Nullable GroupMode mode, @javax.annotation.Nullable String member, @javax.annotation.Nullable String readAfter) throws ApiException {
+        ApiResponse<Problem> localVarResp = subscribeTopicWithHttpInfo(topic, from, partition, consistency, redirect, batch, maxBytes, values, group, mode, member, readAfter);
         return localVarResp.getData();
     }
 
@@ -2347,6 +2386,9 @@ public class RecordsApi {
      * @param batch Send arrays of up to this many records per frame. (optional)
      * @param maxBytes The maximum frame size. A larger record is replaced by a reference: its position, &#x60;omitted: true&#x60;, the &#x60;size&#x60; of its value, and the &#x60;href&#x60; to fetch it from. (optional)
      * @param values &#x60;only&#x60; sends the values without metadata. (optional)
+     * @param group Shares the records with the other subscribers of this consumer group. A record is acknowledged when the client has received it. A new group starts at &#x60;from&#x60;, by default at the earliest record. (optional)
+     * @param mode The mode of the group. Default for a new group: ordered. (optional)
+     * @param member A member with a name keeps its partitions for one lease after it disconnects. (optional)
      * @param readAfter A comma-separated list of partition@offset from receipts. The read waits for these records, so you can read your own writes on any broker. (optional)
      * @return ApiResponse&lt;Problem&gt;
      * @throws ApiException If fail to call the API, e.g. server error or cannot deserialize the response body
@@ -2358,7 +2400,8 @@ public class RecordsApi {
         <tr><td> 307 </td><td> Another broker leads all partitions of the request. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * Location - The same URL on that broker. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;invalid-offset&#x60;, &#x60;invalid-cursor&#x60; </td><td>  -  </td></tr>
         <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
-        <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;partition-not-found&#x60; </td><td>  -  </td></tr>
+        <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;partition-not-found&#x60;, &#x60;group-not-found&#x60; </td><td>  -  </td></tr>
+        <tr><td> 409 </td><td> &#x60;group-config-differs&#x60;, &#x60;too-many-groups&#x60;, &#x60;upgrade-unfinished&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60;, &#x60;offset-trimmed&#x60; </td><td>  -  </td></tr>
         <tr><td> 416 </td><td> &#x60;offset-out-of-range&#x60; </td><td>  -  </td></tr>
         <tr><td> 426 </td><td> &#x60;upgrade-required&#x60; </td><td>  -  </td></tr>
@@ -2367,8 +2410,8 @@ public class RecordsApi {
         <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
-    public ApiResponse<Problem> subscribeTopicWithHttpInfo(@javax.annotation.Nonnull String topic, @javax.annotation.Nullable String from, @javax.annotation.Nullable Long partition, @javax.annotation.Nullable String consistency, @javax.annotation.Nullable String redirect, @javax.annotation.Nullable Long batch, @javax.annotation.Nullable Long maxBytes, @javax.annotation.Nullable String values, @javax.annotation.Nullable String readAfter) throws ApiException {
-        okhttp3.Call localVarCall = subscribeTopicValidateBeforeCall(topic, from, partition, consistency, redirect, batch, maxBytes, values, readAfter, null);
+    public ApiResponse<Problem> subscribeTopicWithHttpInfo(@javax.annotation.Nonnull String topic, @javax.annotation.Nullable String from, @javax.annotation.Nullable Long partition, @javax.annotation.Nullable String consistency, @javax.annotation.Nullable String redirect, @javax.annotation.Nullable Long batch, @javax.annotation.Nullable Long maxBytes, @javax.annotation.Nullable String values, @javax.annotation.Nullable String group, @javax.annotation.Nullable GroupMode mode, @javax.annotation.Nullable String member, @javax.annotation.Nullable String readAfter) throws ApiException {
+        okhttp3.Call localVarCall = subscribeTopicValidateBeforeCall(topic, from, partition, consistency, redirect, batch, maxBytes, values, group, mode, member, readAfter, null);
         Type localVarReturnType = new TypeToken<Problem>(){}.getType();
         return localVarApiClient.execute(localVarCall, localVarReturnType);
     }
@@ -2384,6 +2427,9 @@ public class RecordsApi {
      * @param batch Send arrays of up to this many records per frame. (optional)
      * @param maxBytes The maximum frame size. A larger record is replaced by a reference: its position, &#x60;omitted: true&#x60;, the &#x60;size&#x60; of its value, and the &#x60;href&#x60; to fetch it from. (optional)
      * @param values &#x60;only&#x60; sends the values without metadata. (optional)
+     * @param group Shares the records with the other subscribers of this consumer group. A record is acknowledged when the client has received it. A new group starts at &#x60;from&#x60;, by default at the earliest record. (optional)
+     * @param mode The mode of the group. Default for a new group: ordered. (optional)
+     * @param member A member with a name keeps its partitions for one lease after it disconnects. (optional)
      * @param readAfter A comma-separated list of partition@offset from receipts. The read waits for these records, so you can read your own writes on any broker. (optional)
      * @param _callback The callback to be executed when the API call finishes
      * @return The request call
@@ -2396,7 +2442,8 @@ public class RecordsApi {
         <tr><td> 307 </td><td> Another broker leads all partitions of the request. </td><td>  * Request-Id - Identifies this request in the broker’s log. <br>  * Synod-Broker - The responding broker. <br>  * Location - The same URL on that broker. <br>  </td></tr>
         <tr><td> 400 </td><td> &#x60;malformed-request&#x60;, &#x60;unknown-parameter&#x60;, &#x60;invalid-parameter&#x60;, &#x60;invalid-offset&#x60;, &#x60;invalid-cursor&#x60; </td><td>  -  </td></tr>
         <tr><td> 403 </td><td> &#x60;origin-not-allowed&#x60; </td><td>  -  </td></tr>
-        <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;partition-not-found&#x60; </td><td>  -  </td></tr>
+        <tr><td> 404 </td><td> &#x60;topic-not-found&#x60;, &#x60;partition-not-found&#x60;, &#x60;group-not-found&#x60; </td><td>  -  </td></tr>
+        <tr><td> 409 </td><td> &#x60;group-config-differs&#x60;, &#x60;too-many-groups&#x60;, &#x60;upgrade-unfinished&#x60; </td><td>  -  </td></tr>
         <tr><td> 410 </td><td> &#x60;topic-deleted&#x60;, &#x60;offset-trimmed&#x60; </td><td>  -  </td></tr>
         <tr><td> 416 </td><td> &#x60;offset-out-of-range&#x60; </td><td>  -  </td></tr>
         <tr><td> 426 </td><td> &#x60;upgrade-required&#x60; </td><td>  -  </td></tr>
@@ -2405,9 +2452,9 @@ public class RecordsApi {
         <tr><td> 0 </td><td> Any other problem: &#x60;request-timeout&#x60;, &#x60;headers-too-large&#x60;, &#x60;overloaded&#x60;, &#x60;draining&#x60;, &#x60;internal&#x60; </td><td>  -  </td></tr>
      </table>
      */
-    public okhttp3.Call subscribeTopicAsync(@javax.annotation.Nonnull String topic, @javax.annotation.Nullable String from, @javax.annotation.Nullable Long partition, @javax.annotation.Nullable String consistency, @javax.annotation.Nullable String redirect, @javax.annotation.Nullable Long batch, @javax.annotation.Nullable Long maxBytes, @javax.annotation.Nullable String values, @javax.annotation.Nullable String readAfter, final ApiCallback<Problem> _callback) throws ApiException {
+    public okhttp3.Call subscribeTopicAsync(@javax.annotation.Nonnull String topic, @javax.annotation.Nullable String from, @javax.annotation.Nullable Long partition, @javax.annotation.Nullable String consistency, @javax.annotation.Nullable String redirect, @javax.annotation.Nullable Long batch, @javax.annotation.Nullable Long maxBytes, @javax.annotation.Nullable String values, @javax.annotation.Nullable String group, @javax.annotation.Nullable GroupMode mode, @javax.annotation.Nullable String member, @javax.annotation.Nullable String readAfter, final ApiCallback<Problem> _callback) throws ApiException {
 
-        okhttp3.Call localVarCall = subscribeTopicValidateBeforeCall(topic, from, partition, consistency, redirect, batch, maxBytes, values, readAfter, _callback);
+        okhttp3.Call localVarCall = subscribeTopicValidateBeforeCall(topic, from, partition, consistency, redirect, batch, maxBytes, values, group, mode, member, readAfter, _callback);
         Type localVarReturnType = new TypeToken<Problem>(){}.getType();
         localVarApiClient.executeAsync(localVarCall, localVarReturnType, _callback);
         return localVarCall;

@@ -47,7 +47,7 @@ import java.util.Set;
 import dev.synod.client.generated.JSON;
 
 /**
- * Makes retries safe. All records must go to one partition.
+ * Makes retries safe. Without &#x60;gaps&#x60;, all records must go to one partition.
  */
 @javax.annotation.Generated(value = "org.openapitools.codegen.languages.JavaClientCodegen", comments = "Generator version: 7.25.0")
 public class BinaryProduceFrameProducer {
@@ -65,6 +65,11 @@ public class BinaryProduceFrameProducer {
   @SerializedName(SERIALIZED_NAME_SEQ)
   @javax.annotation.Nonnull
   private Long seq;
+
+  public static final String SERIALIZED_NAME_GAPS = "gaps";
+  @SerializedName(SERIALIZED_NAME_GAPS)
+  @javax.annotation.Nullable
+  private Boolean gaps;
 
   public BinaryProduceFrameProducer() {
   }
@@ -130,6 +135,25 @@ public class BinaryProduceFrameProducer {
   }
 
 
+  public BinaryProduceFrameProducer gaps(@javax.annotation.Nullable Boolean gaps) {
+    this.gaps = gaps;
+    return this;
+  }
+
+  /**
+   * &#x60;seq&#x60; numbers the whole frame, may skip numbers, and continues across epochs.
+   * @return gaps
+   */
+  @javax.annotation.Nullable
+  public Boolean getGaps() {
+    return gaps;
+  }
+
+  public void setGaps(@javax.annotation.Nullable Boolean gaps) {
+    this.gaps = gaps;
+  }
+
+
 
   @Override
   public boolean equals(Object o) {
@@ -142,12 +166,13 @@ public class BinaryProduceFrameProducer {
     BinaryProduceFrameProducer binaryProduceFrameProducer = (BinaryProduceFrameProducer) o;
     return Objects.equals(this.id, binaryProduceFrameProducer.id) &&
         Objects.equals(this.epoch, binaryProduceFrameProducer.epoch) &&
-        Objects.equals(this.seq, binaryProduceFrameProducer.seq);
+        Objects.equals(this.seq, binaryProduceFrameProducer.seq) &&
+        Objects.equals(this.gaps, binaryProduceFrameProducer.gaps);
   }
 
   @Override
   public int hashCode() {
-    return Objects.hash(id, epoch, seq);
+    return Objects.hash(id, epoch, seq, gaps);
   }
 
   @Override
@@ -157,6 +182,7 @@ public class BinaryProduceFrameProducer {
     sb.append("    id: ").append(toIndentedString(id)).append("\n");
     sb.append("    epoch: ").append(toIndentedString(epoch)).append("\n");
     sb.append("    seq: ").append(toIndentedString(seq)).append("\n");
+    sb.append("    gaps: ").append(toIndentedString(gaps)).append("\n");
     sb.append("}");
     return sb.toString();
   }
@@ -175,7 +201,7 @@ public class BinaryProduceFrameProducer {
 
   static {
     // a set of all properties/fields (JSON key names)
-    openapiFields = new HashSet<String>(Arrays.asList("id", "epoch", "seq"));
+    openapiFields = new HashSet<String>(Arrays.asList("id", "epoch", "seq", "gaps"));
 
     // a set of required properties/fields (JSON key names)
     openapiRequiredFields = new HashSet<String>(Arrays.asList("id", "epoch", "seq"));

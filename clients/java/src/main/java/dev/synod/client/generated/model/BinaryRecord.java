@@ -99,6 +99,11 @@ public class BinaryRecord {
   @javax.annotation.Nullable
   private Map<String, String> headersBase64 = new HashMap<>();
 
+  public static final String SERIALIZED_NAME_ATTEMPT = "attempt";
+  @SerializedName(SERIALIZED_NAME_ATTEMPT)
+  @javax.annotation.Nullable
+  private Long attempt;
+
   /**
    * The kind of the value. Default: bytes.
    */
@@ -359,6 +364,27 @@ public class BinaryRecord {
   }
 
 
+  public BinaryRecord attempt(@javax.annotation.Nullable Long attempt) {
+    this.attempt = attempt;
+    return this;
+  }
+
+  /**
+   * Counts the attempts to process this record, starting at 1.
+   * minimum: 1
+   * maximum: 9007199254740991
+   * @return attempt
+   */
+  @javax.annotation.Nullable
+  public Long getAttempt() {
+    return attempt;
+  }
+
+  public void setAttempt(@javax.annotation.Nullable Long attempt) {
+    this.attempt = attempt;
+  }
+
+
   public BinaryRecord form(@javax.annotation.Nullable FormEnum form) {
     this.form = form;
     return this;
@@ -462,6 +488,7 @@ public class BinaryRecord {
         Objects.equals(this.contentType, binaryRecord.contentType) &&
         Objects.equals(this.headers, binaryRecord.headers) &&
         Objects.equals(this.headersBase64, binaryRecord.headersBase64) &&
+        Objects.equals(this.attempt, binaryRecord.attempt) &&
         Objects.equals(this.form, binaryRecord.form) &&
         Objects.equals(this.size, binaryRecord.size)&&
         Objects.equals(this.additionalProperties, binaryRecord.additionalProperties);
@@ -469,7 +496,7 @@ public class BinaryRecord {
 
   @Override
   public int hashCode() {
-    return Objects.hash(topic, partition, offset, timestamp, key, keyBase64, contentType, headers, headersBase64, form, size, additionalProperties);
+    return Objects.hash(topic, partition, offset, timestamp, key, keyBase64, contentType, headers, headersBase64, attempt, form, size, additionalProperties);
   }
 
   @Override
@@ -485,6 +512,7 @@ public class BinaryRecord {
     sb.append("    contentType: ").append(toIndentedString(contentType)).append("\n");
     sb.append("    headers: ").append(toIndentedString(headers)).append("\n");
     sb.append("    headersBase64: ").append(toIndentedString(headersBase64)).append("\n");
+    sb.append("    attempt: ").append(toIndentedString(attempt)).append("\n");
     sb.append("    form: ").append(toIndentedString(form)).append("\n");
     sb.append("    size: ").append(toIndentedString(size)).append("\n");
     sb.append("    additionalProperties: ").append(toIndentedString(additionalProperties)).append("\n");
@@ -506,7 +534,7 @@ public class BinaryRecord {
 
   static {
     // a set of all properties/fields (JSON key names)
-    openapiFields = new HashSet<String>(Arrays.asList("topic", "partition", "offset", "timestamp", "key", "keyBase64", "contentType", "headers", "headersBase64", "form", "size"));
+    openapiFields = new HashSet<String>(Arrays.asList("topic", "partition", "offset", "timestamp", "key", "keyBase64", "contentType", "headers", "headersBase64", "attempt", "form", "size"));
 
     // a set of required properties/fields (JSON key names)
     openapiRequiredFields = new HashSet<String>(Arrays.asList("topic", "partition", "offset", "timestamp"));

@@ -128,8 +128,28 @@ public class BinaryRecordsFrame {
 
   public static final String SERIALIZED_NAME_CURSOR = "cursor";
   @SerializedName(SERIALIZED_NAME_CURSOR)
-  @javax.annotation.Nonnull
+  @javax.annotation.Nullable
   private String cursor;
+
+  public static final String SERIALIZED_NAME_SOURCE = "source";
+  @SerializedName(SERIALIZED_NAME_SOURCE)
+  @javax.annotation.Nullable
+  private String source;
+
+  public static final String SERIALIZED_NAME_FENCE = "fence";
+  @SerializedName(SERIALIZED_NAME_FENCE)
+  @javax.annotation.Nullable
+  private Long fence;
+
+  public static final String SERIALIZED_NAME_DELIVERY = "delivery";
+  @SerializedName(SERIALIZED_NAME_DELIVERY)
+  @javax.annotation.Nullable
+  private String delivery;
+
+  public static final String SERIALIZED_NAME_LEASE_MS = "leaseMs";
+  @SerializedName(SERIALIZED_NAME_LEASE_MS)
+  @javax.annotation.Nullable
+  private Long leaseMs;
 
   public BinaryRecordsFrame() {
   }
@@ -220,22 +240,102 @@ public class BinaryRecordsFrame {
   }
 
 
-  public BinaryRecordsFrame cursor(@javax.annotation.Nonnull String cursor) {
+  public BinaryRecordsFrame cursor(@javax.annotation.Nullable String cursor) {
     this.cursor = cursor;
     return this;
   }
 
   /**
-   * The position after this read. Continue with &#x60;from&#x3D;cursor:…&#x60;. At most 8 KiB.
+   * The position after this frame. Omitted only for a group.
    * @return cursor
    */
-  @javax.annotation.Nonnull
+  @javax.annotation.Nullable
   public String getCursor() {
     return cursor;
   }
 
-  public void setCursor(@javax.annotation.Nonnull String cursor) {
+  public void setCursor(@javax.annotation.Nullable String cursor) {
     this.cursor = cursor;
+  }
+
+
+  public BinaryRecordsFrame source(@javax.annotation.Nullable String source) {
+    this.source = source;
+    return this;
+  }
+
+  /**
+   * Identifies the group and partition, to deduplicate outputs. Only a seek changes it.
+   * @return source
+   */
+  @javax.annotation.Nullable
+  public String getSource() {
+    return source;
+  }
+
+  public void setSource(@javax.annotation.Nullable String source) {
+    this.source = source;
+  }
+
+
+  public BinaryRecordsFrame fence(@javax.annotation.Nullable Long fence) {
+    this.fence = fence;
+    return this;
+  }
+
+  /**
+   * Grows whenever a partition of an ordered group changes hands.
+   * minimum: 0
+   * maximum: 9007199254740991
+   * @return fence
+   */
+  @javax.annotation.Nullable
+  public Long getFence() {
+    return fence;
+  }
+
+  public void setFence(@javax.annotation.Nullable Long fence) {
+    this.fence = fence;
+  }
+
+
+  public BinaryRecordsFrame delivery(@javax.annotation.Nullable String delivery) {
+    this.delivery = delivery;
+    return this;
+  }
+
+  /**
+   * An opaque token for records that were leased together. At most 200 characters.
+   * @return delivery
+   */
+  @javax.annotation.Nullable
+  public String getDelivery() {
+    return delivery;
+  }
+
+  public void setDelivery(@javax.annotation.Nullable String delivery) {
+    this.delivery = delivery;
+  }
+
+
+  public BinaryRecordsFrame leaseMs(@javax.annotation.Nullable Long leaseMs) {
+    this.leaseMs = leaseMs;
+    return this;
+  }
+
+  /**
+   * Queue mode: what is left of the delivery’s lease.
+   * minimum: 0
+   * maximum: 9007199254740991
+   * @return leaseMs
+   */
+  @javax.annotation.Nullable
+  public Long getLeaseMs() {
+    return leaseMs;
+  }
+
+  public void setLeaseMs(@javax.annotation.Nullable Long leaseMs) {
+    this.leaseMs = leaseMs;
   }
 
   /**
@@ -297,13 +397,17 @@ public class BinaryRecordsFrame {
         Objects.equals(this.sid, binaryRecordsFrame.sid) &&
         Objects.equals(this.epoch, binaryRecordsFrame.epoch) &&
         Objects.equals(this.records, binaryRecordsFrame.records) &&
-        Objects.equals(this.cursor, binaryRecordsFrame.cursor)&&
+        Objects.equals(this.cursor, binaryRecordsFrame.cursor) &&
+        Objects.equals(this.source, binaryRecordsFrame.source) &&
+        Objects.equals(this.fence, binaryRecordsFrame.fence) &&
+        Objects.equals(this.delivery, binaryRecordsFrame.delivery) &&
+        Objects.equals(this.leaseMs, binaryRecordsFrame.leaseMs)&&
         Objects.equals(this.additionalProperties, binaryRecordsFrame.additionalProperties);
   }
 
   @Override
   public int hashCode() {
-    return Objects.hash(type, sid, epoch, records, cursor, additionalProperties);
+    return Objects.hash(type, sid, epoch, records, cursor, source, fence, delivery, leaseMs, additionalProperties);
   }
 
   @Override
@@ -315,6 +419,10 @@ public class BinaryRecordsFrame {
     sb.append("    epoch: ").append(toIndentedString(epoch)).append("\n");
     sb.append("    records: ").append(toIndentedString(records)).append("\n");
     sb.append("    cursor: ").append(toIndentedString(cursor)).append("\n");
+    sb.append("    source: ").append(toIndentedString(source)).append("\n");
+    sb.append("    fence: ").append(toIndentedString(fence)).append("\n");
+    sb.append("    delivery: ").append(toIndentedString(delivery)).append("\n");
+    sb.append("    leaseMs: ").append(toIndentedString(leaseMs)).append("\n");
     sb.append("    additionalProperties: ").append(toIndentedString(additionalProperties)).append("\n");
     sb.append("}");
     return sb.toString();
@@ -334,10 +442,10 @@ public class BinaryRecordsFrame {
 
   static {
     // a set of all properties/fields (JSON key names)
-    openapiFields = new HashSet<String>(Arrays.asList("type", "sid", "epoch", "records", "cursor"));
+    openapiFields = new HashSet<String>(Arrays.asList("type", "sid", "epoch", "records", "cursor", "source", "fence", "delivery", "leaseMs"));
 
     // a set of required properties/fields (JSON key names)
-    openapiRequiredFields = new HashSet<String>(Arrays.asList("type", "sid", "epoch", "records", "cursor"));
+    openapiRequiredFields = new HashSet<String>(Arrays.asList("type", "sid", "epoch", "records"));
   }
 
   /**
@@ -378,8 +486,14 @@ public class BinaryRecordsFrame {
           BinaryRecord.validateJsonElement(jsonArrayrecords.get(i));
         }
       }
-      if (!jsonObj.get("cursor").isJsonPrimitive()) {
+      if ((jsonObj.get("cursor") != null && !jsonObj.get("cursor").isJsonNull()) && !jsonObj.get("cursor").isJsonPrimitive()) {
         throw new IllegalArgumentException(String.format(java.util.Locale.ROOT, "Expected the field `cursor` to be a primitive type in the JSON string but got `%s`", jsonObj.get("cursor").toString()));
+      }
+      if ((jsonObj.get("source") != null && !jsonObj.get("source").isJsonNull()) && !jsonObj.get("source").isJsonPrimitive()) {
+        throw new IllegalArgumentException(String.format(java.util.Locale.ROOT, "Expected the field `source` to be a primitive type in the JSON string but got `%s`", jsonObj.get("source").toString()));
+      }
+      if ((jsonObj.get("delivery") != null && !jsonObj.get("delivery").isJsonNull()) && !jsonObj.get("delivery").isJsonPrimitive()) {
+        throw new IllegalArgumentException(String.format(java.util.Locale.ROOT, "Expected the field `delivery` to be a primitive type in the JSON string but got `%s`", jsonObj.get("delivery").toString()));
       }
   }
 

@@ -127,6 +127,18 @@ public enum ErrorCode {
   
   PARTIAL_APPEND("partial-append"),
   
+  GROUP_NOT_FOUND("group-not-found"),
+  
+  GROUP_CONFIG_DIFFERS("group-config-differs"),
+  
+  MEMBER_FENCED("member-fenced"),
+  
+  TOO_MANY_GROUPS("too-many-groups"),
+  
+  TOO_MANY_MEMBERS("too-many-members"),
+  
+  INVALID_DELIVERY("invalid-delivery"),
+  
   UNKNOWN_DEFAULT_OPEN_API("unknown_default_open_api");
 
   private String value;

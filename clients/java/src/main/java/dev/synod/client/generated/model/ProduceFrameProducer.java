@@ -47,7 +47,7 @@ import java.util.Set;
 import dev.synod.client.generated.JSON;
 
 /**
- * Makes retries safe. All records must go to one partition.
+ * Makes retries safe. Without &#x60;gaps&#x60;, all records must go to one partition.
  */
 @javax.annotation.Generated(value = "org.openapitools.codegen.languages.JavaClientCodegen", comments = "Generator version: 7.25.0")
 public class ProduceFrameProducer {
@@ -65,6 +65,11 @@ public class ProduceFrameProducer {
   @SerializedName(SERIALIZED_NAME_SEQ)
   @javax.annotation.Nonnull
   private Long seq;
+
+  public static final String SERIALIZED_NAME_GAPS = "gaps";
+  @SerializedName(SERIALIZED_NAME_GAPS)
+  @javax.annotation.Nullable
+  private Boolean gaps;
 
   public ProduceFrameProducer() {
   }
@@ -129,6 +134,25 @@ public class ProduceFrameProducer {
     this.seq = seq;
   }
 
+
+  public ProduceFrameProducer gaps(@javax.annotation.Nullable Boolean gaps) {
+    this.gaps = gaps;
+    return this;
+  }
+
+  /**
+   * &#x60;seq&#x60; numbers the whole frame, may skip numbers, and continues across epochs.
+   * @return gaps
+   */
+  @javax.annotation.Nullable
+  public Boolean getGaps() {
+    return gaps;
+  }
+
+  public void setGaps(@javax.annotation.Nullable Boolean gaps) {
+    this.gaps = gaps;
+  }
+
   /**
    * A container for additional, undeclared properties.
    * This is a holder for any undeclared properties as specified with
@@ -186,13 +210,14 @@ public class ProduceFrameProducer {
     ProduceFrameProducer produceFrameProducer = (ProduceFrameProducer) o;
     return Objects.equals(this.id, produceFrameProducer.id) &&
         Objects.equals(this.epoch, produceFrameProducer.epoch) &&
-        Objects.equals(this.seq, produceFrameProducer.seq)&&
+        Objects.equals(this.seq, produceFrameProducer.seq) &&
+        Objects.equals(this.gaps, produceFrameProducer.gaps)&&
         Objects.equals(this.additionalProperties, produceFrameProducer.additionalProperties);
   }
 
   @Override
   public int hashCode() {
-    return Objects.hash(id, epoch, seq, additionalProperties);
+    return Objects.hash(id, epoch, seq, gaps, additionalProperties);
   }
 
   @Override
@@ -202,6 +227,7 @@ public class ProduceFrameProducer {
     sb.append("    id: ").append(toIndentedString(id)).append("\n");
     sb.append("    epoch: ").append(toIndentedString(epoch)).append("\n");
     sb.append("    seq: ").append(toIndentedString(seq)).append("\n");
+    sb.append("    gaps: ").append(toIndentedString(gaps)).append("\n");
     sb.append("    additionalProperties: ").append(toIndentedString(additionalProperties)).append("\n");
     sb.append("}");
     return sb.toString();
@@ -221,7 +247,7 @@ public class ProduceFrameProducer {
 
   static {
     // a set of all properties/fields (JSON key names)
-    openapiFields = new HashSet<String>(Arrays.asList("id", "epoch", "seq"));
+    openapiFields = new HashSet<String>(Arrays.asList("id", "epoch", "seq", "gaps"));
 
     // a set of required properties/fields (JSON key names)
     openapiRequiredFields = new HashSet<String>(Arrays.asList("id", "epoch", "seq"));

@@ -190,7 +190,7 @@ public class ResetFrame {
 
   public static final String SERIALIZED_NAME_CURSOR = "cursor";
   @SerializedName(SERIALIZED_NAME_CURSOR)
-  @javax.annotation.Nonnull
+  @javax.annotation.Nullable
   private String cursor;
 
   public ResetFrame() {
@@ -322,21 +322,21 @@ public class ResetFrame {
   }
 
 
-  public ResetFrame cursor(@javax.annotation.Nonnull String cursor) {
+  public ResetFrame cursor(@javax.annotation.Nullable String cursor) {
     this.cursor = cursor;
     return this;
   }
 
   /**
-   * The position after this read. Continue with &#x60;from&#x3D;cursor:…&#x60;. At most 8 KiB.
+   * The position after this frame. Omitted only for a group.
    * @return cursor
    */
-  @javax.annotation.Nonnull
+  @javax.annotation.Nullable
   public String getCursor() {
     return cursor;
   }
 
-  public void setCursor(@javax.annotation.Nonnull String cursor) {
+  public void setCursor(@javax.annotation.Nullable String cursor) {
     this.cursor = cursor;
   }
 
@@ -443,7 +443,7 @@ public class ResetFrame {
     openapiFields = new HashSet<String>(Arrays.asList("type", "sid", "epoch", "reason", "lost", "resumeFrom", "cursor"));
 
     // a set of required properties/fields (JSON key names)
-    openapiRequiredFields = new HashSet<String>(Arrays.asList("type", "sid", "epoch", "reason", "lost", "resumeFrom", "cursor"));
+    openapiRequiredFields = new HashSet<String>(Arrays.asList("type", "sid", "epoch", "reason", "lost", "resumeFrom"));
   }
 
   /**
@@ -489,7 +489,7 @@ public class ResetFrame {
           SessionPosition.validateJsonElement(jsonArrayresumeFrom.get(i));
         }
       }
-      if (!jsonObj.get("cursor").isJsonPrimitive()) {
+      if ((jsonObj.get("cursor") != null && !jsonObj.get("cursor").isJsonNull()) && !jsonObj.get("cursor").isJsonPrimitive()) {
         throw new IllegalArgumentException(String.format(java.util.Locale.ROOT, "Expected the field `cursor` to be a primitive type in the JSON string but got `%s`", jsonObj.get("cursor").toString()));
       }
   }

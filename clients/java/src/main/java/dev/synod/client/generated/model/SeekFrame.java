@@ -194,7 +194,7 @@ public class SeekFrame {
   }
 
   /**
-   * Where to start, as in the query of a stream; &#x60;latest&#x60; if neither this nor a cursor is given.
+   * Where to start, as in the query of a stream. Default: the cursor, &#x60;earliest&#x60; for a new group, or else &#x60;latest&#x60;.
    * @return from
    */
   @javax.annotation.Nullable

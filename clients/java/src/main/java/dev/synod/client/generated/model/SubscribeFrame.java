@@ -20,6 +20,7 @@ import com.google.gson.annotations.SerializedName;
 import com.google.gson.stream.JsonReader;
 import com.google.gson.stream.JsonWriter;
 import dev.synod.client.generated.model.SessionCredit;
+import dev.synod.client.generated.model.SessionGroup;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -146,6 +147,11 @@ public class SubscribeFrame {
   @javax.annotation.Nonnull
   private SessionCredit credit;
 
+  public static final String SERIALIZED_NAME_GROUP = "group";
+  @SerializedName(SERIALIZED_NAME_GROUP)
+  @javax.annotation.Nullable
+  private SessionGroup group;
+
   public SubscribeFrame() {
   }
 
@@ -258,7 +264,7 @@ public class SubscribeFrame {
   }
 
   /**
-   * Where to start, as in the query of a stream; &#x60;latest&#x60; if neither this nor a cursor is given.
+   * Where to start, as in the query of a stream. Default: the cursor, &#x60;earliest&#x60; for a new group, or else &#x60;latest&#x60;.
    * @return from
    */
   @javax.annotation.Nullable
@@ -306,6 +312,25 @@ public class SubscribeFrame {
 
   public void setCredit(@javax.annotation.Nonnull SessionCredit credit) {
     this.credit = credit;
+  }
+
+
+  public SubscribeFrame group(@javax.annotation.Nullable SessionGroup group) {
+    this.group = group;
+    return this;
+  }
+
+  /**
+   * Get group
+   * @return group
+   */
+  @javax.annotation.Nullable
+  public SessionGroup getGroup() {
+    return group;
+  }
+
+  public void setGroup(@javax.annotation.Nullable SessionGroup group) {
+    this.group = group;
   }
 
   /**
@@ -370,13 +395,14 @@ public class SubscribeFrame {
         Objects.equals(this.partitions, subscribeFrame.partitions) &&
         Objects.equals(this.from, subscribeFrame.from) &&
         Objects.equals(this.cursor, subscribeFrame.cursor) &&
-        Objects.equals(this.credit, subscribeFrame.credit)&&
+        Objects.equals(this.credit, subscribeFrame.credit) &&
+        Objects.equals(this.group, subscribeFrame.group)&&
         Objects.equals(this.additionalProperties, subscribeFrame.additionalProperties);
   }
 
   @Override
   public int hashCode() {
-    return Objects.hash(type, id, sid, topic, partitions, from, cursor, credit, additionalProperties);
+    return Objects.hash(type, id, sid, topic, partitions, from, cursor, credit, group, additionalProperties);
   }
 
   @Override
@@ -391,6 +417,7 @@ public class SubscribeFrame {
     sb.append("    from: ").append(toIndentedString(from)).append("\n");
     sb.append("    cursor: ").append(toIndentedString(cursor)).append("\n");
     sb.append("    credit: ").append(toIndentedString(credit)).append("\n");
+    sb.append("    group: ").append(toIndentedString(group)).append("\n");
     sb.append("    additionalProperties: ").append(toIndentedString(additionalProperties)).append("\n");
     sb.append("}");
     return sb.toString();
@@ -410,7 +437,7 @@ public class SubscribeFrame {
 
   static {
     // a set of all properties/fields (JSON key names)
-    openapiFields = new HashSet<String>(Arrays.asList("type", "id", "sid", "topic", "partitions", "from", "cursor", "credit"));
+    openapiFields = new HashSet<String>(Arrays.asList("type", "id", "sid", "topic", "partitions", "from", "cursor", "credit", "group"));
 
     // a set of required properties/fields (JSON key names)
     openapiRequiredFields = new HashSet<String>(Arrays.asList("type", "id", "sid", "topic", "credit"));
@@ -462,6 +489,10 @@ public class SubscribeFrame {
       }
       // validate the required field `credit`
       SessionCredit.validateJsonElement(jsonObj.get("credit"));
+      // validate the optional field `group`
+      if (jsonObj.get("group") != null && !jsonObj.get("group").isJsonNull()) {
+        SessionGroup.validateJsonElement(jsonObj.get("group"));
+      }
   }
 
   public static class CustomTypeAdapterFactory implements TypeAdapterFactory {

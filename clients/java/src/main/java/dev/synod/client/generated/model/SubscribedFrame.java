@@ -19,6 +19,7 @@ import com.google.gson.annotations.JsonAdapter;
 import com.google.gson.annotations.SerializedName;
 import com.google.gson.stream.JsonReader;
 import com.google.gson.stream.JsonWriter;
+import dev.synod.client.generated.model.GroupMode;
 import dev.synod.client.generated.model.SessionPosition;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -133,8 +134,23 @@ public class SubscribedFrame {
 
   public static final String SERIALIZED_NAME_CURSOR = "cursor";
   @SerializedName(SERIALIZED_NAME_CURSOR)
-  @javax.annotation.Nonnull
+  @javax.annotation.Nullable
   private String cursor;
+
+  public static final String SERIALIZED_NAME_MODE = "mode";
+  @SerializedName(SERIALIZED_NAME_MODE)
+  @javax.annotation.Nullable
+  private GroupMode mode;
+
+  public static final String SERIALIZED_NAME_MEMBER = "member";
+  @SerializedName(SERIALIZED_NAME_MEMBER)
+  @javax.annotation.Nullable
+  private String member;
+
+  public static final String SERIALIZED_NAME_LEASE_MS = "leaseMs";
+  @SerializedName(SERIALIZED_NAME_LEASE_MS)
+  @javax.annotation.Nullable
+  private Long leaseMs;
 
   public SubscribedFrame() {
   }
@@ -244,22 +260,81 @@ public class SubscribedFrame {
   }
 
 
-  public SubscribedFrame cursor(@javax.annotation.Nonnull String cursor) {
+  public SubscribedFrame cursor(@javax.annotation.Nullable String cursor) {
     this.cursor = cursor;
     return this;
   }
 
   /**
-   * The position after this read. Continue with &#x60;from&#x3D;cursor:…&#x60;. At most 8 KiB.
+   * The position after this frame. Omitted only for a group.
    * @return cursor
    */
-  @javax.annotation.Nonnull
+  @javax.annotation.Nullable
   public String getCursor() {
     return cursor;
   }
 
-  public void setCursor(@javax.annotation.Nonnull String cursor) {
+  public void setCursor(@javax.annotation.Nullable String cursor) {
     this.cursor = cursor;
+  }
+
+
+  public SubscribedFrame mode(@javax.annotation.Nullable GroupMode mode) {
+    this.mode = mode;
+    return this;
+  }
+
+  /**
+   * Get mode
+   * @return mode
+   */
+  @javax.annotation.Nullable
+  public GroupMode getMode() {
+    return mode;
+  }
+
+  public void setMode(@javax.annotation.Nullable GroupMode mode) {
+    this.mode = mode;
+  }
+
+
+  public SubscribedFrame member(@javax.annotation.Nullable String member) {
+    this.member = member;
+    return this;
+  }
+
+  /**
+   * The name of a member of an ordered group.
+   * @return member
+   */
+  @javax.annotation.Nullable
+  public String getMember() {
+    return member;
+  }
+
+  public void setMember(@javax.annotation.Nullable String member) {
+    this.member = member;
+  }
+
+
+  public SubscribedFrame leaseMs(@javax.annotation.Nullable Long leaseMs) {
+    this.leaseMs = leaseMs;
+    return this;
+  }
+
+  /**
+   * Groups only: the lease. Reconnect if no frame arrives for half of it.
+   * minimum: 0
+   * maximum: 9007199254740991
+   * @return leaseMs
+   */
+  @javax.annotation.Nullable
+  public Long getLeaseMs() {
+    return leaseMs;
+  }
+
+  public void setLeaseMs(@javax.annotation.Nullable Long leaseMs) {
+    this.leaseMs = leaseMs;
   }
 
   /**
@@ -322,13 +397,16 @@ public class SubscribedFrame {
         Objects.equals(this.sid, subscribedFrame.sid) &&
         Objects.equals(this.epoch, subscribedFrame.epoch) &&
         Objects.equals(this.positions, subscribedFrame.positions) &&
-        Objects.equals(this.cursor, subscribedFrame.cursor)&&
+        Objects.equals(this.cursor, subscribedFrame.cursor) &&
+        Objects.equals(this.mode, subscribedFrame.mode) &&
+        Objects.equals(this.member, subscribedFrame.member) &&
+        Objects.equals(this.leaseMs, subscribedFrame.leaseMs)&&
         Objects.equals(this.additionalProperties, subscribedFrame.additionalProperties);
   }
 
   @Override
   public int hashCode() {
-    return Objects.hash(type, id, sid, epoch, positions, cursor, additionalProperties);
+    return Objects.hash(type, id, sid, epoch, positions, cursor, mode, member, leaseMs, additionalProperties);
   }
 
   @Override
@@ -341,6 +419,9 @@ public class SubscribedFrame {
     sb.append("    epoch: ").append(toIndentedString(epoch)).append("\n");
     sb.append("    positions: ").append(toIndentedString(positions)).append("\n");
     sb.append("    cursor: ").append(toIndentedString(cursor)).append("\n");
+    sb.append("    mode: ").append(toIndentedString(mode)).append("\n");
+    sb.append("    member: ").append(toIndentedString(member)).append("\n");
+    sb.append("    leaseMs: ").append(toIndentedString(leaseMs)).append("\n");
     sb.append("    additionalProperties: ").append(toIndentedString(additionalProperties)).append("\n");
     sb.append("}");
     return sb.toString();
@@ -360,10 +441,10 @@ public class SubscribedFrame {
 
   static {
     // a set of all properties/fields (JSON key names)
-    openapiFields = new HashSet<String>(Arrays.asList("type", "id", "sid", "epoch", "positions", "cursor"));
+    openapiFields = new HashSet<String>(Arrays.asList("type", "id", "sid", "epoch", "positions", "cursor", "mode", "member", "leaseMs"));
 
     // a set of required properties/fields (JSON key names)
-    openapiRequiredFields = new HashSet<String>(Arrays.asList("type", "id", "sid", "epoch", "positions", "cursor"));
+    openapiRequiredFields = new HashSet<String>(Arrays.asList("type", "id", "sid", "epoch", "positions"));
   }
 
   /**
@@ -407,8 +488,15 @@ public class SubscribedFrame {
           SessionPosition.validateJsonElement(jsonArraypositions.get(i));
         }
       }
-      if (!jsonObj.get("cursor").isJsonPrimitive()) {
+      if ((jsonObj.get("cursor") != null && !jsonObj.get("cursor").isJsonNull()) && !jsonObj.get("cursor").isJsonPrimitive()) {
         throw new IllegalArgumentException(String.format(java.util.Locale.ROOT, "Expected the field `cursor` to be a primitive type in the JSON string but got `%s`", jsonObj.get("cursor").toString()));
+      }
+      // validate the optional field `mode`
+      if (jsonObj.get("mode") != null && !jsonObj.get("mode").isJsonNull()) {
+        GroupMode.validateJsonElement(jsonObj.get("mode"));
+      }
+      if ((jsonObj.get("member") != null && !jsonObj.get("member").isJsonNull()) && !jsonObj.get("member").isJsonPrimitive()) {
+        throw new IllegalArgumentException(String.format(java.util.Locale.ROOT, "Expected the field `member` to be a primitive type in the JSON string but got `%s`", jsonObj.get("member").toString()));
       }
   }
 

@@ -67,6 +67,11 @@ public class SubscriptionState {
   @javax.annotation.Nonnull
   private Long lag;
 
+  public static final String SERIALIZED_NAME_LEASE_MS = "leaseMs";
+  @SerializedName(SERIALIZED_NAME_LEASE_MS)
+  @javax.annotation.Nullable
+  private Long leaseMs;
+
   public static final String SERIALIZED_NAME_CREDIT_LEFT = "creditLeft";
   @SerializedName(SERIALIZED_NAME_CREDIT_LEFT)
   @javax.annotation.Nonnull
@@ -133,6 +138,27 @@ public class SubscriptionState {
 
   public void setLag(@javax.annotation.Nonnull Long lag) {
     this.lag = lag;
+  }
+
+
+  public SubscriptionState leaseMs(@javax.annotation.Nullable Long leaseMs) {
+    this.leaseMs = leaseMs;
+    return this;
+  }
+
+  /**
+   * Groups only: the lease. Reconnect if no frame arrives for half of it.
+   * minimum: 0
+   * maximum: 9007199254740991
+   * @return leaseMs
+   */
+  @javax.annotation.Nullable
+  public Long getLeaseMs() {
+    return leaseMs;
+  }
+
+  public void setLeaseMs(@javax.annotation.Nullable Long leaseMs) {
+    this.leaseMs = leaseMs;
   }
 
 
@@ -212,13 +238,14 @@ public class SubscriptionState {
     return Objects.equals(this.sid, subscriptionState.sid) &&
         Objects.equals(this.highWatermark, subscriptionState.highWatermark) &&
         Objects.equals(this.lag, subscriptionState.lag) &&
+        Objects.equals(this.leaseMs, subscriptionState.leaseMs) &&
         Objects.equals(this.creditLeft, subscriptionState.creditLeft)&&
         Objects.equals(this.additionalProperties, subscriptionState.additionalProperties);
   }
 
   @Override
   public int hashCode() {
-    return Objects.hash(sid, highWatermark, lag, creditLeft, additionalProperties);
+    return Objects.hash(sid, highWatermark, lag, leaseMs, creditLeft, additionalProperties);
   }
 
   @Override
@@ -228,6 +255,7 @@ public class SubscriptionState {
     sb.append("    sid: ").append(toIndentedString(sid)).append("\n");
     sb.append("    highWatermark: ").append(toIndentedString(highWatermark)).append("\n");
     sb.append("    lag: ").append(toIndentedString(lag)).append("\n");
+    sb.append("    leaseMs: ").append(toIndentedString(leaseMs)).append("\n");
     sb.append("    creditLeft: ").append(toIndentedString(creditLeft)).append("\n");
     sb.append("    additionalProperties: ").append(toIndentedString(additionalProperties)).append("\n");
     sb.append("}");
@@ -248,7 +276,7 @@ public class SubscriptionState {
 
   static {
     // a set of all properties/fields (JSON key names)
-    openapiFields = new HashSet<String>(Arrays.asList("sid", "highWatermark", "lag", "creditLeft"));
+    openapiFields = new HashSet<String>(Arrays.asList("sid", "highWatermark", "lag", "leaseMs", "creditLeft"));
 
     // a set of required properties/fields (JSON key names)
     openapiRequiredFields = new HashSet<String>(Arrays.asList("sid", "highWatermark", "lag", "creditLeft"));

@@ -118,6 +118,63 @@ public class UnsubscribeFrame {
   @javax.annotation.Nonnull
   private String sid;
 
+  /**
+   * Queue mode: the work on the unacknowledged records never began, so the attempt does not count.
+   */
+  @JsonAdapter(RestEnum.Adapter.class)
+  public enum RestEnum {
+    RELEASED("released"),
+    
+    UNKNOWN_DEFAULT_OPEN_API("unknown_default_open_api");
+
+    private String value;
+
+    RestEnum(String value) {
+      this.value = value;
+    }
+
+    public String getValue() {
+      return value;
+    }
+
+    @Override
+    public String toString() {
+      return String.valueOf(value);
+    }
+
+    public static RestEnum fromValue(String value) {
+      for (RestEnum b : RestEnum.values()) {
+        if (b.value.equals(value)) {
+          return b;
+        }
+      }
+      return UNKNOWN_DEFAULT_OPEN_API;
+    }
+
+    public static class Adapter extends TypeAdapter<RestEnum> {
+      @Override
+      public void write(final JsonWriter jsonWriter, final RestEnum enumeration) throws IOException {
+        jsonWriter.value(enumeration.getValue());
+      }
+
+      @Override
+      public RestEnum read(final JsonReader jsonReader) throws IOException {
+        String value =  jsonReader.nextString();
+        return RestEnum.fromValue(value);
+      }
+    }
+
+    public static void validateJsonElement(JsonElement jsonElement) throws IOException {
+      String value = jsonElement.getAsString();
+      RestEnum.fromValue(value);
+    }
+  }
+
+  public static final String SERIALIZED_NAME_REST = "rest";
+  @SerializedName(SERIALIZED_NAME_REST)
+  @javax.annotation.Nullable
+  private RestEnum rest;
+
   public UnsubscribeFrame() {
   }
 
@@ -177,6 +234,25 @@ public class UnsubscribeFrame {
     this.sid = sid;
   }
 
+
+  public UnsubscribeFrame rest(@javax.annotation.Nullable RestEnum rest) {
+    this.rest = rest;
+    return this;
+  }
+
+  /**
+   * Queue mode: the work on the unacknowledged records never began, so the attempt does not count.
+   * @return rest
+   */
+  @javax.annotation.Nullable
+  public RestEnum getRest() {
+    return rest;
+  }
+
+  public void setRest(@javax.annotation.Nullable RestEnum rest) {
+    this.rest = rest;
+  }
+
   /**
    * A container for additional, undeclared properties.
    * This is a holder for any undeclared properties as specified with
@@ -234,13 +310,14 @@ public class UnsubscribeFrame {
     UnsubscribeFrame unsubscribeFrame = (UnsubscribeFrame) o;
     return Objects.equals(this.type, unsubscribeFrame.type) &&
         Objects.equals(this.id, unsubscribeFrame.id) &&
-        Objects.equals(this.sid, unsubscribeFrame.sid)&&
+        Objects.equals(this.sid, unsubscribeFrame.sid) &&
+        Objects.equals(this.rest, unsubscribeFrame.rest)&&
         Objects.equals(this.additionalProperties, unsubscribeFrame.additionalProperties);
   }
 
   @Override
   public int hashCode() {
-    return Objects.hash(type, id, sid, additionalProperties);
+    return Objects.hash(type, id, sid, rest, additionalProperties);
   }
 
   @Override
@@ -250,6 +327,7 @@ public class UnsubscribeFrame {
     sb.append("    type: ").append(toIndentedString(type)).append("\n");
     sb.append("    id: ").append(toIndentedString(id)).append("\n");
     sb.append("    sid: ").append(toIndentedString(sid)).append("\n");
+    sb.append("    rest: ").append(toIndentedString(rest)).append("\n");
     sb.append("    additionalProperties: ").append(toIndentedString(additionalProperties)).append("\n");
     sb.append("}");
     return sb.toString();
@@ -269,7 +347,7 @@ public class UnsubscribeFrame {
 
   static {
     // a set of all properties/fields (JSON key names)
-    openapiFields = new HashSet<String>(Arrays.asList("type", "id", "sid"));
+    openapiFields = new HashSet<String>(Arrays.asList("type", "id", "sid", "rest"));
 
     // a set of required properties/fields (JSON key names)
     openapiRequiredFields = new HashSet<String>(Arrays.asList("type", "id", "sid"));
@@ -305,6 +383,13 @@ public class UnsubscribeFrame {
       }
       if (!jsonObj.get("sid").isJsonPrimitive()) {
         throw new IllegalArgumentException(String.format(java.util.Locale.ROOT, "Expected the field `sid` to be a primitive type in the JSON string but got `%s`", jsonObj.get("sid").toString()));
+      }
+      if ((jsonObj.get("rest") != null && !jsonObj.get("rest").isJsonNull()) && !jsonObj.get("rest").isJsonPrimitive()) {
+        throw new IllegalArgumentException(String.format(java.util.Locale.ROOT, "Expected the field `rest` to be a primitive type in the JSON string but got `%s`", jsonObj.get("rest").toString()));
+      }
+      // validate the optional field `rest`
+      if (jsonObj.get("rest") != null && !jsonObj.get("rest").isJsonNull()) {
+        RestEnum.validateJsonElement(jsonObj.get("rest"));
       }
   }
 
