@@ -66,12 +66,24 @@
   <build>
     <plugins>
       <plugin>
-        <!-- The conformance script is compiled like tests, so that it is no part of the jar. -->
         <groupId>org.codehaus.mojo</groupId>
         <artifactId>build-helper-maven-plugin</artifactId>
         <version>3.6.0</version>
         <executions>
           <execution>
+            <!-- Consumer groups have their own folder but share the package, so that sessions need not be public. -->
+            <id>groups</id>
+            <goals>
+              <goal>add-source</goal>
+            </goals>
+            <configuration>
+              <sources>
+                <source>src/groups/java</source>
+              </sources>
+            </configuration>
+          </execution>
+          <execution>
+            <!-- The conformance script is compiled like tests, so that it is no part of the jar. -->
             <phase>generate-test-sources</phase>
             <goals>
               <goal>add-test-source</goal>

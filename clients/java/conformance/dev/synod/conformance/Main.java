@@ -8,6 +8,10 @@ public final class Main {
   private Main() {}
 
   public static void main(String[] arguments) {
+    if (arguments[0].equals("worker")) {
+      GroupWorker.run(arguments);
+      return;
+    }
     List<String> urls = List.of(arguments[0].split(","));
     try (SynodClient client = new SynodClient(urls);
         SynodClient stub = new SynodClient(List.of(arguments[1]))) {

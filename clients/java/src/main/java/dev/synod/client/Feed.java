@@ -101,7 +101,7 @@ final class Feed {
     if (isClosed()) {
       return;
     }
-    if (!isPassing(failure)) {
+    if (!Session.isPassing(failure)) {
       throw failure;
     }
     if (!isSubscribed) {
@@ -143,16 +143,9 @@ final class Feed {
   }
 
   private JsonObject subscribeFrame() {
-    JsonObject granted = new JsonObject();
-    granted.addProperty("records", credit.records());
-    granted.addProperty("bytes", credit.bytes());
-    JsonObject frame = new JsonObject();
-    frame.addProperty("type", "subscribe");
-    frame.addProperty("id", Session.SID);
-    frame.addProperty("sid", Session.SID);
-    frame.addProperty("topic", topic);
+    JsonObject frame = Session.frame("subscribe", "id", Session.SID, "topic", topic);
     frame.addProperty(cursor == null ? "from" : "cursor", cursor == null ? from : cursor);
-    frame.add("credit", granted);
+    frame.add("credit", Frames.object("records", credit.records(), "bytes", credit.bytes()));
     return frame;
   }
 
@@ -173,13 +166,5 @@ final class Feed {
       }
     }
     return List.of();
-  }
-
-  /** Reports whether the error is transient, so that the reader should try another broker. */
-  private static boolean isPassing(SynodException failure) {
-    if (failure instanceof SynodProblem problem) {
-      return problem.isRetryable() || problem.status() >= 500;
-    }
-    return failure instanceof NoAnswer;
   }
 }

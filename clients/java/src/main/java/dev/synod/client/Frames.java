@@ -1,5 +1,6 @@
 package dev.synod.client;
 
+import com.google.gson.Gson;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
@@ -14,12 +15,25 @@ import okio.ByteString;
 final class Frames {
   static final String SUBPROTOCOL = "synod.v1.bin";
 
+  private static final Gson GSON = new Gson();
+
   private Frames() {}
 
   /** The cost in credit is the size of the key and value. */
   record Sized(SynodRecord record, int size) {}
 
   record Frame(String type, JsonObject header, List<Sized> records) {}
+
+  /** Builds an object from alternating names and values. Null values are left out. */
+  static JsonObject object(Object... fields) {
+    JsonObject object = new JsonObject();
+    for (int at = 0; at < fields.length; at += 2) {
+      if (fields[at + 1] != null) {
+        object.add((String) fields[at], GSON.toJsonTree(fields[at + 1]));
+      }
+    }
+    return object;
+  }
 
   static ByteString encode(JsonObject frame) {
     byte[] header = frame.toString().getBytes(StandardCharsets.UTF_8);

@@ -13,7 +13,7 @@ import okhttp3.HttpUrl;
 
 /** Warns when no broker can be reached. A failover stays quiet, because the next broker answers. */
 final class Reachability {
-  private static final System.Logger LOG = System.getLogger("dev.synod.client");
+  static final System.Logger LOG = System.getLogger("dev.synod.client");
   private static final long WARNING_INTERVAL_NS = TimeUnit.SECONDS.toNanos(30);
 
   /** With backoff, trying more brokers than this would delay the first warning beyond two seconds. */
@@ -35,11 +35,14 @@ final class Reachability {
   }
 
   /** Notes a failure that will be retried. */
-  synchronized void failed(HttpUrl broker, SynodException failure) {
-    if (!isUnreachable(failure)) {
-      return;
+  void failed(HttpUrl broker, SynodException failure) {
+    if (isUnreachable(failure)) {
+      failed(broker, failure.getMessage());
     }
-    failures.put(broker, failure.getMessage());
+  }
+
+  synchronized void failed(HttpUrl broker, String reason) {
+    failures.put(broker, reason);
     if (failures.size() >= threshold && System.nanoTime() - quietUntil >= 0) {
       quietUntil = System.nanoTime() + WARNING_INTERVAL_NS;
       LOG.log(System.Logger.Level.WARNING, "Cannot reach Synod, still trying. " + String.join(" ", failures.values()));

@@ -9,7 +9,7 @@ import java.util.stream.Collectors;
 
 /**
  * Identifies a stored record, which is durable on a majority.
- * @param offset null for a duplicate so old that the broker no longer knows its offset
+ * @param offset null for a duplicate whose offset the broker no longer knows or does not report
  * @param duplicate whether an earlier attempt already stored it
  */
 public record Receipt(String topic, int partition, Long offset, OffsetDateTime timestamp, boolean duplicate) {

@@ -5,6 +5,7 @@ import dev.synod.client.Frames.Frame;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.concurrent.BlockingDeque;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingDeque;
 import java.util.concurrent.TimeUnit;
 import okhttp3.HttpUrl;
@@ -24,6 +25,8 @@ final class Session extends WebSocketListener {
 
   private static final long OPEN_TIMEOUT_MS = 5_000;
   private static final long PING_INTERVAL_MS = 20_000;
+  private static final long CLOSE_TIMEOUT_MS = 1_000;
+  private static final int NORMAL_CLOSURE = 1000;
   private static final int NEVER_AGAIN_FROM = 4500;
   private static final int NEVER_AGAIN_TO = 4599;
   private static final int PROBLEM_BYTES_MAX = 1 << 20;
@@ -32,6 +35,7 @@ final class Session extends WebSocketListener {
   private final Credit credit;
   private final JsonObject subscribe;
   private final WebSocket socket;
+  private final CompletableFuture<Void> ended = new CompletableFuture<>();
 
   /** Frames, followed by the SynodException that ended the session. Bounded by the credit. */
   private final BlockingDeque<Object> waiting = new LinkedBlockingDeque<>();
@@ -39,7 +43,7 @@ final class Session extends WebSocketListener {
   private long takenRecords;
   private long takenBytes;
 
-  /** Starts to connect. Errors are reported by {@code next}. */
+  /** Starts to connect. Errors are reported by {@code next}. Only {@code done} needs the credit. */
   Session(OkHttpClient connections, HttpUrl url, JsonObject subscribe, Credit credit) {
     this.url = url;
     this.credit = credit;
@@ -56,7 +60,23 @@ final class Session extends WebSocketListener {
     socket = client.newWebSocket(request, this);
   }
 
-  /** Returns the next records or subscribed frame. Buffered frames come before the error that ended the session. */
+  /** Builds a frame of the subscription from alternating names and values. */
+  static JsonObject frame(String type, Object... fields) {
+    JsonObject frame = Frames.object(fields);
+    frame.addProperty("type", type);
+    frame.addProperty("sid", SID);
+    return frame;
+  }
+
+  /** Reports whether the error is transient, so that the reader should try another broker. */
+  static boolean isPassing(SynodException failure) {
+    if (failure instanceof SynodProblem problem) {
+      return problem.isRetryable() || problem.status() >= 500;
+    }
+    return failure instanceof NoAnswer;
+  }
+
+  /** Returns the next frame. Buffered frames come before the error that ended the session. */
   Frame next() {
     return next(null);
   }
@@ -90,16 +110,22 @@ final class Session extends WebSocketListener {
 
   /** Allows the broker to send this much more. */
   void grant(long records, long bytes) {
-    JsonObject grant = new JsonObject();
-    grant.addProperty("type", "credit");
-    grant.addProperty("sid", SID);
-    grant.addProperty("records", records);
-    grant.addProperty("bytes", bytes);
-    // A closed connection is reported by {@code next}, after the buffered frames.
-    socket.send(Frames.encode(grant));
+    send(frame("credit", "records", records, "bytes", bytes));
   }
 
-  /** Also wakes a thread that waits in {@code next}. */
+  /** A closed connection is reported by {@code next}, after the buffered frames. */
+  void send(JsonObject frame) {
+    socket.send(Frames.encode(frame));
+  }
+
+  /** Sends a close frame, which makes a member leave its group, and waits briefly for the broker's. */
+  void closeNormally() {
+    socket.close(NORMAL_CLOSURE, null);
+    ended.completeOnTimeout(null, CLOSE_TIMEOUT_MS, TimeUnit.MILLISECONDS).join();
+    close();
+  }
+
+  /** Breaks the connection, so a consumer keeps its leases. Also wakes a thread that waits in {@code next}. */
   void close() {
     socket.cancel();
     waiting.add(new NoAnswer("The session was closed.", true, null));
@@ -119,9 +145,13 @@ final class Session extends WebSocketListener {
         case "records", "subscribed" -> waiting.add(frame);
         case "goaway" -> end(from, new NoAnswer("The broker stops.", true, null));
         case "error" -> end(from, new SynodProblem(frame.header().getAsJsonObject("problem")));
-        case "reset" -> end(from, SynodProblem.trimmed(frame.header().get("lost").getAsLong()));
         default -> {
-          // Ignore heartbeats and unknown frame types.
+          // A group's consumer reads continuously. For other readers, heartbeats would pile up.
+          if (subscribe.has("group")) {
+            waiting.add(frame);
+          } else if (frame.type().equals("reset")) {
+            end(from, SynodProblem.trimmed(frame.header().get("lost").getAsLong()));
+          }
         }
       }
     } catch (RuntimeException noFrame) {
@@ -164,8 +194,9 @@ final class Session extends WebSocketListener {
     }
   }
 
-  private void end(WebSocket ended, SynodException why) {
+  private void end(WebSocket from, SynodException why) {
     waiting.add(why);
-    ended.cancel();
+    from.cancel();
+    ended.complete(null);
   }
 }

@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.function.Function;
 import java.util.stream.StreamSupport;
 import okhttp3.Headers;
 import okhttp3.HttpUrl;
@@ -75,7 +76,7 @@ public final class SynodClient implements AutoCloseable {
   }
 
   /**
-   * Closes idle connections. Subscriptions, streams and clients from {@code with} keep working; close them separately.
+   * Closes idle connections. Subscriptions, workers, streams and clients from {@code with} keep working; close them separately.
    */
   @Override
   public void close() {
@@ -105,7 +106,8 @@ public final class SynodClient implements AutoCloseable {
    * have been stored: call again with the same idempotency key before it expires (10 minutes by default).
    */
   public List<Receipt> produce(String topic, List<NewRecord> records, ProduceOptions options) {
-    return postBatch(producing(path(topic, "batches"), options), records);
+    Request.Builder request = producing(path(topic, "batches"), options).post(bodyOf(records));
+    return store(topic, records.size(), request, options, this::postBatch);
   }
 
   /**
@@ -121,7 +123,7 @@ public final class SynodClient implements AutoCloseable {
    */
   public IngestResult ingest(String topic, Iterable<NewRecord> records, String key) {
     HttpUrl url = path(topic, "batches").build();
-    Ingest ingest = new Ingest(key, (headers, batch) -> postBatch(new Request.Builder().url(url).headers(headers), batch));
+    Ingest ingest = new Ingest(key, (headers, batch) -> postBatch(new Request.Builder().url(url).headers(headers).post(bodyOf(batch))));
     JsonObject found = json(reading(path(topic).addQueryParameter("linearizable", "true"), List.of()));
     String partitioner = found.getAsJsonObject("config").get("partitioner").getAsString();
     return ingest.run(records, partitioner, found.getAsJsonArray("partitions").size());
@@ -144,7 +146,8 @@ public final class SynodClient implements AutoCloseable {
     new TreeMap<>(headers)
         .forEach((name, text) -> all.add("Record-Headers-Base64", name + "=" + ByteString.encodeUtf8(text).base64()));
     RequestBody body = RequestBody.create(value, MediaType.get(contentType));
-    return Receipt.of(json(request.newBuilder().headers(all.build()).post(body)));
+    Request.Builder post = request.newBuilder().headers(all.build()).post(body);
+    return store(topic, 1, post, options, identified -> List.of(Receipt.of(json(identified)))).get(0);
   }
 
   /** Returns the raw value of one record; a tombstone has none. The read sees the writes of the given receipts. */
@@ -217,8 +220,44 @@ public final class SynodClient implements AutoCloseable {
     return new BatchSubscription(new Feed(brokers, connections, topic, from, oneBatch), options.maxWait());
   }
 
-  private List<Receipt> postBatch(Request.Builder request, List<NewRecord> records) {
-    JsonObject answer = json(request.post(RequestBody.create(NewRecord.batchOf(records), JSON)));
+  /**
+   * Yields this process's share of a group's records, each at least once. Extends leases and reconnects until it is closed. The loop
+   * throws SynodProblem if the topic or the group was deleted, the mode differs, or another process has taken the member's name.
+   */
+  public GroupSubscription consume(String topic, Group group) {
+    if (group.concurrency() > 1) {
+      throw new IllegalArgumentException("A loop has one thread. Use work for a higher concurrency.");
+    }
+    return new GroupSubscription(join(topic, group));
+  }
+
+  /** Like {@code consume}, but returns at once, and calls the handler in as many threads as the group's concurrency. */
+  public Worker work(String topic, Group group, Worker.Handler handler) {
+    if (group.manualAcks()) {
+      throw new IllegalArgumentException("A worker acknowledges a record when its handler returns. Use consume for manual acks.");
+    }
+    return new Worker(join(topic, group), handler);
+  }
+
+  private GroupConsumer join(String topic, Group group) {
+    return GroupConsumer.start(brokers, connections, topic, group, () -> System.nanoTime() / 1_000_000);
+  }
+
+  private static List<Receipt> store(
+      String topic, int count, Request.Builder request, ProduceOptions options, Function<Request.Builder, List<Receipt>> send) {
+    if (options.input() != null) {
+      return Outputs.storeOnce(options.input(), topic, count, request, send);
+    }
+    String key = options.idempotencyKey() == null ? UUID.randomUUID().toString() : options.idempotencyKey();
+    return send.apply(request.header("Idempotency-Key", key));
+  }
+
+  private static RequestBody bodyOf(List<NewRecord> records) {
+    return RequestBody.create(NewRecord.batchOf(records), JSON);
+  }
+
+  private List<Receipt> postBatch(Request.Builder request) {
+    JsonObject answer = json(request);
     return StreamSupport.stream(answer.getAsJsonArray("results").spliterator(), false)
         .map(each -> Receipt.of(each.getAsJsonObject()))
         .toList();
@@ -236,8 +275,7 @@ public final class SynodClient implements AutoCloseable {
     if (options.acksAll()) {
       url.addQueryParameter("acks", "all");
     }
-    String key = options.idempotencyKey() == null ? UUID.randomUUID().toString() : options.idempotencyKey();
-    Request.Builder request = new Request.Builder().url(url.build()).header("Idempotency-Key", key);
+    Request.Builder request = new Request.Builder().url(url.build());
     if (options.expectedOffset() != null) {
       request.header("Expected-Offset", options.expectedOffset().toString());
     }

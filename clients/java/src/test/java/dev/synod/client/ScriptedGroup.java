@@ -1,0 +1,98 @@
+package dev.synod.client;
+
+import static org.junit.Assert.assertEquals;
+
+import com.google.gson.JsonObject;
+import com.google.gson.JsonParser;
+import java.io.IOException;
+import java.util.List;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongSupplier;
+import java.util.stream.IntStream;
+import okhttp3.OkHttpClient;
+import okhttp3.WebSocket;
+import okhttp3.WebSocketListener;
+import okhttp3.mockwebserver.MockResponse;
+import okhttp3.mockwebserver.MockWebServer;
+import okio.ByteString;
+
+/** A consumer whose broker is played by the test. Its clock can jump ahead. */
+final class ScriptedGroup implements AutoCloseable {
+  static final long LEASE_MS = 60_000;
+
+  final MockWebServer server = new MockWebServer();
+  final SynodClient client;
+  final GroupConsumer consumer;
+  final AtomicLong skippedMs = new AtomicLong();
+
+  /** The consumer's frames, except for credit. */
+  private final BlockingQueue<JsonObject> frames = new LinkedBlockingQueue<>();
+
+  private volatile WebSocket socket;
+
+  ScriptedGroup(Group group) throws InterruptedException {
+    List<String> urls = List.of(server.url("/").toString());
+    client = new SynodClient(urls);
+    LongSupplier clockMs = () -> System.nanoTime() / 1_000_000 + skippedMs.get();
+    consumer = GroupConsumer.start(new Brokers(Brokers.parse(urls)), new OkHttpClient(), "t", group, clockMs);
+    accept();
+  }
+
+  /** Accepts the next subscription, and returns its {@code group}. */
+  JsonObject accept() throws InterruptedException {
+    server.enqueue(new MockResponse().withWebSocketUpgrade(new Listener()));
+    JsonObject group = expect("{type:subscribe}").getAsJsonObject("group");
+    send("{type:subscribed,member:_m,mode:%s,leaseMs:%s}", group.get("mode"), LEASE_MS);
+    return group;
+  }
+
+  void send(String format, Object... values) {
+    socket.send(Frames.encode(JsonParser.parseString(format.formatted(values)).getAsJsonObject()));
+  }
+
+  void assign(int fence, String source) {
+    send("{type:assigned,partitions:[{partition:0,fence:%s,source:%s,nextOffset:0}]}", fence, source);
+  }
+
+  /** Sends the first records of partition 0. */
+  void records(int count, String fields) {
+    String record = "{topic:t,partition:0,offset:%s,attempt:1,timestamp:'2026-01-31T12:00:00Z'}";
+    send("{type:records,%s,records:%s}", fields, IntStream.range(0, count).mapToObj(record::formatted).toList());
+  }
+
+  /** Waits for the next frame, which must have these fields. */
+  JsonObject expect(String fields) throws InterruptedException {
+    JsonObject frame = frames.take();
+    JsonObject expected = JsonParser.parseString(fields).getAsJsonObject();
+    expected.asMap().forEach((name, value) -> assertEquals(frame.toString(), value, frame.get(name)));
+    return frame;
+  }
+
+  @Override
+  public void close() throws IOException {
+    consumer.close();
+    server.close();
+  }
+
+  private final class Listener extends WebSocketListener {
+    @Override
+    public void onMessage(WebSocket from, ByteString message) {
+      socket = from;
+      JsonObject frame = JsonParser.parseString(message.substring(Integer.BYTES).utf8()).getAsJsonObject();
+      String type = frame.get("type").getAsString();
+      if (!type.equals("credit")) {
+        frames.add(frame);
+      }
+      if (type.equals("unsubscribe")) {
+        send("{type:end}");
+      }
+    }
+
+    @Override
+    public void onClosing(WebSocket from, int code, String reason) {
+      from.close(code, reason);
+    }
+  }
+}
