@@ -30,6 +30,14 @@ test('the snippets of README.md work as written', { skip: without }, async (t) =
   await reader.stop()
 })
 
+test('the snippets of docs/groups.md work as written', { skip: without }, async (t) => {
+  const snippets = snippetsOf(readFileSync('docs/groups.md', 'utf8'))
+  assert.ok(snippets.length >= 8, `Only ${snippets.length} snippets were found.`)
+  const reader = new Reader(t)
+  for (const snippet of [...snippetsOf('```sh\nnpm start\n```\n'), ...snippets]) await reader.follow(snippet)
+  await reader.stop()
+})
+
 test('no recipe creates a topic that the README or the tour has already made with other settings', () => {
   const created = readFileSync('docs/recipes.md', 'utf8').match(/(?<=create_topic\(")[^"]+/g) ?? []
   assert.ok(created.length > 0)
