@@ -320,6 +320,202 @@ export interface paths {
         patch?: never;
         trace?: never;
     };
+    "/v1/topics/{topic}/groups/{group}/next": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /**
+         * Settle the previous record and lease the next one
+         * @description A worker needs only this call: process the body, then call again with `Synod-Delivery` as `done` or `failed`. A record that is not settled within its lease is delivered again. The first call creates the group, unless `autoCreateGroups` is off.
+         */
+        post: operations["fetchNext"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/topics/{topic}/groups/{group}/fetch": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /**
+         * Settle the previous delivery and lease several records
+         * @description Like `next`, with the records as JSON. Returns as soon as any record is available. In an ordered group, all records come from one partition, which no other worker gets until they are settled.
+         */
+        post: operations["fetchRecords"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/topics/{topic}/groups/{group}/settle": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /**
+         * Report the outcome of leased records, or extend their lease
+         * @description `done` still counts after the lease has expired, unless another worker has received the record. In an ordered group, it counts only up to the first record that is not done. The body is limited to 64 KiB.
+         */
+        post: operations["settleDelivery"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/groups": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * List the consumer groups of all topics
+         * @description Sorted by topic, then by name. `prefix` applies to the name of the group.
+         */
+        get: operations["listGroups"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/topics/{topic}/groups": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * List the consumer groups of a topic
+         * @description Sorted by name.
+         */
+        get: operations["listTopicGroups"];
+        put?: never;
+        post?: never;
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/topics/{topic}/groups/{group}": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * Show a consumer group with its lag, members and partitions
+         * @description If a group makes no progress, look at `paused`, `blockedBy`, and `stuck` in its partitions.
+         */
+        get: operations["getGroup"];
+        /**
+         * Create a consumer group
+         * @description The default mode is `ordered`. Does nothing if the group exists and matches the body. Omitted fields and `from` are not compared.
+         */
+        put: operations["createGroup"];
+        post?: never;
+        /**
+         * Delete a consumer group and its positions
+         * @description The topic keeps its records. Running workers get `group-not-found`. Stop them first: a worker that starts over creates the group again, unless `autoCreateGroups` is off.
+         */
+        delete: operations["deleteGroup"];
+        options?: never;
+        head?: never;
+        /**
+         * Pause or resume a consumer group, or change its settings
+         * @description A JSON merge patch: omitted fields are unchanged. `null` is a value for settings that allow it.
+         */
+        patch: operations["alterGroup"];
+        trace?: never;
+    };
+    "/v1/topics/{topic}/groups/{group}/members/{member}": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        post?: never;
+        /**
+         * Remove a member from an ordered group
+         * @description Its partitions go to the other members. A member that is still running can join again.
+         */
+        delete: operations["removeGroupMember"];
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/topics/{topic}/groups/{group}/seek": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        get?: never;
+        put?: never;
+        /**
+         * Move a consumer group to another position
+         * @description Skips records, or delivers them again. Workers can keep running. The group forgets the retries and parked records of the partitions that it moves.
+         */
+        post: operations["seekGroup"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
+    "/v1/topics/{topic}/groups/{group}/parked": {
+        parameters: {
+            query?: never;
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        /**
+         * List the records that have used up their attempts
+         * @description Sorted by partition, then by offset. A page ends early when its records reach 1 MiB.
+         */
+        get: operations["listParkedRecords"];
+        put?: never;
+        /**
+         * Replay or dismiss parked records
+         * @description Ignores records that are not parked. Only a queue can replay records: in an ordered group they would arrive out of order.
+         */
+        post: operations["unparkRecords"];
+        delete?: never;
+        options?: never;
+        head?: never;
+        patch?: never;
+        trace?: never;
+    };
     "/v1/cluster": {
         parameters: {
             query?: never;
@@ -670,11 +866,12 @@ export interface components {
             topic: string;
             /** @description Default: all partitions, including those added later. */
             partitions?: number[];
-            /** @description Where to start, as in the query of a stream; `latest` if neither this nor a cursor is given. */
+            /** @description Where to start, as in the query of a stream. Default: the cursor, `earliest` for a new group, or else `latest`. */
             from?: string;
             /** @description The position after this read. Continue with `from=cursor:…`. At most 8 KiB. */
             cursor?: string;
             credit: components["schemas"]["SessionCredit"];
+            group?: components["schemas"]["SessionGroup"];
         };
         SessionCredit: {
             /**
@@ -688,6 +885,30 @@ export interface components {
              */
             bytes: number;
         };
+        /** @description Shares the records with the other subscribers of this group. Excludes `cursor` and `partitions`. */
+        SessionGroup: {
+            /**
+             * @description The name of a consumer group.
+             * @example mailer
+             */
+            name: string;
+            mode?: components["schemas"]["GroupMode"];
+            /**
+             * @description The name of a member of an ordered group.
+             * @example worker-1
+             */
+            member?: string;
+            /**
+             * @description With `auto`, a record is acknowledged as soon as the client has received it. Default: manual.
+             * @enum {string}
+             */
+            ack?: "manual" | "auto";
+        };
+        /**
+         * @description `ordered`: each partition has one owner at a time. `queue`: each record is leased to one worker at a time.
+         * @enum {string}
+         */
+        GroupMode: "ordered" | "queue";
         /** @description Adds credit to a subscription. Ignored if the subscription has ended. */
         CreditFrame: {
             /** @enum {string} */
@@ -720,7 +941,7 @@ export interface components {
              */
             topic: string;
             records: components["schemas"]["RecordInput"][];
-            /** @description Makes retries safe. All records must go to one partition. */
+            /** @description Makes retries safe. Without `gaps`, all records must go to one partition. */
             producer?: {
                 id: string;
                 /**
@@ -733,6 +954,8 @@ export interface components {
                  * @description Counts the producer’s records in the partition, from 0.
                  */
                 seq: number;
+                /** @description `seq` numbers the whole frame, may skip numbers, and continues across epochs. */
+                gaps?: boolean;
             };
         };
         /** @description Set at most one of `value`, `text` and `base64`. A record with none of them is a tombstone. A null field counts as omitted, except for `value` when neither `text` nor `base64` is set. */
@@ -783,7 +1006,7 @@ export interface components {
              * @example a
              */
             sid: string;
-            /** @description Where to start, as in the query of a stream; `latest` if neither this nor a cursor is given. */
+            /** @description Where to start, as in the query of a stream. Default: the cursor, `earliest` for a new group, or else `latest`. */
             from?: string;
             /** @description The position after this read. Continue with `from=cursor:…`. At most 8 KiB. */
             cursor?: string;
@@ -799,6 +1022,11 @@ export interface components {
              * @example a
              */
             sid: string;
+            /**
+             * @description Queue mode: the work on the unacknowledged records never began, so the attempt does not count.
+             * @enum {string}
+             */
+            rest?: "released";
         };
         /** @description Requests a `pong`. For browsers, which cannot send WebSocket pings. */
         PingFrame: {
@@ -806,6 +1034,89 @@ export interface components {
             type: "ping";
             /** @description A request id that the client chooses. The response repeats it. */
             id?: string;
+        };
+        /** @description Reports progress to a group. With an `id`, the response is `acked` or `error`. */
+        AckFrame: {
+            /** @enum {string} */
+            type: "ack";
+            /** @description A request id that the client chooses. The response repeats it. */
+            id?: string;
+            /**
+             * @description A subscription id that the client chooses. It must be unique within the session.
+             * @example a
+             */
+            sid: string;
+            /** @description Ordered mode: commits all records below these positions. */
+            positions?: components["schemas"]["AckPosition"][];
+            /** @description Records to retry. In ordered mode, this commits all earlier records and ends the fence. */
+            failed?: components["schemas"]["AckFailure"][];
+            /** @description Queue mode: the delivery of the records. Default: those that this subscription holds. */
+            delivery?: string;
+            /** @description Queue mode: records that were processed. */
+            done?: string[];
+            /** @description Queue mode: records whose work never began. */
+            released?: string[];
+            /** @description Queue mode: restarts the lease of the remaining records. */
+            extend?: boolean;
+        };
+        AckPosition: {
+            /**
+             * Format: int64
+             * @description The partition number, starting at 0.
+             */
+            partition: number;
+            /**
+             * Format: int64
+             * @description The offset at which the group continues.
+             */
+            nextOffset: number;
+            /**
+             * Format: int64
+             * @description Ordered mode: the fence from `assigned`. Without it, only records that were sent since then count.
+             */
+            fence?: number;
+        };
+        AckFailure: {
+            /**
+             * @description A record, as partition@offset.
+             * @example 0@17
+             */
+            record: string;
+            /**
+             * Format: int64
+             * @description The time until the next attempt. Default: the group’s backoff.
+             */
+            delayMs?: number;
+            /** @description Shown if the record is parked. The broker keeps the first 200 bytes. */
+            reason?: string;
+            /**
+             * Format: int64
+             * @description Ordered mode: the fence from `assigned`. Without it, only records that were sent since then count.
+             */
+            fence?: number;
+        };
+        /** @description Gives partitions back to an ordered group. `revoked` follows. */
+        ReleaseFrame: {
+            /** @enum {string} */
+            type: "release";
+            /**
+             * @description A subscription id that the client chooses. It must be unique within the session.
+             * @example a
+             */
+            sid: string;
+            partitions: components["schemas"]["ReleasedPartition"][];
+        };
+        ReleasedPartition: {
+            /**
+             * Format: int64
+             * @description The partition number, starting at 0.
+             */
+            partition: number;
+            /**
+             * Format: int64
+             * @description Grows whenever a partition of an ordered group changes hands.
+             */
+            fence?: number;
         };
         /** @description The first frame. */
         WelcomeFrame: {
@@ -859,8 +1170,19 @@ export interface components {
              */
             epoch: number;
             positions: components["schemas"]["SessionPosition"][];
-            /** @description The position after this read. Continue with `from=cursor:…`. At most 8 KiB. */
-            cursor: string;
+            /** @description The position after this frame. Omitted only for a group. */
+            cursor?: string;
+            mode?: components["schemas"]["GroupMode"];
+            /**
+             * @description The name of a member of an ordered group.
+             * @example worker-1
+             */
+            member?: string;
+            /**
+             * Format: int64
+             * @description Groups only: the lease. Reconnect if no frame arrives for half of it.
+             */
+            leaseMs?: number;
         };
         SessionPosition: {
             /**
@@ -874,7 +1196,7 @@ export interface components {
              */
             nextOffset: number;
         };
-        /** @description Records of one partition in offset order. Within an epoch, none is skipped or repeated. */
+        /** @description Records of one partition. Without a group, they are in offset order, and none is skipped or repeated within an epoch. */
         RecordsFrame: {
             /** @enum {string} */
             type: "records";
@@ -888,12 +1210,26 @@ export interface components {
              * @description Starts at 0 and increases whenever a seek or reset moves the subscription.
              */
             epoch: number;
-            records: components["schemas"]["Record"][];
-            /** @description The position after this read. Continue with `from=cursor:…`. At most 8 KiB. */
-            cursor: string;
+            records: components["schemas"]["SessionRecord"][];
+            /** @description The position after this frame. Omitted only for a group. */
+            cursor?: string;
+            /** @description Identifies the group and partition, to deduplicate outputs. Only a seek changes it. */
+            source?: string;
+            /**
+             * Format: int64
+             * @description Grows whenever a partition of an ordered group changes hands.
+             */
+            fence?: number;
+            /** @description An opaque token for records that were leased together. At most 200 characters. */
+            delivery?: string;
+            /**
+             * Format: int64
+             * @description Queue mode: what is left of the delivery’s lease.
+             */
+            leaseMs?: number;
         };
-        /** @description A tombstone has none of value, text and base64. */
-        Record: {
+        /** @description A record. In a group, it has an `attempt`. */
+        SessionRecord: {
             /**
              * @description The name of a topic.
              * @example orders
@@ -939,6 +1275,11 @@ export interface components {
             headersBase64?: {
                 [key: string]: string;
             };
+            /**
+             * Format: int64
+             * @description Counts the attempts to process this record, starting at 1.
+             */
+            attempt?: number;
         };
         /** @description All records are durable on a majority. The receipts are in record order. */
         ProducedFrame: {
@@ -995,6 +1336,11 @@ export interface components {
              * @description Records that are known and not yet sent.
              */
             lag: number;
+            /**
+             * Format: int64
+             * @description Groups only: the lease. Reconnect if no frame arrives for half of it.
+             */
+            leaseMs?: number;
             creditLeft: {
                 /**
                  * Format: int64
@@ -1030,8 +1376,8 @@ export interface components {
              */
             lost: number;
             resumeFrom: components["schemas"]["SessionPosition"][];
-            /** @description The position after this read. Continue with `from=cursor:…`. At most 8 KiB. */
-            cursor: string;
+            /** @description The position after this frame. Omitted only for a group. */
+            cursor?: string;
         };
         /** @description The subscription has ended as requested. No more frames follow for it. */
         EndFrame: {
@@ -1113,12 +1459,107 @@ export interface components {
          * @description The machine-readable error code.
          * @enum {string}
          */
-        ErrorCode: "malformed-request" | "malformed-json" | "unknown-field" | "invalid-field" | "unknown-parameter" | "invalid-parameter" | "invalid-offset" | "invalid-cursor" | "origin-not-allowed" | "producer-fenced" | "topic-not-found" | "partition-not-found" | "not-found" | "offset-trimmed" | "topic-deleted" | "method-not-allowed" | "not-acceptable" | "request-timeout" | "unsupported-media-type" | "upgrade-required" | "headers-too-large" | "topic-config-differs" | "sequence-gap" | "topic-closed" | "not-a-replica" | "reassignment-in-progress" | "would-lose-quorum" | "operation-ended" | "upgrade-unfinished" | "offset-mismatch" | "etag-mismatch" | "offset-out-of-range" | "record-too-large" | "batch-too-large" | "invalid-config" | "idempotency-key-reused" | "not-enough-brokers" | "topic-full" | "disk-full" | "no-leader" | "no-quorum" | "not-enough-in-sync" | "overloaded" | "draining" | "internal" | "outcome-unknown" | "replica-behind" | "replica-damaged" | "partial-append";
+        ErrorCode: "malformed-request" | "malformed-json" | "unknown-field" | "invalid-field" | "unknown-parameter" | "invalid-parameter" | "invalid-offset" | "invalid-cursor" | "origin-not-allowed" | "producer-fenced" | "topic-not-found" | "partition-not-found" | "not-found" | "offset-trimmed" | "topic-deleted" | "method-not-allowed" | "not-acceptable" | "request-timeout" | "unsupported-media-type" | "upgrade-required" | "headers-too-large" | "topic-config-differs" | "sequence-gap" | "topic-closed" | "not-a-replica" | "reassignment-in-progress" | "would-lose-quorum" | "operation-ended" | "upgrade-unfinished" | "offset-mismatch" | "etag-mismatch" | "offset-out-of-range" | "record-too-large" | "batch-too-large" | "invalid-config" | "idempotency-key-reused" | "not-enough-brokers" | "topic-full" | "disk-full" | "no-leader" | "no-quorum" | "not-enough-in-sync" | "overloaded" | "draining" | "internal" | "outcome-unknown" | "replica-behind" | "replica-damaged" | "partial-append" | "group-not-found" | "group-config-differs" | "member-fenced" | "too-many-groups" | "too-many-members" | "invalid-delivery";
         PongFrame: {
             /** @enum {string} */
             type: "pong";
             /** @description A request id that the client chooses. The response repeats it. */
             id?: string;
+        };
+        /** @description The ack is durable on a majority. */
+        AckedFrame: {
+            /** @enum {string} */
+            type: "acked";
+            /** @description A request id that the client chooses. The response repeats it. */
+            id: string;
+            /**
+             * @description A subscription id that the client chooses. It must be unique within the session.
+             * @example a
+             */
+            sid: string;
+            /** @description Records that the client no longer held, or whose lease could not be extended. */
+            lost: string[];
+            /**
+             * Format: int64
+             * @description The new lease, if it was extended.
+             */
+            leaseMs?: number;
+        };
+        /** @description The member now also owns these partitions. With an unchanged fence, this cancels `revoking`. */
+        AssignedFrame: {
+            /** @enum {string} */
+            type: "assigned";
+            /**
+             * @description A subscription id that the client chooses. It must be unique within the session.
+             * @example a
+             */
+            sid: string;
+            partitions: components["schemas"]["PartitionAssignment"][];
+        };
+        PartitionAssignment: {
+            /**
+             * Format: int64
+             * @description The partition number, starting at 0.
+             */
+            partition: number;
+            /**
+             * Format: int64
+             * @description The offset at which the group continues.
+             */
+            nextOffset: number;
+            /**
+             * Format: int64
+             * @description Grows whenever a partition of an ordered group changes hands.
+             */
+            fence: number;
+            /** @description Identifies the group and partition, to deduplicate outputs. Only a seek changes it. */
+            source: string;
+            /**
+             * Format: int64
+             * @description Counts the attempts to process this record, starting at 1.
+             */
+            attempt: number;
+        };
+        /** @description No more records of these partitions follow. Finish, commit, and send `release`. */
+        RevokingFrame: {
+            /** @enum {string} */
+            type: "revoking";
+            /**
+             * @description A subscription id that the client chooses. It must be unique within the session.
+             * @example a
+             */
+            sid: string;
+            partitions: components["schemas"]["PartitionClaim"][];
+            /**
+             * Format: int64
+             * @description The time until the member loses them anyway.
+             */
+            inMs: number;
+        };
+        PartitionClaim: {
+            /**
+             * Format: int64
+             * @description The partition number, starting at 0.
+             */
+            partition: number;
+            /**
+             * Format: int64
+             * @description Grows whenever a partition of an ordered group changes hands.
+             */
+            fence: number;
+        };
+        /** @description The member no longer owns these partitions. Stop working on their records. */
+        RevokedFrame: {
+            /** @enum {string} */
+            type: "revoked";
+            /**
+             * @description A subscription id that the client chooses. It must be unique within the session.
+             * @example a
+             */
+            sid: string;
+            partitions: components["schemas"]["PartitionClaim"][];
+            /** @enum {string} */
+            reason: "released" | "lease" | "seek" | "failed" | "fenced";
         };
         /** @description `produce` in synod.v1.bin. */
         BinaryProduceFrame: {
@@ -1132,7 +1573,7 @@ export interface components {
              */
             topic: string;
             records: components["schemas"]["BinaryRecordInput"][];
-            /** @description Makes retries safe. All records must go to one partition. */
+            /** @description Makes retries safe. Without `gaps`, all records must go to one partition. */
             producer?: {
                 id: string;
                 /**
@@ -1145,6 +1586,8 @@ export interface components {
                  * @description Counts the producer’s records in the partition, from 0.
                  */
                 seq: number;
+                /** @description `seq` numbers the whole frame, may skip numbers, and continues across epochs. */
+                gaps?: boolean;
             };
         };
         /** @description A record whose value follows the header. */
@@ -1233,6 +1676,11 @@ export interface components {
             headersBase64?: {
                 [key: string]: string;
             };
+            /**
+             * Format: int64
+             * @description Counts the attempts to process this record, starting at 1.
+             */
+            attempt?: number;
             /**
              * @description The kind of the value. Default: bytes.
              * @enum {string}
@@ -1490,6 +1938,54 @@ export interface components {
             /** @description The position after this read. Continue with `from=cursor:…`. At most 8 KiB. */
             cursor: string;
         };
+        /** @description A tombstone has none of value, text and base64. */
+        Record: {
+            /**
+             * @description The name of a topic.
+             * @example orders
+             */
+            topic: string;
+            /**
+             * Format: int64
+             * @description The partition number, starting at 0.
+             */
+            partition: number;
+            /**
+             * Format: int64
+             * @description The position of a record in its partition. Offsets start at 0 and have no gaps.
+             */
+            offset: number;
+            /**
+             * Format: date-time
+             * @description The producer’s timestamp, or else the time of the append.
+             * @example 2026-01-31T12:00:00.000Z
+             */
+            timestamp: string;
+            key?: string;
+            /** @description Replaces `key` if the key is not UTF-8. */
+            keyBase64?: string;
+            /** @description The value, if it was produced as JSON. */
+            value?: unknown;
+            /** @description The value, if it is text. */
+            text?: string;
+            /** @description The value, if it is binary. */
+            base64?: string;
+            /** @description The content type that the producer sent. */
+            contentType?: string;
+            /**
+             * @description Names keep their case.
+             * @example {
+             *       "trace": "abc"
+             *     }
+             */
+            headers?: {
+                [key: string]: string;
+            };
+            /** @description The headers whose values are not UTF-8, in base64. */
+            headersBase64?: {
+                [key: string]: string;
+            };
+        };
         TopicPage: {
             records: components["schemas"]["Record"][];
             /** @description There was nothing more to read in any partition. */
@@ -1625,6 +2121,538 @@ export interface components {
              * @description The first offset to keep. At most the high watermark.
              */
             beforeOffset: number;
+        };
+        Fetched: {
+            /** @description An opaque token for records that were leased together. At most 200 characters. */
+            delivery?: string;
+            /**
+             * Format: int64
+             * @description The time that is left to settle the records or to extend their lease.
+             */
+            leaseMs: number;
+            records: components["schemas"]["LeasedRecord"][];
+            /**
+             * @description Why there is no record. `owned-by-members`: WebSocket members own the partitions. `open-full`: the group has reached `openMax`.
+             * @enum {string}
+             */
+            why?: "no-records" | "paused" | "owned-by-members" | "open-full";
+            /** @description Records that the delivery does not hold, or whose lease could not be extended. */
+            lost?: string[];
+        };
+        LeasedRecord: {
+            /**
+             * @description The name of a topic.
+             * @example orders
+             */
+            topic: string;
+            /**
+             * Format: int64
+             * @description The partition number, starting at 0.
+             */
+            partition: number;
+            /**
+             * Format: int64
+             * @description The position of a record in its partition. Offsets start at 0 and have no gaps.
+             */
+            offset: number;
+            /**
+             * Format: date-time
+             * @description The producer’s timestamp, or else the time of the append.
+             * @example 2026-01-31T12:00:00.000Z
+             */
+            timestamp: string;
+            key?: string;
+            /** @description Replaces `key` if the key is not UTF-8. */
+            keyBase64?: string;
+            /** @description The value, if it was produced as JSON. */
+            value?: unknown;
+            /** @description The value, if it is text. */
+            text?: string;
+            /** @description The value, if it is binary. */
+            base64?: string;
+            /** @description The content type that the producer sent. */
+            contentType?: string;
+            /**
+             * @description Names keep their case.
+             * @example {
+             *       "trace": "abc"
+             *     }
+             */
+            headers?: {
+                [key: string]: string;
+            };
+            /** @description The headers whose values are not UTF-8, in base64. */
+            headersBase64?: {
+                [key: string]: string;
+            };
+            /**
+             * Format: int64
+             * @description Counts the attempts to process this record, starting at 1.
+             */
+            attempt: number;
+            /** @description Identifies the group and partition, to deduplicate outputs. Only a seek changes it. */
+            source: string;
+            /**
+             * Format: int64
+             * @description Grows whenever a partition of an ordered group changes hands.
+             */
+            fence?: number;
+        };
+        Settled: {
+            /**
+             * Format: int64
+             * @description The number of settled records.
+             */
+            settled: number;
+            /** @description Records that the delivery does not hold, or whose lease could not be extended. */
+            lost: string[];
+            /**
+             * Format: int64
+             * @description The new lease, if it was extended.
+             */
+            leaseMs?: number;
+        };
+        Settlement: {
+            /** @description An opaque token for records that were leased together. At most 200 characters. */
+            delivery: string;
+            /** @description Records that were processed. */
+            done?: string[];
+            /** @description Records to try again, or to park after their last attempt. */
+            failed?: components["schemas"]["SettlementFailure"][];
+            /** @description Records whose work never began. This does not count as an attempt. */
+            released?: string[];
+            /**
+             * @description The outcome of all records that neither this nor an earlier request names.
+             * @enum {string}
+             */
+            rest?: "done" | "failed" | "released";
+            /** @description Restart the lease of the remaining records. */
+            extend?: boolean;
+        };
+        SettlementFailure: {
+            /**
+             * @description A record, as partition@offset.
+             * @example 0@17
+             */
+            record: string;
+            /**
+             * Format: int64
+             * @description The time until the next attempt. Default: the group’s backoff.
+             */
+            delayMs?: number;
+            /** @description Shown if the record is parked. The broker keeps the first 200 bytes. */
+            reason?: string;
+        };
+        GroupList: {
+            items: components["schemas"]["GroupSummary"][];
+            /** @description The `pageToken` for the next page. Omitted on the last page. */
+            nextPageToken?: string;
+        };
+        GroupSummary: {
+            /**
+             * @description The name of a consumer group.
+             * @example mailer
+             */
+            name: string;
+            /**
+             * @description The name of a topic.
+             * @example orders
+             */
+            topic: string;
+            mode: components["schemas"]["GroupMode"];
+            /** @description A paused group delivers no records. Workers can still settle the ones they have. */
+            paused: boolean;
+            /**
+             * Format: int64
+             * @description The members of an ordered group. HTTP workers and queue workers are not members.
+             */
+            members: number;
+            /**
+             * Format: int64
+             * @description Retained records that are neither acknowledged nor parked.
+             */
+            lag: number;
+            /**
+             * Format: int64
+             * @description The age of the oldest record that counts as lag, or 0.
+             */
+            lagMs: number;
+            /**
+             * Format: int64
+             * @description Records that have used up their attempts.
+             */
+            parked: number;
+            /**
+             * Format: date-time
+             * @description When the group was last used.
+             * @example 2026-01-31T12:00:00.000Z
+             */
+            usedAt: string;
+        };
+        GroupInfo: {
+            /**
+             * @description The name of a consumer group.
+             * @example mailer
+             */
+            name: string;
+            /**
+             * @description The name of a topic.
+             * @example orders
+             */
+            topic: string;
+            mode: components["schemas"]["GroupMode"];
+            /** @description A paused group delivers no records. Workers can still settle the ones they have. */
+            paused: boolean;
+            /** @description Changes if the group is deleted and created again. */
+            id: string;
+            config: components["schemas"]["GroupConfig"];
+            positions: components["schemas"]["GroupPosition"][];
+        };
+        GroupConfig: {
+            /**
+             * Format: int64
+             * @description How long a silent worker keeps its records or partitions.
+             */
+            leaseMs: number;
+            /**
+             * Format: int64
+             * @description How often a record is tried before it is parked. null: no limit.
+             */
+            attemptsMax: number | null;
+            /**
+             * Format: int64
+             * @description The delay before a failed record is tried again. It doubles with each attempt, up to 5 minutes.
+             */
+            retryMs: number;
+            /**
+             * @description `key` makes a queue deliver the records of each key one at a time, in order. Cannot be changed once the group exists.
+             * @enum {string}
+             */
+            order: "none" | "key";
+            /**
+             * Format: int64
+             * @description The most records that may be leased, waiting for a retry or parked. At the limit, a queue starts no new records.
+             */
+            openMax: number;
+            /** @description The topic to which parked records are copied before they are dismissed. null: they stay parked. */
+            deadLetterTopic: string | null;
+        };
+        GroupPosition: {
+            /**
+             * Format: int64
+             * @description The partition number, starting at 0.
+             */
+            partition: number;
+            /**
+             * Format: int64
+             * @description The offset at which the group continues.
+             */
+            nextOffset: number;
+        };
+        GroupSpec: {
+            mode?: components["schemas"]["GroupMode"];
+            /** @description Where a new group starts: `earliest` (the default), `latest`, or any other start position of a read. An existing group ignores it. */
+            from?: string;
+            config?: components["schemas"]["GroupConfigChange"];
+        };
+        /** @description Omitted settings keep their values, or get their defaults in a new group. */
+        GroupConfigChange: {
+            /**
+             * Format: int64
+             * @description How long a silent worker keeps its records or partitions.
+             */
+            leaseMs?: number;
+            /**
+             * Format: int64
+             * @description How often a record is tried before it is parked. null: no limit.
+             */
+            attemptsMax?: number | null;
+            /**
+             * Format: int64
+             * @description The delay before a failed record is tried again. It doubles with each attempt, up to 5 minutes.
+             */
+            retryMs?: number;
+            /**
+             * @description `key` makes a queue deliver the records of each key one at a time, in order. Cannot be changed once the group exists.
+             * @enum {string}
+             */
+            order?: "none" | "key";
+            /**
+             * Format: int64
+             * @description The most records that may be leased, waiting for a retry or parked. At the limit, a queue starts no new records.
+             */
+            openMax?: number;
+            /** @description The topic to which parked records are copied before they are dismissed. null: they stay parked. */
+            deadLetterTopic?: string | null;
+        };
+        GroupStatus: {
+            /**
+             * @description The name of a consumer group.
+             * @example mailer
+             */
+            name: string;
+            /**
+             * @description The name of a topic.
+             * @example orders
+             */
+            topic: string;
+            mode: components["schemas"]["GroupMode"];
+            /** @description A paused group delivers no records. Workers can still settle the ones they have. */
+            paused: boolean;
+            /** @description Changes if the group is deleted and created again. */
+            id: string;
+            config: components["schemas"]["GroupConfig"];
+            /**
+             * Format: int64
+             * @description Retained records that are neither acknowledged nor parked.
+             */
+            lag: number;
+            /**
+             * Format: int64
+             * @description The age of the oldest record that counts as lag, or 0.
+             */
+            lagMs: number;
+            /**
+             * Format: int64
+             * @description Records that have used up their attempts.
+             */
+            parked: number;
+            /**
+             * Format: date-time
+             * @description When the group was last used.
+             * @example 2026-01-31T12:00:00.000Z
+             */
+            usedAt: string;
+            /**
+             * @description The broker that currently manages the group.
+             * @example 1
+             */
+            coordinator: string;
+            /**
+             * Format: int64
+             * @description Records that count towards `openMax`: leased, waiting or parked.
+             */
+            open: number;
+            /**
+             * Format: int64
+             * @description Records that were trimmed before they were acknowledged.
+             */
+            lost: number;
+            /**
+             * @description Present while too many records are open to start new ones. Names the state of most of them. `key`: they wait for a busy key. `shard`: the groups that are stored together have reached their shared limit.
+             * @enum {string}
+             */
+            blockedBy?: "leased" | "waiting" | "parked" | "key" | "shard";
+            members: components["schemas"]["GroupMember"][];
+            partitions: components["schemas"]["GroupPartition"][];
+        };
+        GroupMember: {
+            /**
+             * @description The name of a member of an ordered group.
+             * @example worker-1
+             */
+            member: string;
+            /** @description Empty for a standby member. */
+            partitions: number[];
+            /**
+             * Format: int64
+             * @description The time since the member’s lease was last renewed.
+             */
+            heardMs: number;
+        };
+        GroupPartition: {
+            /**
+             * Format: int64
+             * @description The partition number, starting at 0.
+             */
+            partition: number;
+            /**
+             * Format: int64
+             * @description The offset at which the group continues.
+             */
+            nextOffset: number;
+            /**
+             * Format: int64
+             * @description The end of the partition. Omitted, like `lag`, if no replica responded.
+             */
+            highWatermark?: number;
+            /**
+             * Format: int64
+             * @description Retained records that are neither acknowledged nor parked.
+             */
+            lag?: number;
+            /**
+             * Format: date-time
+             * @description When the oldest record that counts as lag was appended.
+             * @example 2026-01-31T12:00:00.000Z
+             */
+            oldestAt?: string;
+            /** @description The member that owns the partition. */
+            owner?: string;
+            /**
+             * Format: int64
+             * @description The time that the owner has left to hand the partition over.
+             */
+            releaseInMs?: number;
+            stuck?: components["schemas"]["StuckRecord"];
+            /**
+             * Format: int64
+             * @description Records that workers hold.
+             */
+            leased: number;
+            /**
+             * Format: int64
+             * @description Records that wait for a retry, or for an earlier record with the same key.
+             */
+            waiting: number;
+            /**
+             * Format: int64
+             * @description Records that have used up their attempts.
+             */
+            parked: number;
+        };
+        /** @description The record at `nextOffset` keeps failing and holds up an ordered partition. */
+        StuckRecord: {
+            /**
+             * Format: int64
+             * @description How often the record was tried.
+             */
+            attempts: number;
+            /** @description Why the last attempt failed. */
+            reason?: string;
+        };
+        GroupChange: {
+            config?: components["schemas"]["GroupConfigChange"];
+            /** @description A paused group delivers no records. Workers can still settle the ones they have. */
+            paused?: boolean;
+        };
+        GroupSeekResult: {
+            positions: components["schemas"]["GroupSeekPosition"][];
+            /**
+             * Format: int64
+             * @description The seek takes effect within this time, because a queue waits for running leases. 0 in a dry run.
+             */
+            withinMs: number;
+        };
+        GroupSeekPosition: {
+            /**
+             * Format: int64
+             * @description The partition number, starting at 0.
+             */
+            partition: number;
+            /**
+             * Format: int64
+             * @description The group’s next offset just before the seek.
+             */
+            before: number;
+            /**
+             * Format: int64
+             * @description The group’s next offset after the seek.
+             */
+            after: number;
+            /**
+             * Format: int64
+             * @description `after` minus `before`. Positive: records are skipped. Negative: records are delivered again.
+             */
+            records: number;
+        };
+        GroupSeek: {
+            /** @description `earliest`, `latest`, `-N`, `time:RFC3339`, `cursor:…`, an offset (single partition only), or `0@17,1@12`, which moves only the partitions that it names. */
+            to: string;
+            /** @description Move only these partitions. */
+            partitions?: number[];
+            /** @description Show the result, but change nothing. */
+            dryRun?: boolean;
+        };
+        ParkedRecordList: {
+            items: components["schemas"]["ParkedRecord"][];
+            /** @description The `pageToken` for the next page. Omitted on the last page. */
+            nextPageToken?: string;
+        };
+        ParkedRecord: {
+            /**
+             * @description The name of a topic.
+             * @example orders
+             */
+            topic: string;
+            /**
+             * Format: int64
+             * @description The partition number, starting at 0.
+             */
+            partition: number;
+            /**
+             * Format: int64
+             * @description The position of a record in its partition. Offsets start at 0 and have no gaps.
+             */
+            offset: number;
+            /**
+             * Format: date-time
+             * @description The producer’s timestamp, or else the time of the append.
+             * @example 2026-01-31T12:00:00.000Z
+             */
+            timestamp?: string;
+            key?: string;
+            /** @description Replaces `key` if the key is not UTF-8. */
+            keyBase64?: string;
+            /** @description The value, if it was produced as JSON. */
+            value?: unknown;
+            /** @description The value, if it is text. */
+            text?: string;
+            /** @description The value, if it is binary. */
+            base64?: string;
+            /** @description The content type that the producer sent. */
+            contentType?: string;
+            /**
+             * @description Names keep their case.
+             * @example {
+             *       "trace": "abc"
+             *     }
+             */
+            headers?: {
+                [key: string]: string;
+            };
+            /** @description The headers whose values are not UTF-8, in base64. */
+            headersBase64?: {
+                [key: string]: string;
+            };
+            /** @description The topic no longer has the record, so its timestamp and content are omitted. */
+            trimmed?: boolean;
+            /**
+             * Format: int64
+             * @description How often the record was tried.
+             */
+            attempts: number;
+            /** @description Why the last attempt failed. */
+            reason?: string;
+            /**
+             * Format: date-time
+             * @description When the record was parked.
+             * @example 2026-01-31T12:00:00.000Z
+             */
+            parkedAt: string;
+        };
+        Unparked: {
+            /**
+             * Format: int64
+             * @description The number of replayed records.
+             */
+            replayed: number;
+            /**
+             * Format: int64
+             * @description The number of dismissed records.
+             */
+            dismissed: number;
+        };
+        Unpark: {
+            /** @description Deliver these records again, starting at attempt 1. */
+            replay?: string[];
+            /** @description Treat these records as done. */
+            dismiss?: string[];
+            /**
+             * @description Instead of the lists: what to do with all parked records.
+             * @enum {string}
+             */
+            all?: "replay" | "dismiss";
         };
         Cluster: {
             /** @description The cluster’s id. */
@@ -2493,6 +3521,8 @@ export interface operations {
                 "producer-epoch"?: number;
                 /** @description The sequence number of the first record. It starts at 0 in each partition. */
                 "producer-seq"?: number;
+                /** @description Stores the output of a consumed record once. Producer-Seq then numbers the whole request, may skip numbers, and continues across epochs. */
+                "producer-gaps"?: boolean;
                 /** @description Append only if the first record gets this offset. */
                 "expected-offset"?: number;
                 /** @description Record headers with values of any bytes, as `name=base64, name=base64`. Proxies cannot change the case of these names. */
@@ -2695,6 +3725,8 @@ export interface operations {
                 "producer-epoch"?: number;
                 /** @description The sequence number of the first record. It starts at 0 in each partition. */
                 "producer-seq"?: number;
+                /** @description Stores the output of a consumed record once. Producer-Seq then numbers the whole request, may skip numbers, and continues across epochs. */
+                "producer-gaps"?: boolean;
                 /** @description Append only if the first record gets this offset. */
                 "expected-offset"?: number;
             };
@@ -3657,6 +4689,12 @@ export interface operations {
                 maxBytes?: number;
                 /** @description `only` sends the values without metadata. */
                 values?: "only";
+                /** @description Shares the records with the other subscribers of this consumer group. A record is acknowledged when the client has received it. A new group starts at `from`, by default at the earliest record. */
+                group?: string;
+                /** @description The mode of the group. Default for a new group: ordered. */
+                mode?: components["schemas"]["GroupMode"];
+                /** @description A member with a name keeps its partitions for one lease after it disconnects. */
+                member?: string;
             };
             header?: {
                 /** @description A comma-separated list of partition@offset from receipts. The read waits for these records, so you can read your own writes on any broker. */
@@ -3708,8 +4746,17 @@ export interface operations {
                     "application/problem+json": components["schemas"]["Problem"];
                 };
             };
-            /** @description `topic-not-found`, `partition-not-found` */
+            /** @description `topic-not-found`, `partition-not-found`, `group-not-found` */
             404: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `group-config-differs`, `too-many-groups`, `upgrade-unfinished` */
+            409: {
                 headers: {
                     [name: string]: unknown;
                 };
@@ -4259,6 +5306,1565 @@ export interface operations {
                 };
             };
             /** @description `not-enough-in-sync`, `overloaded`, `draining`, `replica-damaged`, `no-leader`, `no-quorum` */
+            503: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `outcome-unknown` */
+            504: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `draining`, `internal` */
+            default: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    fetchNext: {
+        parameters: {
+            query?: {
+                /** @description An earlier delivery whose remaining records were processed. May be empty. */
+                done?: string;
+                /** @description An earlier delivery whose remaining records failed. May be empty. */
+                failed?: string;
+                /** @description With `failed`: the time until the next attempt, at most 12 hours. Default: the group’s backoff. */
+                delay?: string;
+                /** @description Shown if the record is parked. The broker keeps the first 200 bytes. */
+                reason?: string;
+                /** @description How long to wait for a record. Default: `20s`. At most `60s`. */
+                wait?: string;
+                /** @description The mode of a new group (`ordered` if omitted). An existing group with another mode is an error. */
+                mode?: "ordered" | "queue";
+                /** @description Where a new group starts: `earliest` (the default), `latest`, or any other start position of a read. An existing group ignores it. */
+                from?: string;
+            };
+            header?: {
+                /** @description A retry with the same key gets the same records while they are leased. Without a key, the records of a lost response return when their lease expires. Use a new key for each fetch. */
+                "idempotency-key"?: string;
+            };
+            path: {
+                /** @description The name of a topic. */
+                topic: string;
+                /** @description The name of a consumer group. */
+                group: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description The value, with the producer’s content type. */
+            200: {
+                headers: {
+                    /** @description Identifies this request in the broker’s log. */
+                    "Request-Id": string;
+                    /** @description The responding broker. */
+                    "Synod-Broker": string;
+                    /** @description The first 100 records of `done` and `failed` that the worker no longer held, as `0@17,0@18`. */
+                    "Synod-Lost"?: string;
+                    /** @description An opaque token for records that were leased together. At most 200 characters. */
+                    "Synod-Delivery": string;
+                    /** @description The time that is left to settle the records or to extend their lease. */
+                    "Synod-Lease-Ms": number;
+                    /** @description Counts the attempts to process this record, starting at 1. */
+                    "Synod-Attempt": number;
+                    /** @description Identifies the group and partition, to deduplicate outputs. Only a seek changes it. */
+                    "Synod-Source": string;
+                    /** @description Grows whenever a partition of an ordered group changes hands. */
+                    "Synod-Fence"?: number;
+                    "Record-Offset": string;
+                    "Record-Partition": string;
+                    "Record-Timestamp": string;
+                    /** @description Percent-encoded. */
+                    "Record-Key"?: string;
+                    /** @description Replaces Record-Key if the key is not UTF-8. */
+                    "Record-Key-Base64"?: string;
+                    /** @description Record headers whose values HTTP cannot carry, as `name=base64, name=base64`. */
+                    "Record-Headers-Base64"?: string;
+                    /** @description `true` if the record has no value. */
+                    "Record-Tombstone"?: string;
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/octet-stream": string;
+                };
+            };
+            /** @description No record became available. */
+            204: {
+                headers: {
+                    /** @description Identifies this request in the broker’s log. */
+                    "Request-Id": string;
+                    /** @description The responding broker. */
+                    "Synod-Broker": string;
+                    /** @description The first 100 records of `done` and `failed` that the worker no longer held, as `0@17,0@18`. */
+                    "Synod-Lost"?: string;
+                    /** @description Why there is no record. `owned-by-members`: WebSocket members own the partitions. `open-full`: the group has reached `openMax`. */
+                    "Synod-Why": "no-records" | "paused" | "owned-by-members" | "open-full";
+                    [name: string]: unknown;
+                };
+                content?: never;
+            };
+            /** @description `malformed-request`, `unknown-parameter`, `invalid-parameter`, `invalid-offset`, `invalid-cursor`, `invalid-delivery` */
+            400: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `origin-not-allowed` */
+            403: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `topic-not-found`, `group-not-found` */
+            404: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `group-config-differs`, `too-many-groups`, `upgrade-unfinished` */
+            409: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `topic-deleted`, `offset-trimmed` */
+            410: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `offset-out-of-range` */
+            416: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `not-enough-in-sync`, `no-leader`, `no-quorum`, `replica-damaged` */
+            503: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `outcome-unknown`, `replica-behind` */
+            504: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `draining`, `internal` */
+            default: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    fetchRecords: {
+        parameters: {
+            query?: {
+                /** @description An earlier delivery whose remaining records were processed. May be empty. */
+                done?: string;
+                /** @description An earlier delivery whose remaining records failed. May be empty. */
+                failed?: string;
+                /** @description With `failed`: the time until the next attempt, at most 12 hours. Default: the group’s backoff. */
+                delay?: string;
+                /** @description Shown if the record is parked. The broker keeps the first 200 bytes. */
+                reason?: string;
+                /** @description How long to wait for a record. Default: `20s`. At most `60s`. */
+                wait?: string;
+                /** @description The mode of a new group (`ordered` if omitted). An existing group with another mode is an error. */
+                mode?: "ordered" | "queue";
+                /** @description Where a new group starts: `earliest` (the default), `latest`, or any other start position of a read. An existing group ignores it. */
+                from?: string;
+                /** @description The maximum number of records. */
+                limit?: number;
+                /** @description The maximum size of the keys and values. The first record is returned even if it is larger. */
+                maxBytes?: number;
+            };
+            header?: {
+                /** @description A retry with the same key gets the same records while they are leased. Without a key, the records of a lost response return when their lease expires. Use a new key for each fetch. */
+                "idempotency-key"?: string;
+            };
+            path: {
+                /** @description The name of a topic. */
+                topic: string;
+                /** @description The name of a consumer group. */
+                group: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description The records. If there are none, `why` replaces `delivery`. */
+            200: {
+                headers: {
+                    /** @description Identifies this request in the broker’s log. */
+                    "Request-Id": string;
+                    /** @description The responding broker. */
+                    "Synod-Broker": string;
+                    /** @description The first 100 records of `done` and `failed` that the worker no longer held, as `0@17,0@18`. */
+                    "Synod-Lost"?: string;
+                    /** @description An opaque token for records that were leased together. At most 200 characters. */
+                    "Synod-Delivery"?: string;
+                    /** @description The time that is left to settle the records or to extend their lease. */
+                    "Synod-Lease-Ms"?: number;
+                    /** @description Why there is no record. `owned-by-members`: WebSocket members own the partitions. `open-full`: the group has reached `openMax`. */
+                    "Synod-Why"?: "no-records" | "paused" | "owned-by-members" | "open-full";
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Fetched"];
+                };
+            };
+            /** @description `malformed-request`, `unknown-parameter`, `invalid-parameter`, `invalid-offset`, `invalid-cursor`, `invalid-delivery` */
+            400: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `origin-not-allowed` */
+            403: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `topic-not-found`, `group-not-found` */
+            404: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `group-config-differs`, `too-many-groups`, `upgrade-unfinished` */
+            409: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `topic-deleted`, `offset-trimmed` */
+            410: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `offset-out-of-range` */
+            416: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `not-enough-in-sync`, `no-leader`, `no-quorum`, `replica-damaged` */
+            503: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `outcome-unknown`, `replica-behind` */
+            504: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `draining`, `internal` */
+            default: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    settleDelivery: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                /** @description The name of a topic. */
+                topic: string;
+                /** @description The name of a consumer group. */
+                group: string;
+            };
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                /**
+                 * @example {
+                 *       "delivery": "DELIVERY",
+                 *       "rest": "done"
+                 *     }
+                 */
+                "application/json": components["schemas"]["Settlement"];
+            };
+        };
+        responses: {
+            /** @description The outcome is stored. */
+            200: {
+                headers: {
+                    /** @description Identifies this request in the broker’s log. */
+                    "Request-Id": string;
+                    /** @description The responding broker. */
+                    "Synod-Broker": string;
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Settled"];
+                };
+            };
+            /** @description `malformed-request`, `unknown-parameter`, `invalid-parameter`, `malformed-json`, `unknown-field`, `invalid-field`, `invalid-delivery` */
+            400: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `origin-not-allowed` */
+            403: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `topic-not-found`, `group-not-found` */
+            404: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `topic-deleted` */
+            410: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `batch-too-large` */
+            413: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `unsupported-media-type` */
+            415: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `not-enough-in-sync`, `no-leader`, `no-quorum` */
+            503: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `outcome-unknown` */
+            504: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `draining`, `internal` */
+            default: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    listGroups: {
+        parameters: {
+            query?: {
+                /** @description List only names with this prefix. */
+                prefix?: string;
+                /** @description The maximum number of items. */
+                limit?: number;
+                /** @description The `nextPageToken` of the previous page. */
+                pageToken?: string;
+            };
+            header?: never;
+            path?: never;
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description A page of groups. */
+            200: {
+                headers: {
+                    /** @description Identifies this request in the broker’s log. */
+                    "Request-Id": string;
+                    /** @description The responding broker. */
+                    "Synod-Broker": string;
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["GroupList"];
+                };
+            };
+            /** @description `malformed-request`, `unknown-parameter`, `invalid-parameter`, `invalid-cursor` */
+            400: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `origin-not-allowed` */
+            403: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `no-leader`, `no-quorum` */
+            503: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `outcome-unknown` */
+            504: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `draining`, `internal` */
+            default: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    listTopicGroups: {
+        parameters: {
+            query?: {
+                /** @description List only names with this prefix. */
+                prefix?: string;
+                /** @description The maximum number of items. */
+                limit?: number;
+                /** @description The `nextPageToken` of the previous page. */
+                pageToken?: string;
+            };
+            header?: never;
+            path: {
+                /** @description The name of a topic. */
+                topic: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description A page of groups. */
+            200: {
+                headers: {
+                    /** @description Identifies this request in the broker’s log. */
+                    "Request-Id": string;
+                    /** @description The responding broker. */
+                    "Synod-Broker": string;
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["GroupList"];
+                };
+            };
+            /** @description `malformed-request`, `unknown-parameter`, `invalid-parameter`, `invalid-cursor` */
+            400: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `origin-not-allowed` */
+            403: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `topic-not-found` */
+            404: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `topic-deleted` */
+            410: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `no-leader`, `no-quorum` */
+            503: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `outcome-unknown` */
+            504: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `draining`, `internal` */
+            default: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    getGroup: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                /** @description The name of a topic. */
+                topic: string;
+                /** @description The name of a consumer group. */
+                group: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description The group. */
+            200: {
+                headers: {
+                    /** @description Identifies this request in the broker’s log. */
+                    "Request-Id": string;
+                    /** @description The responding broker. */
+                    "Synod-Broker": string;
+                    /** @description Identifies this revision of the group, for If-Match. Consuming does not change it. */
+                    ETag: string;
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["GroupStatus"];
+                };
+            };
+            /** @description `malformed-request`, `unknown-parameter`, `invalid-parameter` */
+            400: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `origin-not-allowed` */
+            403: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `topic-not-found`, `group-not-found` */
+            404: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `topic-deleted` */
+            410: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `not-enough-in-sync`, `no-leader`, `no-quorum` */
+            503: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `outcome-unknown` */
+            504: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `draining`, `internal` */
+            default: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    createGroup: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                /** @description The name of a topic. */
+                topic: string;
+                /** @description The name of a consumer group. */
+                group: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: {
+            content: {
+                /**
+                 * @example {
+                 *       "mode": "queue",
+                 *       "from": "earliest",
+                 *       "config": {
+                 *         "leaseMs": 60000
+                 *       }
+                 *     }
+                 */
+                "application/json": components["schemas"]["GroupSpec"];
+            };
+        };
+        responses: {
+            /** @description A matching group already exists. */
+            200: {
+                headers: {
+                    /** @description Identifies this request in the broker’s log. */
+                    "Request-Id": string;
+                    /** @description The responding broker. */
+                    "Synod-Broker": string;
+                    /** @description Identifies this revision of the group, for If-Match. Consuming does not change it. */
+                    ETag: string;
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["GroupInfo"];
+                };
+            };
+            /** @description Created. */
+            201: {
+                headers: {
+                    /** @description Identifies this request in the broker’s log. */
+                    "Request-Id": string;
+                    /** @description The responding broker. */
+                    "Synod-Broker": string;
+                    /** @description Identifies this revision of the group, for If-Match. Consuming does not change it. */
+                    ETag: string;
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["GroupInfo"];
+                };
+            };
+            /** @description `malformed-request`, `unknown-parameter`, `invalid-parameter`, `malformed-json`, `unknown-field`, `invalid-field`, `invalid-offset`, `invalid-cursor` */
+            400: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `origin-not-allowed` */
+            403: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `topic-not-found`, `group-not-found` */
+            404: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `group-config-differs`, `too-many-groups`, `upgrade-unfinished` */
+            409: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `topic-deleted`, `offset-trimmed` */
+            410: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `batch-too-large` */
+            413: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `unsupported-media-type` */
+            415: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `offset-out-of-range` */
+            416: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `invalid-config` */
+            422: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `not-enough-in-sync`, `no-leader`, `no-quorum`, `replica-damaged` */
+            503: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `outcome-unknown`, `replica-behind` */
+            504: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `draining`, `internal` */
+            default: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    deleteGroup: {
+        parameters: {
+            query?: never;
+            header?: {
+                /** @description Apply the request only if the group still has this ETag. */
+                "if-match"?: string;
+            };
+            path: {
+                /** @description The name of a topic. */
+                topic: string;
+                /** @description The name of a consumer group. */
+                group: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description Deleted. */
+            204: {
+                headers: {
+                    /** @description Identifies this request in the broker’s log. */
+                    "Request-Id": string;
+                    /** @description The responding broker. */
+                    "Synod-Broker": string;
+                    [name: string]: unknown;
+                };
+                content?: never;
+            };
+            /** @description `malformed-request`, `unknown-parameter`, `invalid-parameter` */
+            400: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `origin-not-allowed` */
+            403: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `topic-not-found`, `group-not-found` */
+            404: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `topic-deleted` */
+            410: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `etag-mismatch` */
+            412: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `not-enough-in-sync`, `no-leader`, `no-quorum` */
+            503: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `outcome-unknown` */
+            504: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `draining`, `internal` */
+            default: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    alterGroup: {
+        parameters: {
+            query?: never;
+            header?: {
+                /** @description Apply the request only if the group still has this ETag. */
+                "if-match"?: string;
+            };
+            path: {
+                /** @description The name of a topic. */
+                topic: string;
+                /** @description The name of a consumer group. */
+                group: string;
+            };
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                /**
+                 * @example {
+                 *       "config": {
+                 *         "attemptsMax": 10
+                 *       }
+                 *     }
+                 */
+                "application/merge-patch+json": components["schemas"]["GroupChange"];
+            };
+        };
+        responses: {
+            /** @description Changed. */
+            200: {
+                headers: {
+                    /** @description Identifies this request in the broker’s log. */
+                    "Request-Id": string;
+                    /** @description The responding broker. */
+                    "Synod-Broker": string;
+                    /** @description Identifies this revision of the group, for If-Match. Consuming does not change it. */
+                    ETag: string;
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["GroupInfo"];
+                };
+            };
+            /** @description `malformed-request`, `unknown-parameter`, `invalid-parameter`, `malformed-json`, `unknown-field`, `invalid-field` */
+            400: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `origin-not-allowed` */
+            403: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `topic-not-found`, `group-not-found` */
+            404: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `topic-deleted` */
+            410: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `etag-mismatch` */
+            412: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `batch-too-large` */
+            413: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `unsupported-media-type` */
+            415: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `invalid-config` */
+            422: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `not-enough-in-sync`, `no-leader`, `no-quorum` */
+            503: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `outcome-unknown` */
+            504: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `draining`, `internal` */
+            default: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    removeGroupMember: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                /** @description The name of a topic. */
+                topic: string;
+                /** @description The name of a consumer group. */
+                group: string;
+                /** @description The name of a member of an ordered group. */
+                member: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description Removed. */
+            204: {
+                headers: {
+                    /** @description Identifies this request in the broker’s log. */
+                    "Request-Id": string;
+                    /** @description The responding broker. */
+                    "Synod-Broker": string;
+                    [name: string]: unknown;
+                };
+                content?: never;
+            };
+            /** @description `malformed-request`, `unknown-parameter`, `invalid-parameter` */
+            400: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `origin-not-allowed` */
+            403: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `topic-not-found`, `group-not-found`, `not-found` */
+            404: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `topic-deleted` */
+            410: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `not-enough-in-sync`, `no-leader`, `no-quorum` */
+            503: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `outcome-unknown` */
+            504: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `draining`, `internal` */
+            default: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    seekGroup: {
+        parameters: {
+            query?: never;
+            header?: {
+                /** @description Apply the request only if the group still has this ETag. */
+                "if-match"?: string;
+            };
+            path: {
+                /** @description The name of a topic. */
+                topic: string;
+                /** @description The name of a consumer group. */
+                group: string;
+            };
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                /**
+                 * @example {
+                 *       "to": "earliest",
+                 *       "dryRun": true
+                 *     }
+                 */
+                "application/json": components["schemas"]["GroupSeek"];
+            };
+        };
+        responses: {
+            /** @description The old and new positions. */
+            200: {
+                headers: {
+                    /** @description Identifies this request in the broker’s log. */
+                    "Request-Id": string;
+                    /** @description The responding broker. */
+                    "Synod-Broker": string;
+                    /** @description Identifies this revision of the group, for If-Match. Consuming does not change it. */
+                    ETag: string;
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["GroupSeekResult"];
+                };
+            };
+            /** @description `malformed-request`, `unknown-parameter`, `invalid-parameter`, `malformed-json`, `unknown-field`, `invalid-field`, `invalid-offset`, `invalid-cursor` */
+            400: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `origin-not-allowed` */
+            403: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `topic-not-found`, `group-not-found`, `partition-not-found` */
+            404: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `topic-deleted`, `offset-trimmed` */
+            410: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `etag-mismatch` */
+            412: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `batch-too-large` */
+            413: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `unsupported-media-type` */
+            415: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `offset-out-of-range` */
+            416: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `not-enough-in-sync`, `no-leader`, `no-quorum`, `replica-damaged` */
+            503: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `outcome-unknown`, `replica-behind` */
+            504: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `draining`, `internal` */
+            default: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    listParkedRecords: {
+        parameters: {
+            query?: {
+                /** @description The maximum number of items. */
+                limit?: number;
+                /** @description The `nextPageToken` of the previous page. */
+                pageToken?: string;
+            };
+            header?: never;
+            path: {
+                /** @description The name of a topic. */
+                topic: string;
+                /** @description The name of a consumer group. */
+                group: string;
+            };
+            cookie?: never;
+        };
+        requestBody?: never;
+        responses: {
+            /** @description A page of parked records. */
+            200: {
+                headers: {
+                    /** @description Identifies this request in the broker’s log. */
+                    "Request-Id": string;
+                    /** @description The responding broker. */
+                    "Synod-Broker": string;
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["ParkedRecordList"];
+                };
+            };
+            /** @description `malformed-request`, `unknown-parameter`, `invalid-parameter`, `invalid-cursor` */
+            400: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `origin-not-allowed` */
+            403: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `topic-not-found`, `group-not-found` */
+            404: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `topic-deleted` */
+            410: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `not-enough-in-sync`, `no-leader`, `no-quorum`, `replica-damaged` */
+            503: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `outcome-unknown`, `replica-behind` */
+            504: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `draining`, `internal` */
+            default: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+        };
+    };
+    unparkRecords: {
+        parameters: {
+            query?: never;
+            header?: never;
+            path: {
+                /** @description The name of a topic. */
+                topic: string;
+                /** @description The name of a consumer group. */
+                group: string;
+            };
+            cookie?: never;
+        };
+        requestBody: {
+            content: {
+                /**
+                 * @example {
+                 *       "replay": [
+                 *         "0@17"
+                 *       ]
+                 *     }
+                 */
+                "application/json": components["schemas"]["Unpark"];
+            };
+        };
+        responses: {
+            /** @description Done. */
+            200: {
+                headers: {
+                    /** @description Identifies this request in the broker’s log. */
+                    "Request-Id": string;
+                    /** @description The responding broker. */
+                    "Synod-Broker": string;
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/json": components["schemas"]["Unparked"];
+                };
+            };
+            /** @description `malformed-request`, `unknown-parameter`, `invalid-parameter`, `malformed-json`, `unknown-field`, `invalid-field` */
+            400: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `origin-not-allowed` */
+            403: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `topic-not-found`, `group-not-found` */
+            404: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `topic-deleted` */
+            410: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `batch-too-large` */
+            413: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `unsupported-media-type` */
+            415: {
+                headers: {
+                    [name: string]: unknown;
+                };
+                content: {
+                    "application/problem+json": components["schemas"]["Problem"];
+                };
+            };
+            /** @description `not-enough-in-sync`, `no-leader`, `no-quorum` */
             503: {
                 headers: {
                     [name: string]: unknown;
