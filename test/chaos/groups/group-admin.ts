@@ -1,6 +1,7 @@
 import { setTimeout as pause } from 'node:timers/promises'
 import type { GroupPosition, RecordId } from '../../../src/types/group-status.ts'
 import type { GroupOperation } from '../../history/groups/operation.ts'
+import { showPlace } from '../../history/observed-log.ts'
 import { json } from '../../system/api.ts'
 import { Caller, type ClientOptions, type Reply } from './caller.ts'
 import { groupPath, type GroupPlan } from './plan.ts'
@@ -29,6 +30,8 @@ export class GroupAdmin {
   /** As last reported. */
   coordinator: number | undefined
   seeks = 0
+  /** The ids of all records that were ever listed as parked. */
+  readonly parked = new Set<string>()
   readonly #plan: GroupPlan
   readonly #options: ClientOptions
   readonly #caller: Caller
@@ -64,24 +67,23 @@ export class GroupAdmin {
       if (status === undefined) continue
       if (status.lag < leastLag) endMs = performance.now() + timeoutMs
       leastLag = Math.min(leastLag, status.lag)
-      if (isDrained(status)) return this.#record({ type: 'end', ends, lost: status.lost })
+      if (isDrained(status) && (await this.#listParked()))
+        return this.#record({ type: 'end', ends, lost: status.lost })
     }
     this.#options.wrong(`Group ${name} made no progress for ${timeoutMs} ms: ${JSON.stringify(status)}`)
   }
 
-  /** Also adds the records to the history. Returns undefined if a request failed. */
-  async parked(): Promise<readonly RecordId[] | undefined> {
-    const records: RecordId[] = []
+  /** Returns whether it got the whole list. */
+  async #listParked(): Promise<boolean> {
     for (let query: string | undefined = ''; query !== undefined;) {
       const page: Reply<ParkedPage> | undefined = await this.#caller.once(
         `${groupPath(this.#plan)}/parked${query}`,
       )
-      if (page === undefined) return undefined
-      records.push(...page.body.items.map(({ partition, offset }) => ({ partition, offset })))
+      if (page === undefined) return false
+      for (const item of page.body.items) this.parked.add(showPlace(item))
       query = page.body.nextPageToken && `?pageToken=${page.body.nextPageToken}`
     }
-    this.#record({ type: 'parked', records })
-    return records
+    return true
   }
 
   async #status(): Promise<Reply<Status> | undefined> {
@@ -96,8 +98,8 @@ export class GroupAdmin {
   }
 
   async #seek({ body, headers }: Reply<Status>): Promise<void> {
-    // A seek can remove parked records from the list.
-    if ((await this.parked()) === undefined) return
+    // A seek discards the parked records of its partition.
+    if (!(await this.#listParked())) return
     const back = this.#options.random.integer(SEEK_RECORDS_MAX)
     const nextOffset = Math.max(0, body.partitions[SEEK_PARTITION]!.nextOffset - back)
     const request = json(
