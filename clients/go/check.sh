@@ -3,7 +3,7 @@
 set -eu
 cd "$(dirname "$0")"
 sh tools/go.sh
-unformatted=$(gofmt -l ./*.go conformance)
+unformatted=$(gofmt -l ./*.go conformance internal)
 if [ -n "$unformatted" ]; then
   echo "gofmt would change: $unformatted" >&2
   exit 1

@@ -1,12 +1,14 @@
-// Package synod is a client of Synod, a replicated, durable message log: produce, read, subscribe.
+// Package synod is a client of Synod, a replicated, durable message log: produce, read, subscribe, work in groups.
 package synod
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/rand"
 	"encoding/base64"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"log/slog"
@@ -40,7 +42,7 @@ func WithHTTPClient(httpClient *http.Client) Option {
 }
 
 // WithLogger replaces slog.Default. While no broker can be reached, the client logs a warning with the reason, at most every
-// 30 seconds.
+// 30 seconds. Consumers also warn of failed records, trimmed records and unconfirmed acks.
 func WithLogger(logger *slog.Logger) Option {
 	return func(client *Client) { client.logger = logger }
 }
@@ -82,6 +84,9 @@ type ProduceOptions struct {
 	// partition's last 100,000 (topic settings dedupWindowMs, dedupWindowCount). For a load that may be repeated later, use
 	// Ingest. Random if empty.
 	IdempotencyKey string
+	// From is the record of a group that these records are the output of. They are then stored once, even if that record is
+	// processed twice. Make one call per record and topic; a second one fails. It excludes IdempotencyKey.
+	From *GroupRecord
 	// AcksAll waits for all in-sync replicas.
 	AcksAll bool
 	// ExpectedOffset makes the call fail with offset-mismatch unless this is the partition's next offset.
@@ -98,16 +103,20 @@ func (c *Client) Produce(
 	if err != nil {
 		return nil, err
 	}
-	params := &generated.ProduceBatchParams{IdempotencyKey: options.key(), ExpectedOffset: options.ExpectedOffset}
+	params := &generated.ProduceBatchParams{ExpectedOffset: options.ExpectedOffset}
 	if options.AcksAll {
 		all := generated.ProduceBatchParamsAcks("all")
 		params.Acks = &all
 	}
-	return c.postBatch(ctx, topic, params, body)
+	return options.store(write{topic, len(records), body, func(identify generated.RequestEditorFn) ([]Receipt, error) {
+		return c.postBatch(ctx, topic, params, body, identify)
+	}})
 }
 
-func (c *Client) postBatch(ctx context.Context, topic string, params *generated.ProduceBatchParams, body []byte) ([]Receipt, error) {
-	response, err := c.api.ProduceBatchWithBody(ctx, topic, params, "application/json", bytes.NewReader(body))
+func (c *Client) postBatch(
+	ctx context.Context, topic string, params *generated.ProduceBatchParams, body []byte, editors ...generated.RequestEditorFn,
+) ([]Receipt, error) {
+	response, err := c.api.ProduceBatchWithBody(ctx, topic, params, "application/json", bytes.NewReader(body), editors...)
 	var answer generated.BatchReceipt
 	if err := decode(response, err, &answer); err != nil {
 		return nil, err
@@ -129,7 +138,7 @@ type BytesOptions struct {
 // ProduceBytes produces one record with a raw value.
 func (c *Client) ProduceBytes(ctx context.Context, topic string, value []byte, options BytesOptions) (Receipt, error) {
 	params := &generated.ProduceRecordParams{
-		Key: options.Key, IdempotencyKey: options.key(), ExpectedOffset: options.ExpectedOffset,
+		Key: options.Key, ExpectedOffset: options.ExpectedOffset,
 	}
 	if options.Partition != nil {
 		partition := int64(*options.Partition)
@@ -156,11 +165,16 @@ func (c *Client) ProduceBytes(ctx context.Context, topic string, value []byte, o
 	if list := strings.Join(headers, ","); list != "" {
 		params.RecordHeadersBase64 = &list
 	}
-	body := bytes.NewReader(value)
-	response, err := c.api.ProduceRecordWithBody(ctx, topic, params, contentType, body)
-	var receipt Receipt
-	err = decode(response, err, &receipt)
-	return receipt, err
+	content := []any{params, contentType, value}
+	receipts, err := options.store(write{topic, 1, content, func(identify generated.RequestEditorFn) ([]Receipt, error) {
+		response, err := c.api.ProduceRecordWithBody(ctx, topic, params, contentType, bytes.NewReader(value), identify)
+		receipts := make([]Receipt, 1)
+		return receipts, decode(response, err, &receipts[0])
+	}})
+	if err != nil {
+		return Receipt{}, err
+	}
+	return receipts[0], nil
 }
 
 // ReadBytes returns the raw value of one record. A tombstone has no value.
@@ -207,12 +221,26 @@ func (c *Client) ReadPage(ctx context.Context, topic string, options PageOptions
 	return page, err
 }
 
-func (o *ProduceOptions) key() *string {
-	if o.IdempotencyKey != "" {
-		return &o.IdempotencyKey
+// write is a produce request that still lacks the headers that make it safe to repeat.
+type write struct {
+	topic       string
+	recordCount int
+	// content has the same JSON for two writes only if they store the same records.
+	content any
+	send    func(identify generated.RequestEditorFn) ([]Receipt, error)
+}
+
+func (o *ProduceOptions) store(records write) ([]Receipt, error) {
+	if o.From == nil {
+		return records.send(func(_ context.Context, request *http.Request) error {
+			request.Header.Set("Idempotency-Key", cmp.Or(o.IdempotencyKey, rand.Text()))
+			return nil
+		})
 	}
-	drawn := rand.Text()
-	return &drawn
+	if o.IdempotencyKey != "" {
+		return nil, errors.New("the options From and IdempotencyKey exclude each other: set only one")
+	}
+	return o.From.produceOnce(records)
 }
 
 func given(text string) *string {

@@ -11,17 +11,13 @@ import (
 
 // feed delivers the frames of one subscription, across as many sessions and brokers as it takes.
 type feed struct {
-	brokers *brokers
-	// brokerIndex is independent of the broker that the client's calls use.
-	brokerIndex int
-	subscribe   subscribeFrame
+	connector
+	subscribe subscribeFrame
 	// positions holds the next offset of each partition.
 	positions map[int]int64
 	// cursor is the position after the last frame returned; the next session starts here.
-	cursor       string
-	session      *session
-	isSubscribed bool
-	failures     int
+	cursor  string
+	session *session
 }
 
 func newFeed(brokers *brokers, topic string, options SubscribeOptions) *feed {
@@ -35,7 +31,7 @@ func newFeed(brokers *brokers, topic string, options SubscribeOptions) *feed {
 	}
 	positions := map[int]int64{}
 	maps.Copy(positions, options.Positions)
-	return &feed{brokers: brokers, positions: positions, subscribe: subscribeFrame{
+	return &feed{connector: connector{brokers: brokers}, positions: positions, subscribe: subscribeFrame{
 		Type: "subscribe", ID: subscriptionID, SID: subscriptionID,
 		Topic: topic, Partitions: options.Partitions, From: startOf(options), Credit: credit,
 	}}
@@ -44,9 +40,8 @@ func newFeed(brokers *brokers, topic string, options SubscribeOptions) *feed {
 // next returns the records of the next frame, reconnecting as needed.
 func (f *feed) next(ctx context.Context) ([]sizedRecord, error) {
 	for {
-		broker := f.brokers.urls[f.brokerIndex]
 		if f.session == nil {
-			f.session, f.isSubscribed = openSession(f.brokers.http, broker, f.startFrame()), false
+			f.session = f.open(f.startFrame())
 		}
 		frame, err := f.session.next(ctx)
 		if err == nil {
@@ -60,16 +55,8 @@ func (f *feed) next(ctx context.Context) ([]sizedRecord, error) {
 			return nil, ctx.Err()
 		}
 		f.close()
-		if !isPassing(err) {
+		if err := f.moveOn(ctx, err); err != nil {
 			return nil, err
-		}
-		if !f.isSubscribed {
-			f.brokers.reachability.failed(broker, err)
-		}
-		f.brokerIndex = (f.brokerIndex + 1) % len(f.brokers.urls)
-		f.failures++
-		if !sleep(ctx, backoff(f.failures)) {
-			return nil, ctx.Err()
 		}
 	}
 }
@@ -121,8 +108,7 @@ func (f *feed) take(frame *serverFrame) []sizedRecord {
 		f.cursor, f.failures = frame.Cursor, 0
 		return frame.records
 	}
-	f.isSubscribed = true
-	f.brokers.reachability.reached()
+	f.subscribed()
 	// "latest" or a time is resolved once, so that it means the same after every reconnect.
 	if f.cursor == "" {
 		f.cursor = frame.Cursor

@@ -7,6 +7,7 @@ import (
 	"errors"
 
 	"synod.dev/client/generated"
+	"synod.dev/client/internal/group"
 )
 
 // subprotocol selects binary frames. They carry raw values, so byte credit can be counted exactly.
@@ -18,14 +19,39 @@ var errNoFrame = errors.New("malformed frame")
 
 // serverFrame has the fields of all broker frames that this client knows.
 type serverFrame struct {
-	Type      string             `json:"type"`
+	group.Frame
+	Member    string             `json:"member"`
 	Cursor    string             `json:"cursor"`
 	Positions []position         `json:"positions"`
 	Problem   *generated.Problem `json:"problem"`
-	Lost      int64              `json:"lost"`
+	Lost      lostRecords        `json:"lost"`
 	Records   []frameRecord      `json:"records"`
 	// records are Records with their values.
 	records []sizedRecord
+}
+
+// forGroup adds what this package has decoded.
+func (f *serverFrame) forGroup() *group.Frame {
+	frame := f.Frame
+	frame.LostIDs = f.Lost.ids
+	for _, each := range f.records {
+		item := group.Item{Partition: each.record.Partition, Offset: each.record.Offset, Size: each.size, Record: each}
+		frame.Items = append(frame.Items, item)
+	}
+	return &frame
+}
+
+// lostRecords is a number in a reset frame, and a list in an acked frame.
+type lostRecords struct {
+	count int64
+	ids   []string
+}
+
+func (l *lostRecords) UnmarshalJSON(data []byte) error {
+	if bytes.HasPrefix(data, []byte("[")) {
+		return json.Unmarshal(data, &l.ids)
+	}
+	return json.Unmarshal(data, &l.count)
 }
 
 type position struct {
@@ -35,14 +61,16 @@ type position struct {
 
 type frameRecord struct {
 	recordHead
-	Form Form `json:"form"`
-	Size *int `json:"size"`
+	Form    Form `json:"form"`
+	Size    *int `json:"size"`
+	Attempt int  `json:"attempt"`
 }
 
 // sizedRecord is a record with its cost in credit: the size of its key and value.
 type sizedRecord struct {
-	record Record
-	size   int
+	record  Record
+	size    int
+	attempt int
 	// err is a decoding error. It is deferred, so that earlier records are still delivered.
 	err error
 }
@@ -91,7 +119,7 @@ func decodeFrame(message []byte) (*serverFrame, error) {
 			keySize = len(*head.Key)
 		}
 		record, err := head.record(head.Form, value)
-		frame.records = append(frame.records, sizedRecord{record, keySize + size, err})
+		frame.records = append(frame.records, sizedRecord{record, keySize + size, head.Attempt, err})
 	}
 	return frame, nil
 }

@@ -40,9 +40,13 @@ func (r *reachability) reached() {
 
 // failed notes a failure that will be retried.
 func (r *reachability) failed(broker *url.URL, err error) {
-	if !isUnreachable(err) {
-		return
+	if isUnreachable(err) {
+		r.unavailable(broker, err)
 	}
+}
+
+// unavailable is like failed, but also counts an error that the broker itself reported.
+func (r *reachability) unavailable(broker *url.URL, err error) {
 	r.mutex.Lock()
 	r.failures[broker] = err.Error()
 	var reasons []string
@@ -52,8 +56,12 @@ func (r *reachability) failed(broker *url.URL, err error) {
 	}
 	r.mutex.Unlock()
 	if reasons != nil {
-		cmp.Or(r.logger, slog.Default()).Warn("Cannot reach Synod, still trying.", "reason", strings.Join(reasons, "; "))
+		r.log().Warn("Cannot reach Synod, still trying.", "reason", strings.Join(reasons, "; "))
 	}
+}
+
+func (r *reachability) log() *slog.Logger {
+	return cmp.Or(r.logger, slog.Default())
 }
 
 // isUnreachable reports whether nothing answered, or only a proxy in front of the broker did.

@@ -7,16 +7,19 @@ import (
 	"io"
 	"net/http"
 	"net/url"
+	"sync/atomic"
 	"time"
 
 	"github.com/coder/websocket"
 
 	"synod.dev/client/generated"
+	"synod.dev/client/internal/group"
 )
 
 const (
-	subscriptionID = "a"
+	subscriptionID = group.SubscriptionID
 	openTimeout    = 5 * time.Second
+	closeTimeout   = time.Second
 	// silenceMax is how long a socket may be silent: a heartbeat comes every 15 seconds.
 	silenceMax      = 40 * time.Second
 	messageBytesMax = 64 << 20
@@ -30,14 +33,21 @@ type Credit struct {
 }
 
 type subscribeFrame struct {
-	Type       string `json:"type"`
-	ID         string `json:"id"`
-	SID        string `json:"sid"`
-	Topic      string `json:"topic"`
-	Partitions []int  `json:"partitions,omitempty"`
-	From       string `json:"from,omitempty"`
-	Cursor     string `json:"cursor,omitempty"`
-	Credit     Credit `json:"credit"`
+	Type       string        `json:"type"`
+	ID         string        `json:"id"`
+	SID        string        `json:"sid"`
+	Topic      string        `json:"topic"`
+	Partitions []int         `json:"partitions,omitempty"`
+	From       string        `json:"from,omitempty"`
+	Cursor     string        `json:"cursor,omitempty"`
+	Credit     Credit        `json:"credit"`
+	Group      *sessionGroup `json:"group,omitempty"`
+}
+
+type sessionGroup struct {
+	Name   string    `json:"name"`
+	Mode   GroupMode `json:"mode,omitempty"`
+	Member string    `json:"member,omitempty"`
 }
 
 type creditFrame struct {
@@ -51,8 +61,9 @@ type creditFrame struct {
 type session struct {
 	credit Credit
 	// socket is set before the first frame is delivered.
-	socket *websocket.Conn
-	// frames has room for all that the credit allows, so reading never waits for the consumer.
+	socket atomic.Pointer[websocket.Conn]
+	// frames has room for all that the credit allows, so reading never waits for the consumer. A group needs no room,
+	// because its membership takes each frame at once.
 	frames chan *serverFrame
 	// end is why the session ended; read it when frames is closed.
 	end   error
@@ -82,11 +93,11 @@ func (s *session) run(httpClient *http.Client, broker *url.URL, subscribe subscr
 		return err
 	}
 	defer socket.CloseNow()
-	s.socket = socket
+	s.socket.Store(socket)
 	if err := s.send(subscribe); err != nil {
 		return err
 	}
-	return s.read()
+	return s.read(subscribe.Group != nil)
 }
 
 // dial fails with a *Problem if the handshake is rejected, and with a *NoAnswer if there is no response.
@@ -109,7 +120,8 @@ func dial(ctx context.Context, httpClient *http.Client, broker *url.URL) (*webso
 	return socket, nil
 }
 
-// next returns the next records or subscribed frame. Buffered frames come before the error that ended the session.
+// next returns the next records or subscribed frame, or any frame of a group. Buffered frames come before the error that
+// ended the session.
 func (s *session) next(ctx context.Context) (*serverFrame, error) {
 	select {
 	case frame, isOpen := <-s.frames:
@@ -119,6 +131,15 @@ func (s *session) next(ctx context.Context) (*serverFrame, error) {
 		return frame, nil
 	case <-ctx.Done():
 		return nil, ctx.Err()
+	}
+}
+
+// closeNormally sends a close frame, which ends the leases and the membership in a group. A plain close keeps them.
+func (s *session) closeNormally() {
+	defer s.close()
+	if socket := s.socket.Load(); socket != nil && s.life.Err() == nil {
+		go socket.Close(websocket.StatusNormalClosure, "")
+		sleep(s.life, closeTimeout)
 	}
 }
 
@@ -146,13 +167,13 @@ func (s *session) send(frame any) error {
 	}
 	sending, cancel := context.WithTimeout(s.life, silenceMax)
 	defer cancel()
-	if err := s.socket.Write(sending, websocket.MessageBinary, message); err != nil {
+	if err := s.socket.Load().Write(sending, websocket.MessageBinary, message); err != nil {
 		return &NoAnswer{Detail: "The session broke.", WasSent: true, Cause: err}
 	}
 	return nil
 }
 
-func (s *session) read() error {
+func (s *session) read(isGroup bool) error {
 	for {
 		frame, err := s.readFrame()
 		if err == nil {
@@ -161,7 +182,10 @@ func (s *session) read() error {
 		if err != nil {
 			return err
 		}
-		if frame.Type != "records" && frame.Type != "subscribed" {
+		if !isGroup && frame.Type == "reset" {
+			return trimmed(frame.Lost.count)
+		}
+		if !isGroup && frame.Type != "records" && frame.Type != "subscribed" {
 			continue
 		}
 		select {
@@ -175,7 +199,7 @@ func (s *session) read() error {
 func (s *session) readFrame() (*serverFrame, error) {
 	reading, cancel := context.WithTimeout(s.life, silenceMax)
 	defer cancel()
-	kind, message, err := s.socket.Read(reading)
+	kind, message, err := s.socket.Load().Read(reading)
 	if err != nil {
 		return nil, endOfSocket(err)
 	}
@@ -200,8 +224,6 @@ func endOf(frame *serverFrame) error {
 			return &NoAnswer{Detail: "An error frame has no problem.", WasSent: true}
 		}
 		return &Problem{*frame.Problem}
-	case "reset":
-		return trimmed(frame.Lost)
 	}
 	return nil
 }

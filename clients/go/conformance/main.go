@@ -11,6 +11,10 @@ import (
 )
 
 func main() {
+	if len(os.Args) >= 6 && os.Args[1] == "worker" {
+		runWorker(os.Args[2:])
+		return
+	}
 	if len(os.Args) != 3 {
 		log.Fatal("Arguments: the brokers' URLs, with commas, and the stub's.")
 	}
