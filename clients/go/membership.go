@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"maps"
 	"sync"
 
 	"synod.dev/client/internal/group"
@@ -45,8 +46,8 @@ func (m *membership) next(ctx context.Context) *GroupRecord {
 		received := lease.Record.(sizedRecord)
 		record := &GroupRecord{received.record, received.attempt, lease.Source, lease.Fence, lease, m.isManual}
 		if received.err == nil {
-			// A handler may change the value and then release the record, which stays buffered.
-			record.Value = bytes.Clone(record.Value)
+			// A handler may change the record and then release it, so the buffer keeps the original.
+			record.Value, record.Headers = bytes.Clone(record.Value), maps.Clone(record.Headers)
 			return record
 		}
 		// Returning the error would end one worker of the group after the other.
