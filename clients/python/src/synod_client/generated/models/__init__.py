@@ -1,5 +1,13 @@
 """Contains all the data models used in inputs/outputs"""
 
+from .ack_failure import AckFailure
+from .ack_frame import AckFrame
+from .ack_frame_type import AckFrameType
+from .ack_position import AckPosition
+from .acked_frame import AckedFrame
+from .acked_frame_type import AckedFrameType
+from .assigned_frame import AssignedFrame
+from .assigned_frame_type import AssignedFrameType
 from .batch import Batch
 from .batch_receipt import BatchReceipt
 from .binary_produce_frame import BinaryProduceFrame
@@ -28,6 +36,10 @@ from .end_frame_type import EndFrameType
 from .error_code import ErrorCode
 from .error_frame import ErrorFrame
 from .error_frame_type import ErrorFrameType
+from .fetch_next_mode import FetchNextMode
+from .fetch_records_mode import FetchRecordsMode
+from .fetched import Fetched
+from .fetched_why import FetchedWhy
 from .follow_events_consistency import FollowEventsConsistency
 from .follow_events_redirect import FollowEventsRedirect
 from .get_asyncapi_json_response_200 import GetAsyncapiJsonResponse200
@@ -37,6 +49,24 @@ from .get_openapi_json_response_200 import GetOpenapiJsonResponse200
 from .get_topic_linearizable import GetTopicLinearizable
 from .goaway_frame import GoawayFrame
 from .goaway_frame_type import GoawayFrameType
+from .group_change import GroupChange
+from .group_config import GroupConfig
+from .group_config_change import GroupConfigChange
+from .group_config_change_order import GroupConfigChangeOrder
+from .group_config_order import GroupConfigOrder
+from .group_info import GroupInfo
+from .group_list import GroupList
+from .group_member import GroupMember
+from .group_mode import GroupMode
+from .group_partition import GroupPartition
+from .group_position import GroupPosition
+from .group_seek import GroupSeek
+from .group_seek_position import GroupSeekPosition
+from .group_seek_result import GroupSeekResult
+from .group_spec import GroupSpec
+from .group_status import GroupStatus
+from .group_status_blocked_by import GroupStatusBlockedBy
+from .group_summary import GroupSummary
 from .health import Health
 from .health_status import HealthStatus
 from .heartbeat_frame import HeartbeatFrame
@@ -45,13 +75,22 @@ from .ingest_records_acks import IngestRecordsAcks
 from .ingest_records_receipts import IngestRecordsReceipts
 from .ingest_records_redirect import IngestRecordsRedirect
 from .leader_move import LeaderMove
+from .leased_record import LeasedRecord
+from .leased_record_headers import LeasedRecordHeaders
+from .leased_record_headers_base_64 import LeasedRecordHeadersBase64
 from .offsets import Offsets
 from .operation import Operation
 from .operation_kind import OperationKind
 from .operation_list import OperationList
 from .operation_state import OperationState
 from .page import Page
+from .parked_record import ParkedRecord
+from .parked_record_headers import ParkedRecordHeaders
+from .parked_record_headers_base_64 import ParkedRecordHeadersBase64
+from .parked_record_list import ParkedRecordList
 from .partition import Partition
+from .partition_assignment import PartitionAssignment
+from .partition_claim import PartitionClaim
 from .paxos import Paxos
 from .paxos_role import PaxosRole
 from .ping_frame import PingFrame
@@ -85,6 +124,9 @@ from .record_input_headers import RecordInputHeaders
 from .record_input_headers_base_64 import RecordInputHeadersBase64
 from .records_frame import RecordsFrame
 from .records_frame_type import RecordsFrameType
+from .release_frame import ReleaseFrame
+from .release_frame_type import ReleaseFrameType
+from .released_partition import ReleasedPartition
 from .remove_broker_force import RemoveBrokerForce
 from .replica import Replica
 from .replica_state import ReplicaState
@@ -92,13 +134,28 @@ from .replicas import Replicas
 from .reset_frame import ResetFrame
 from .reset_frame_reason import ResetFrameReason
 from .reset_frame_type import ResetFrameType
+from .revoked_frame import RevokedFrame
+from .revoked_frame_reason import RevokedFrameReason
+from .revoked_frame_type import RevokedFrameType
+from .revoking_frame import RevokingFrame
+from .revoking_frame_type import RevokingFrameType
 from .seek_frame import SeekFrame
 from .seek_frame_type import SeekFrameType
 from .session_credit import SessionCredit
+from .session_group import SessionGroup
+from .session_group_ack import SessionGroupAck
 from .session_position import SessionPosition
+from .session_record import SessionRecord
+from .session_record_headers import SessionRecordHeaders
+from .session_record_headers_base_64 import SessionRecordHeadersBase64
+from .settled import Settled
+from .settlement import Settlement
+from .settlement_failure import SettlementFailure
+from .settlement_rest import SettlementRest
 from .stream_topic_consistency import StreamTopicConsistency
 from .stream_topic_follow import StreamTopicFollow
 from .stream_topic_redirect import StreamTopicRedirect
+from .stuck_record import StuckRecord
 from .subscribe_frame import SubscribeFrame
 from .subscribe_frame_type import SubscribeFrameType
 from .subscribe_topic_consistency import SubscribeTopicConsistency
@@ -124,13 +181,25 @@ from .topic_spec import TopicSpec
 from .topic_summary import TopicSummary
 from .trim import Trim
 from .trimmed import Trimmed
+from .unpark import Unpark
+from .unpark_all import UnparkAll
+from .unparked import Unparked
 from .unsubscribe_frame import UnsubscribeFrame
+from .unsubscribe_frame_rest import UnsubscribeFrameRest
 from .unsubscribe_frame_type import UnsubscribeFrameType
 from .welcome_frame import WelcomeFrame
 from .welcome_frame_limits import WelcomeFrameLimits
 from .welcome_frame_type import WelcomeFrameType
 
 __all__ = (
+    "AckFailure",
+    "AckFrame",
+    "AckFrameType",
+    "AckPosition",
+    "AckedFrame",
+    "AckedFrameType",
+    "AssignedFrame",
+    "AssignedFrameType",
     "Batch",
     "BatchReceipt",
     "BinaryProduceFrame",
@@ -159,6 +228,10 @@ __all__ = (
     "ErrorCode",
     "ErrorFrame",
     "ErrorFrameType",
+    "FetchNextMode",
+    "FetchRecordsMode",
+    "Fetched",
+    "FetchedWhy",
     "FollowEventsConsistency",
     "FollowEventsRedirect",
     "GetAsyncapiJsonResponse200",
@@ -168,6 +241,24 @@ __all__ = (
     "GetTopicLinearizable",
     "GoawayFrame",
     "GoawayFrameType",
+    "GroupChange",
+    "GroupConfig",
+    "GroupConfigChange",
+    "GroupConfigChangeOrder",
+    "GroupConfigOrder",
+    "GroupInfo",
+    "GroupList",
+    "GroupMember",
+    "GroupMode",
+    "GroupPartition",
+    "GroupPosition",
+    "GroupSeek",
+    "GroupSeekPosition",
+    "GroupSeekResult",
+    "GroupSpec",
+    "GroupStatus",
+    "GroupStatusBlockedBy",
+    "GroupSummary",
     "Health",
     "HealthStatus",
     "HeartbeatFrame",
@@ -176,13 +267,22 @@ __all__ = (
     "IngestRecordsReceipts",
     "IngestRecordsRedirect",
     "LeaderMove",
+    "LeasedRecord",
+    "LeasedRecordHeaders",
+    "LeasedRecordHeadersBase64",
     "Offsets",
     "Operation",
     "OperationKind",
     "OperationList",
     "OperationState",
     "Page",
+    "ParkedRecord",
+    "ParkedRecordHeaders",
+    "ParkedRecordHeadersBase64",
+    "ParkedRecordList",
     "Partition",
+    "PartitionAssignment",
+    "PartitionClaim",
     "Paxos",
     "PaxosRole",
     "PingFrame",
@@ -216,6 +316,9 @@ __all__ = (
     "RecordInputHeadersBase64",
     "RecordsFrame",
     "RecordsFrameType",
+    "ReleaseFrame",
+    "ReleaseFrameType",
+    "ReleasedPartition",
     "RemoveBrokerForce",
     "Replica",
     "ReplicaState",
@@ -223,13 +326,28 @@ __all__ = (
     "ResetFrame",
     "ResetFrameReason",
     "ResetFrameType",
+    "RevokedFrame",
+    "RevokedFrameReason",
+    "RevokedFrameType",
+    "RevokingFrame",
+    "RevokingFrameType",
     "SeekFrame",
     "SeekFrameType",
     "SessionCredit",
+    "SessionGroup",
+    "SessionGroupAck",
     "SessionPosition",
+    "SessionRecord",
+    "SessionRecordHeaders",
+    "SessionRecordHeadersBase64",
+    "Settled",
+    "Settlement",
+    "SettlementFailure",
+    "SettlementRest",
     "StreamTopicConsistency",
     "StreamTopicFollow",
     "StreamTopicRedirect",
+    "StuckRecord",
     "SubscribeFrame",
     "SubscribeFrameType",
     "SubscribeTopicConsistency",
@@ -255,7 +373,11 @@ __all__ = (
     "TopicSummary",
     "Trim",
     "Trimmed",
+    "Unpark",
+    "UnparkAll",
+    "Unparked",
     "UnsubscribeFrame",
+    "UnsubscribeFrameRest",
     "UnsubscribeFrameType",
     "WelcomeFrame",
     "WelcomeFrameLimits",

@@ -25,7 +25,8 @@ class BinaryProduceFrame:
         records (list[BinaryRecordInput]):
         topic (str): The name of a topic. Example: orders.
         type_ (BinaryProduceFrameType):
-        producer (BinaryProduceFrameProducer | Unset): Makes retries safe. All records must go to one partition.
+        producer (BinaryProduceFrameProducer | Unset): Makes retries safe. Without `gaps`, all records must go to one
+            partition.
     """
 
     id: str

@@ -5,22 +5,26 @@ from typing import Any, Self, TypeVar
 
 from attrs import define as _attrs_define
 
+from ..types import UNSET, Unset
+
 T = TypeVar("T", bound="BinaryProduceFrameProducer")
 
 
 @_attrs_define
 class BinaryProduceFrameProducer:
-    """Makes retries safe. All records must go to one partition.
+    """Makes retries safe. Without `gaps`, all records must go to one partition.
 
     Attributes:
         epoch (int): A higher epoch fences all lower ones.
         id (str):
         seq (int): Counts the producer’s records in the partition, from 0.
+        gaps (bool | Unset): `seq` numbers the whole frame, may skip numbers, and continues across epochs.
     """
 
     epoch: int
     id: str
     seq: int
+    gaps: bool | Unset = UNSET
 
     def to_dict(self) -> dict[str, Any]:
         epoch = self.epoch
@@ -28,6 +32,8 @@ class BinaryProduceFrameProducer:
         id = self.id
 
         seq = self.seq
+
+        gaps = self.gaps
 
         field_dict: dict[str, Any] = {}
 
@@ -38,6 +44,8 @@ class BinaryProduceFrameProducer:
                 "seq": seq,
             }
         )
+        if gaps is not UNSET:
+            field_dict["gaps"] = gaps
 
         return field_dict
 
@@ -50,10 +58,13 @@ class BinaryProduceFrameProducer:
 
         seq = d.pop("seq")
 
+        gaps = d.pop("gaps", UNSET)
+
         binary_produce_frame_producer = cls(
             epoch=epoch,
             id=id,
             seq=seq,
+            gaps=gaps,
         )
 
         return binary_produce_frame_producer

@@ -27,6 +27,7 @@ class BinaryRecord:
         timestamp (datetime.datetime): The producer’s timestamp, or else the time of the append. Example: 2026-01-31
             12:00:00+00:00.
         topic (str): The name of a topic. Example: orders.
+        attempt (int | Unset): Counts the attempts to process this record, starting at 1.
         content_type (str | Unset): The content type that the producer sent.
         form (BinaryRecordForm | Unset): The kind of the value. Default: bytes.
         headers (BinaryRecordHeaders | Unset): Names keep their case. Example: {'trace': 'abc'}.
@@ -40,6 +41,7 @@ class BinaryRecord:
     partition: int
     timestamp: datetime.datetime
     topic: str
+    attempt: int | Unset = UNSET
     content_type: str | Unset = UNSET
     form: BinaryRecordForm | Unset = UNSET
     headers: BinaryRecordHeaders | Unset = UNSET
@@ -56,6 +58,8 @@ class BinaryRecord:
         timestamp = self.timestamp.isoformat()
 
         topic = self.topic
+
+        attempt = self.attempt
 
         content_type = self.content_type
 
@@ -87,6 +91,8 @@ class BinaryRecord:
                 "topic": topic,
             }
         )
+        if attempt is not UNSET:
+            field_dict["attempt"] = attempt
         if content_type is not UNSET:
             field_dict["contentType"] = content_type
         if form is not UNSET:
@@ -117,6 +123,8 @@ class BinaryRecord:
         timestamp = datetime.datetime.fromisoformat(d.pop("timestamp"))
 
         topic = d.pop("topic")
+
+        attempt = d.pop("attempt", UNSET)
 
         content_type = d.pop("contentType", UNSET)
 
@@ -152,6 +160,7 @@ class BinaryRecord:
             partition=partition,
             timestamp=timestamp,
             topic=topic,
+            attempt=attempt,
             content_type=content_type,
             form=form,
             headers=headers,

@@ -7,9 +7,10 @@ from attrs import define as _attrs_define
 from attrs import field as _attrs_field
 
 from ..models.records_frame_type import RecordsFrameType
+from ..types import UNSET, Unset
 
 if TYPE_CHECKING:
-    from ..models.record import Record
+    from ..models.session_record import SessionRecord
 
 
 T = TypeVar("T", bound="BinaryRecordsFrame")
@@ -20,23 +21,29 @@ class BinaryRecordsFrame:
     """`records` in synod.v1.bin.
 
     Attributes:
-        cursor (str): The position after this read. Continue with `from=cursor:…`. At most 8 KiB.
         epoch (int): Starts at 0 and increases whenever a seek or reset moves the subscription.
-        records (list[Record]):
+        records (list[SessionRecord]):
         sid (str): A subscription id that the client chooses. It must be unique within the session. Example: a.
         type_ (RecordsFrameType):
+        cursor (str | Unset): The position after this frame. Omitted only for a group.
+        delivery (str | Unset): An opaque token for records that were leased together. At most 200 characters.
+        fence (int | Unset): Grows whenever a partition of an ordered group changes hands.
+        lease_ms (int | Unset): Queue mode: what is left of the delivery’s lease.
+        source (str | Unset): Identifies the group and partition, to deduplicate outputs. Only a seek changes it.
     """
 
-    cursor: str
     epoch: int
-    records: list[Record]
+    records: list[SessionRecord]
     sid: str
     type_: RecordsFrameType
+    cursor: str | Unset = UNSET
+    delivery: str | Unset = UNSET
+    fence: int | Unset = UNSET
+    lease_ms: int | Unset = UNSET
+    source: str | Unset = UNSET
     additional_properties: dict[str, Any] = _attrs_field(init=False, factory=dict)
 
     def to_dict(self) -> dict[str, Any]:
-        cursor = self.cursor
-
         epoch = self.epoch
 
         records = []
@@ -48,33 +55,50 @@ class BinaryRecordsFrame:
 
         type_ = self.type_.value
 
+        cursor = self.cursor
+
+        delivery = self.delivery
+
+        fence = self.fence
+
+        lease_ms = self.lease_ms
+
+        source = self.source
+
         field_dict: dict[str, Any] = {}
         field_dict.update(self.additional_properties)
         field_dict.update(
             {
-                "cursor": cursor,
                 "epoch": epoch,
                 "records": records,
                 "sid": sid,
                 "type": type_,
             }
         )
+        if cursor is not UNSET:
+            field_dict["cursor"] = cursor
+        if delivery is not UNSET:
+            field_dict["delivery"] = delivery
+        if fence is not UNSET:
+            field_dict["fence"] = fence
+        if lease_ms is not UNSET:
+            field_dict["leaseMs"] = lease_ms
+        if source is not UNSET:
+            field_dict["source"] = source
 
         return field_dict
 
     @classmethod
     def from_dict(cls, src_dict: Mapping[str, Any]) -> Self:
-        from ..models.record import Record
+        from ..models.session_record import SessionRecord
 
         d = dict(src_dict)
-        cursor = d.pop("cursor")
-
         epoch = d.pop("epoch")
 
         records = []
         _records = d.pop("records")
         for records_item_data in _records:
-            records_item = Record.from_dict(records_item_data)
+            records_item = SessionRecord.from_dict(records_item_data)
 
             records.append(records_item)
 
@@ -82,12 +106,26 @@ class BinaryRecordsFrame:
 
         type_ = RecordsFrameType(d.pop("type"))
 
+        cursor = d.pop("cursor", UNSET)
+
+        delivery = d.pop("delivery", UNSET)
+
+        fence = d.pop("fence", UNSET)
+
+        lease_ms = d.pop("leaseMs", UNSET)
+
+        source = d.pop("source", UNSET)
+
         binary_records_frame = cls(
-            cursor=cursor,
             epoch=epoch,
             records=records,
             sid=sid,
             type_=type_,
+            cursor=cursor,
+            delivery=delivery,
+            fence=fence,
+            lease_ms=lease_ms,
+            source=source,
         )
 
         binary_records_frame.additional_properties = d

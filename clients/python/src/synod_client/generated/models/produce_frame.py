@@ -25,7 +25,8 @@ class ProduceFrame:
         records (list[RecordInput]):
         topic (str): The name of a topic. Example: orders.
         type_ (ProduceFrameType):
-        producer (ProduceFrameProducer | Unset): Makes retries safe. All records must go to one partition.
+        producer (ProduceFrameProducer | Unset): Makes retries safe. Without `gaps`, all records must go to one
+            partition.
     """
 
     id: str

@@ -7,6 +7,7 @@ from attrs import define as _attrs_define
 
 from ..models.reset_frame_reason import ResetFrameReason
 from ..models.reset_frame_type import ResetFrameType
+from ..types import UNSET, Unset
 
 if TYPE_CHECKING:
     from ..models.session_position import SessionPosition
@@ -20,26 +21,24 @@ class ResetFrame:
     """The next records were trimmed. The subscription continues at the earliest remaining record.
 
     Attributes:
-        cursor (str): The position after this read. Continue with `from=cursor:…`. At most 8 KiB.
         epoch (int): Starts at 0 and increases whenever a seek or reset moves the subscription.
         lost (int): Records that were trimmed before they were sent.
         reason (ResetFrameReason):
         resume_from (list[SessionPosition]):
         sid (str): A subscription id that the client chooses. It must be unique within the session. Example: a.
         type_ (ResetFrameType):
+        cursor (str | Unset): The position after this frame. Omitted only for a group.
     """
 
-    cursor: str
     epoch: int
     lost: int
     reason: ResetFrameReason
     resume_from: list[SessionPosition]
     sid: str
     type_: ResetFrameType
+    cursor: str | Unset = UNSET
 
     def to_dict(self) -> dict[str, Any]:
-        cursor = self.cursor
-
         epoch = self.epoch
 
         lost = self.lost
@@ -55,11 +54,12 @@ class ResetFrame:
 
         type_ = self.type_.value
 
+        cursor = self.cursor
+
         field_dict: dict[str, Any] = {}
 
         field_dict.update(
             {
-                "cursor": cursor,
                 "epoch": epoch,
                 "lost": lost,
                 "reason": reason,
@@ -68,6 +68,8 @@ class ResetFrame:
                 "type": type_,
             }
         )
+        if cursor is not UNSET:
+            field_dict["cursor"] = cursor
 
         return field_dict
 
@@ -76,8 +78,6 @@ class ResetFrame:
         from ..models.session_position import SessionPosition
 
         d = dict(src_dict)
-        cursor = d.pop("cursor")
-
         epoch = d.pop("epoch")
 
         lost = d.pop("lost")
@@ -95,14 +95,16 @@ class ResetFrame:
 
         type_ = ResetFrameType(d.pop("type"))
 
+        cursor = d.pop("cursor", UNSET)
+
         reset_frame = cls(
-            cursor=cursor,
             epoch=epoch,
             lost=lost,
             reason=reason,
             resume_from=resume_from,
             sid=sid,
             type_=type_,
+            cursor=cursor,
         )
 
         return reset_frame

@@ -20,8 +20,8 @@ class SeekFrame:
         sid (str): A subscription id that the client chooses. It must be unique within the session. Example: a.
         type_ (SeekFrameType):
         cursor (str | Unset): The position after this read. Continue with `from=cursor:…`. At most 8 KiB.
-        from_ (str | Unset): Where to start, as in the query of a stream; `latest` if neither this nor a cursor is
-            given.
+        from_ (str | Unset): Where to start, as in the query of a stream. Default: the cursor, `earliest` for a new
+            group, or else `latest`.
     """
 
     id: str

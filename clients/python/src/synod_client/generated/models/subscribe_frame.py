@@ -10,6 +10,7 @@ from ..types import UNSET, Unset
 
 if TYPE_CHECKING:
     from ..models.session_credit import SessionCredit
+    from ..models.session_group import SessionGroup
 
 
 T = TypeVar("T", bound="SubscribeFrame")
@@ -26,8 +27,10 @@ class SubscribeFrame:
         topic (str): The name of a topic. Example: orders.
         type_ (SubscribeFrameType):
         cursor (str | Unset): The position after this read. Continue with `from=cursor:…`. At most 8 KiB.
-        from_ (str | Unset): Where to start, as in the query of a stream; `latest` if neither this nor a cursor is
-            given.
+        from_ (str | Unset): Where to start, as in the query of a stream. Default: the cursor, `earliest` for a new
+            group, or else `latest`.
+        group (SessionGroup | Unset): Shares the records with the other subscribers of this group. Excludes `cursor` and
+            `partitions`.
         partitions (list[int] | Unset): Default: all partitions, including those added later.
     """
 
@@ -38,6 +41,7 @@ class SubscribeFrame:
     type_: SubscribeFrameType
     cursor: str | Unset = UNSET
     from_: str | Unset = UNSET
+    group: SessionGroup | Unset = UNSET
     partitions: list[int] | Unset = UNSET
 
     def to_dict(self) -> dict[str, Any]:
@@ -54,6 +58,10 @@ class SubscribeFrame:
         cursor = self.cursor
 
         from_ = self.from_
+
+        group: dict[str, Any] | Unset = UNSET
+        if not isinstance(self.group, Unset):
+            group = self.group.to_dict()
 
         partitions: list[int] | Unset = UNSET
         if not isinstance(self.partitions, Unset):
@@ -74,6 +82,8 @@ class SubscribeFrame:
             field_dict["cursor"] = cursor
         if from_ is not UNSET:
             field_dict["from"] = from_
+        if group is not UNSET:
+            field_dict["group"] = group
         if partitions is not UNSET:
             field_dict["partitions"] = partitions
 
@@ -82,6 +92,7 @@ class SubscribeFrame:
     @classmethod
     def from_dict(cls, src_dict: Mapping[str, Any]) -> Self:
         from ..models.session_credit import SessionCredit
+        from ..models.session_group import SessionGroup
 
         d = dict(src_dict)
         credit = SessionCredit.from_dict(d.pop("credit"))
@@ -98,6 +109,13 @@ class SubscribeFrame:
 
         from_ = d.pop("from", UNSET)
 
+        _group = d.pop("group", UNSET)
+        group: SessionGroup | Unset
+        if isinstance(_group, Unset):
+            group = UNSET
+        else:
+            group = SessionGroup.from_dict(_group)
+
         partitions = cast(list[int], d.pop("partitions", UNSET))
 
         subscribe_frame = cls(
@@ -108,6 +126,7 @@ class SubscribeFrame:
             type_=type_,
             cursor=cursor,
             from_=from_,
+            group=group,
             partitions=partitions,
         )
 

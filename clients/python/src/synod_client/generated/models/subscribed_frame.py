@@ -5,7 +5,9 @@ from typing import TYPE_CHECKING, Any, Self, TypeVar
 
 from attrs import define as _attrs_define
 
+from ..models.group_mode import GroupMode
 from ..models.subscribed_frame_type import SubscribedFrameType
+from ..types import UNSET, Unset
 
 if TYPE_CHECKING:
     from ..models.session_position import SessionPosition
@@ -19,24 +21,29 @@ class SubscribedFrame:
     """The subscription has started. Records follow from these positions.
 
     Attributes:
-        cursor (str): The position after this read. Continue with `from=cursor:…`. At most 8 KiB.
         epoch (int): Starts at 0 and increases whenever a seek or reset moves the subscription.
         id (str): A request id that the client chooses. The response repeats it.
         positions (list[SessionPosition]):
         sid (str): A subscription id that the client chooses. It must be unique within the session. Example: a.
         type_ (SubscribedFrameType):
+        cursor (str | Unset): The position after this frame. Omitted only for a group.
+        lease_ms (int | Unset): Groups only: the lease. Reconnect if no frame arrives for half of it.
+        member (str | Unset): The name of a member of an ordered group. Example: worker-1.
+        mode (GroupMode | Unset): `ordered`: each partition has one owner at a time. `queue`: each record is leased to
+            one worker at a time.
     """
 
-    cursor: str
     epoch: int
     id: str
     positions: list[SessionPosition]
     sid: str
     type_: SubscribedFrameType
+    cursor: str | Unset = UNSET
+    lease_ms: int | Unset = UNSET
+    member: str | Unset = UNSET
+    mode: GroupMode | Unset = UNSET
 
     def to_dict(self) -> dict[str, Any]:
-        cursor = self.cursor
-
         epoch = self.epoch
 
         id = self.id
@@ -50,11 +57,20 @@ class SubscribedFrame:
 
         type_ = self.type_.value
 
+        cursor = self.cursor
+
+        lease_ms = self.lease_ms
+
+        member = self.member
+
+        mode: str | Unset = UNSET
+        if not isinstance(self.mode, Unset):
+            mode = self.mode.value
+
         field_dict: dict[str, Any] = {}
 
         field_dict.update(
             {
-                "cursor": cursor,
                 "epoch": epoch,
                 "id": id,
                 "positions": positions,
@@ -62,6 +78,14 @@ class SubscribedFrame:
                 "type": type_,
             }
         )
+        if cursor is not UNSET:
+            field_dict["cursor"] = cursor
+        if lease_ms is not UNSET:
+            field_dict["leaseMs"] = lease_ms
+        if member is not UNSET:
+            field_dict["member"] = member
+        if mode is not UNSET:
+            field_dict["mode"] = mode
 
         return field_dict
 
@@ -70,8 +94,6 @@ class SubscribedFrame:
         from ..models.session_position import SessionPosition
 
         d = dict(src_dict)
-        cursor = d.pop("cursor")
-
         epoch = d.pop("epoch")
 
         id = d.pop("id")
@@ -87,13 +109,29 @@ class SubscribedFrame:
 
         type_ = SubscribedFrameType(d.pop("type"))
 
+        cursor = d.pop("cursor", UNSET)
+
+        lease_ms = d.pop("leaseMs", UNSET)
+
+        member = d.pop("member", UNSET)
+
+        _mode = d.pop("mode", UNSET)
+        mode: GroupMode | Unset
+        if isinstance(_mode, Unset):
+            mode = UNSET
+        else:
+            mode = GroupMode(_mode)
+
         subscribed_frame = cls(
-            cursor=cursor,
             epoch=epoch,
             id=id,
             positions=positions,
             sid=sid,
             type_=type_,
+            cursor=cursor,
+            lease_ms=lease_ms,
+            member=member,
+            mode=mode,
         )
 
         return subscribed_frame

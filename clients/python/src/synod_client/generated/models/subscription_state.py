@@ -5,6 +5,8 @@ from typing import TYPE_CHECKING, Any, Self, TypeVar
 
 from attrs import define as _attrs_define
 
+from ..types import UNSET, Unset
+
 if TYPE_CHECKING:
     from ..models.subscription_state_credit_left import SubscriptionStateCreditLeft
 
@@ -20,12 +22,14 @@ class SubscriptionState:
         high_watermark (int): The sum of its partitions’ high watermarks, as of their last read.
         lag (int): Records that are known and not yet sent.
         sid (str): A subscription id that the client chooses. It must be unique within the session. Example: a.
+        lease_ms (int | Unset): Groups only: the lease. Reconnect if no frame arrives for half of it.
     """
 
     credit_left: SubscriptionStateCreditLeft
     high_watermark: int
     lag: int
     sid: str
+    lease_ms: int | Unset = UNSET
 
     def to_dict(self) -> dict[str, Any]:
         credit_left = self.credit_left.to_dict()
@@ -35,6 +39,8 @@ class SubscriptionState:
         lag = self.lag
 
         sid = self.sid
+
+        lease_ms = self.lease_ms
 
         field_dict: dict[str, Any] = {}
 
@@ -46,6 +52,8 @@ class SubscriptionState:
                 "sid": sid,
             }
         )
+        if lease_ms is not UNSET:
+            field_dict["leaseMs"] = lease_ms
 
         return field_dict
 
@@ -62,11 +70,14 @@ class SubscriptionState:
 
         sid = d.pop("sid")
 
+        lease_ms = d.pop("leaseMs", UNSET)
+
         subscription_state = cls(
             credit_left=credit_left,
             high_watermark=high_watermark,
             lag=lag,
             sid=sid,
+            lease_ms=lease_ms,
         )
 
         return subscription_state

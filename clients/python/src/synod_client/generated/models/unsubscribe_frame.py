@@ -5,7 +5,9 @@ from typing import Any, Self, TypeVar
 
 from attrs import define as _attrs_define
 
+from ..models.unsubscribe_frame_rest import UnsubscribeFrameRest
 from ..models.unsubscribe_frame_type import UnsubscribeFrameType
+from ..types import UNSET, Unset
 
 T = TypeVar("T", bound="UnsubscribeFrame")
 
@@ -18,11 +20,14 @@ class UnsubscribeFrame:
         id (str): A request id that the client chooses. The response repeats it.
         sid (str): A subscription id that the client chooses. It must be unique within the session. Example: a.
         type_ (UnsubscribeFrameType):
+        rest (UnsubscribeFrameRest | Unset): Queue mode: the work on the unacknowledged records never began, so the
+            attempt does not count.
     """
 
     id: str
     sid: str
     type_: UnsubscribeFrameType
+    rest: UnsubscribeFrameRest | Unset = UNSET
 
     def to_dict(self) -> dict[str, Any]:
         id = self.id
@@ -30,6 +35,10 @@ class UnsubscribeFrame:
         sid = self.sid
 
         type_ = self.type_.value
+
+        rest: str | Unset = UNSET
+        if not isinstance(self.rest, Unset):
+            rest = self.rest.value
 
         field_dict: dict[str, Any] = {}
 
@@ -40,6 +49,8 @@ class UnsubscribeFrame:
                 "type": type_,
             }
         )
+        if rest is not UNSET:
+            field_dict["rest"] = rest
 
         return field_dict
 
@@ -52,10 +63,18 @@ class UnsubscribeFrame:
 
         type_ = UnsubscribeFrameType(d.pop("type"))
 
+        _rest = d.pop("rest", UNSET)
+        rest: UnsubscribeFrameRest | Unset
+        if isinstance(_rest, Unset):
+            rest = UNSET
+        else:
+            rest = UnsubscribeFrameRest(_rest)
+
         unsubscribe_frame = cls(
             id=id,
             sid=sid,
             type_=type_,
+            rest=rest,
         )
 
         return unsubscribe_frame

@@ -23,6 +23,7 @@ def _get_kwargs(
     producer_id: str | Unset = UNSET,
     producer_epoch: int | Unset = UNSET,
     producer_seq: int | Unset = UNSET,
+    producer_gaps: bool | Unset = UNSET,
     expected_offset: int | Unset = UNSET,
 ) -> dict[str, Any]:
     headers: dict[str, Any] = {}
@@ -37,6 +38,9 @@ def _get_kwargs(
 
     if not isinstance(producer_seq, Unset):
         headers["producer-seq"] = str(producer_seq)
+
+    if not isinstance(producer_gaps, Unset):
+        headers["producer-gaps"] = "true" if producer_gaps else "false"
 
     if not isinstance(expected_offset, Unset):
         headers["expected-offset"] = str(expected_offset)
@@ -177,6 +181,7 @@ def sync_detailed(
     producer_id: str | Unset = UNSET,
     producer_epoch: int | Unset = UNSET,
     producer_seq: int | Unset = UNSET,
+    producer_gaps: bool | Unset = UNSET,
     expected_offset: int | Unset = UNSET,
 ) -> Response[Any | BatchReceipt | Problem]:
     """Append up to 1,000 records
@@ -200,6 +205,8 @@ def sync_detailed(
             epoch.
         producer_seq (int | Unset): The sequence number of the first record. It starts at 0 in
             each partition.
+        producer_gaps (bool | Unset): Stores the output of a consumed record once. Producer-Seq
+            then numbers the whole request, may skip numbers, and continues across epochs.
         expected_offset (int | Unset): Append only if the first record gets this offset.
         body (Batch):
 
@@ -220,6 +227,7 @@ def sync_detailed(
         producer_id=producer_id,
         producer_epoch=producer_epoch,
         producer_seq=producer_seq,
+        producer_gaps=producer_gaps,
         expected_offset=expected_offset,
     )
 
@@ -241,6 +249,7 @@ def sync(
     producer_id: str | Unset = UNSET,
     producer_epoch: int | Unset = UNSET,
     producer_seq: int | Unset = UNSET,
+    producer_gaps: bool | Unset = UNSET,
     expected_offset: int | Unset = UNSET,
 ) -> Any | BatchReceipt | Problem | None:
     """Append up to 1,000 records
@@ -264,6 +273,8 @@ def sync(
             epoch.
         producer_seq (int | Unset): The sequence number of the first record. It starts at 0 in
             each partition.
+        producer_gaps (bool | Unset): Stores the output of a consumed record once. Producer-Seq
+            then numbers the whole request, may skip numbers, and continues across epochs.
         expected_offset (int | Unset): Append only if the first record gets this offset.
         body (Batch):
 
@@ -285,6 +296,7 @@ def sync(
         producer_id=producer_id,
         producer_epoch=producer_epoch,
         producer_seq=producer_seq,
+        producer_gaps=producer_gaps,
         expected_offset=expected_offset,
     ).parsed
 
@@ -300,6 +312,7 @@ async def asyncio_detailed(
     producer_id: str | Unset = UNSET,
     producer_epoch: int | Unset = UNSET,
     producer_seq: int | Unset = UNSET,
+    producer_gaps: bool | Unset = UNSET,
     expected_offset: int | Unset = UNSET,
 ) -> Response[Any | BatchReceipt | Problem]:
     """Append up to 1,000 records
@@ -323,6 +336,8 @@ async def asyncio_detailed(
             epoch.
         producer_seq (int | Unset): The sequence number of the first record. It starts at 0 in
             each partition.
+        producer_gaps (bool | Unset): Stores the output of a consumed record once. Producer-Seq
+            then numbers the whole request, may skip numbers, and continues across epochs.
         expected_offset (int | Unset): Append only if the first record gets this offset.
         body (Batch):
 
@@ -343,6 +358,7 @@ async def asyncio_detailed(
         producer_id=producer_id,
         producer_epoch=producer_epoch,
         producer_seq=producer_seq,
+        producer_gaps=producer_gaps,
         expected_offset=expected_offset,
     )
 
@@ -362,6 +378,7 @@ async def asyncio(
     producer_id: str | Unset = UNSET,
     producer_epoch: int | Unset = UNSET,
     producer_seq: int | Unset = UNSET,
+    producer_gaps: bool | Unset = UNSET,
     expected_offset: int | Unset = UNSET,
 ) -> Any | BatchReceipt | Problem | None:
     """Append up to 1,000 records
@@ -385,6 +402,8 @@ async def asyncio(
             epoch.
         producer_seq (int | Unset): The sequence number of the first record. It starts at 0 in
             each partition.
+        producer_gaps (bool | Unset): Stores the output of a consumed record once. Producer-Seq
+            then numbers the whole request, may skip numbers, and continues across epochs.
         expected_offset (int | Unset): Append only if the first record gets this offset.
         body (Batch):
 
@@ -407,6 +426,7 @@ async def asyncio(
             producer_id=producer_id,
             producer_epoch=producer_epoch,
             producer_seq=producer_seq,
+            producer_gaps=producer_gaps,
             expected_offset=expected_offset,
         )
     ).parsed

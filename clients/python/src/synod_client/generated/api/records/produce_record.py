@@ -25,6 +25,7 @@ def _get_kwargs(
     producer_id: str | Unset = UNSET,
     producer_epoch: int | Unset = UNSET,
     producer_seq: int | Unset = UNSET,
+    producer_gaps: bool | Unset = UNSET,
     expected_offset: int | Unset = UNSET,
     record_headers_base64: str | Unset = UNSET,
     record_timestamp: str | Unset = UNSET,
@@ -41,6 +42,9 @@ def _get_kwargs(
 
     if not isinstance(producer_seq, Unset):
         headers["producer-seq"] = str(producer_seq)
+
+    if not isinstance(producer_gaps, Unset):
+        headers["producer-gaps"] = "true" if producer_gaps else "false"
 
     if not isinstance(expected_offset, Unset):
         headers["expected-offset"] = str(expected_offset)
@@ -195,6 +199,7 @@ def sync_detailed(
     producer_id: str | Unset = UNSET,
     producer_epoch: int | Unset = UNSET,
     producer_seq: int | Unset = UNSET,
+    producer_gaps: bool | Unset = UNSET,
     expected_offset: int | Unset = UNSET,
     record_headers_base64: str | Unset = UNSET,
     record_timestamp: str | Unset = UNSET,
@@ -227,6 +232,8 @@ def sync_detailed(
             epoch.
         producer_seq (int | Unset): The sequence number of the first record. It starts at 0 in
             each partition.
+        producer_gaps (bool | Unset): Stores the output of a consumed record once. Producer-Seq
+            then numbers the whole request, may skip numbers, and continues across epochs.
         expected_offset (int | Unset): Append only if the first record gets this offset.
         record_headers_base64 (str | Unset): Record headers with values of any bytes, as
             `name=base64, name=base64`. Proxies cannot change the case of these names.
@@ -253,6 +260,7 @@ def sync_detailed(
         producer_id=producer_id,
         producer_epoch=producer_epoch,
         producer_seq=producer_seq,
+        producer_gaps=producer_gaps,
         expected_offset=expected_offset,
         record_headers_base64=record_headers_base64,
         record_timestamp=record_timestamp,
@@ -279,6 +287,7 @@ def sync(
     producer_id: str | Unset = UNSET,
     producer_epoch: int | Unset = UNSET,
     producer_seq: int | Unset = UNSET,
+    producer_gaps: bool | Unset = UNSET,
     expected_offset: int | Unset = UNSET,
     record_headers_base64: str | Unset = UNSET,
     record_timestamp: str | Unset = UNSET,
@@ -311,6 +320,8 @@ def sync(
             epoch.
         producer_seq (int | Unset): The sequence number of the first record. It starts at 0 in
             each partition.
+        producer_gaps (bool | Unset): Stores the output of a consumed record once. Producer-Seq
+            then numbers the whole request, may skip numbers, and continues across epochs.
         expected_offset (int | Unset): Append only if the first record gets this offset.
         record_headers_base64 (str | Unset): Record headers with values of any bytes, as
             `name=base64, name=base64`. Proxies cannot change the case of these names.
@@ -338,6 +349,7 @@ def sync(
         producer_id=producer_id,
         producer_epoch=producer_epoch,
         producer_seq=producer_seq,
+        producer_gaps=producer_gaps,
         expected_offset=expected_offset,
         record_headers_base64=record_headers_base64,
         record_timestamp=record_timestamp,
@@ -358,6 +370,7 @@ async def asyncio_detailed(
     producer_id: str | Unset = UNSET,
     producer_epoch: int | Unset = UNSET,
     producer_seq: int | Unset = UNSET,
+    producer_gaps: bool | Unset = UNSET,
     expected_offset: int | Unset = UNSET,
     record_headers_base64: str | Unset = UNSET,
     record_timestamp: str | Unset = UNSET,
@@ -390,6 +403,8 @@ async def asyncio_detailed(
             epoch.
         producer_seq (int | Unset): The sequence number of the first record. It starts at 0 in
             each partition.
+        producer_gaps (bool | Unset): Stores the output of a consumed record once. Producer-Seq
+            then numbers the whole request, may skip numbers, and continues across epochs.
         expected_offset (int | Unset): Append only if the first record gets this offset.
         record_headers_base64 (str | Unset): Record headers with values of any bytes, as
             `name=base64, name=base64`. Proxies cannot change the case of these names.
@@ -416,6 +431,7 @@ async def asyncio_detailed(
         producer_id=producer_id,
         producer_epoch=producer_epoch,
         producer_seq=producer_seq,
+        producer_gaps=producer_gaps,
         expected_offset=expected_offset,
         record_headers_base64=record_headers_base64,
         record_timestamp=record_timestamp,
@@ -440,6 +456,7 @@ async def asyncio(
     producer_id: str | Unset = UNSET,
     producer_epoch: int | Unset = UNSET,
     producer_seq: int | Unset = UNSET,
+    producer_gaps: bool | Unset = UNSET,
     expected_offset: int | Unset = UNSET,
     record_headers_base64: str | Unset = UNSET,
     record_timestamp: str | Unset = UNSET,
@@ -472,6 +489,8 @@ async def asyncio(
             epoch.
         producer_seq (int | Unset): The sequence number of the first record. It starts at 0 in
             each partition.
+        producer_gaps (bool | Unset): Stores the output of a consumed record once. Producer-Seq
+            then numbers the whole request, may skip numbers, and continues across epochs.
         expected_offset (int | Unset): Append only if the first record gets this offset.
         record_headers_base64 (str | Unset): Record headers with values of any bytes, as
             `name=base64, name=base64`. Proxies cannot change the case of these names.
@@ -500,6 +519,7 @@ async def asyncio(
             producer_id=producer_id,
             producer_epoch=producer_epoch,
             producer_seq=producer_seq,
+            producer_gaps=producer_gaps,
             expected_offset=expected_offset,
             record_headers_base64=record_headers_base64,
             record_timestamp=record_timestamp,

@@ -5,6 +5,7 @@ from urllib.parse import quote
 import httpx
 
 from ...client import AuthenticatedClient, Client
+from ...models.group_mode import GroupMode
 from ...models.problem import Problem
 from ...models.subscribe_topic_consistency import SubscribeTopicConsistency
 from ...models.subscribe_topic_redirect import SubscribeTopicRedirect
@@ -22,6 +23,9 @@ def _get_kwargs(
     batch: int | Unset = UNSET,
     max_bytes: int | Unset = UNSET,
     values: SubscribeTopicValues | Unset = UNSET,
+    group: str | Unset = UNSET,
+    mode: GroupMode | Unset = UNSET,
+    member: str | Unset = UNSET,
     read_after: str | Unset = UNSET,
 ) -> dict[str, Any]:
     headers: dict[str, Any] = {}
@@ -55,6 +59,16 @@ def _get_kwargs(
         json_values = values.value
 
     params["values"] = json_values
+
+    params["group"] = group
+
+    json_mode: str | Unset = UNSET
+    if not isinstance(mode, Unset):
+        json_mode = mode.value
+
+    params["mode"] = json_mode
+
+    params["member"] = member
 
     params = {k: v for k, v in params.items() if v is not UNSET and v is not None}
 
@@ -95,6 +109,11 @@ def _parse_response(
         response_404 = Problem.from_dict(response.json())
 
         return response_404
+
+    if response.status_code == 409:
+        response_409 = Problem.from_dict(response.json())
+
+        return response_409
 
     if response.status_code == 410:
         response_410 = Problem.from_dict(response.json())
@@ -148,6 +167,9 @@ def sync_detailed(
     batch: int | Unset = UNSET,
     max_bytes: int | Unset = UNSET,
     values: SubscribeTopicValues | Unset = UNSET,
+    group: str | Unset = UNSET,
+    mode: GroupMode | Unset = UNSET,
+    member: str | Unset = UNSET,
     read_after: str | Unset = UNSET,
 ) -> Response[Any | Problem]:
     """Subscribe over WebSocket: each text frame is one record as JSON
@@ -176,6 +198,10 @@ def sync_detailed(
             reference: its position, `omitted: true`, the `size` of its value, and the `href` to fetch
             it from.
         values (SubscribeTopicValues | Unset): `only` sends the values without metadata.
+        group (str | Unset): The name of a consumer group. Example: mailer.
+        mode (GroupMode | Unset): `ordered`: each partition has one owner at a time. `queue`: each
+            record is leased to one worker at a time.
+        member (str | Unset): The name of a member of an ordered group. Example: worker-1.
         read_after (str | Unset): A comma-separated list of partition@offset from receipts. The
             read waits for these records, so you can read your own writes on any broker. Example:
             0@17.
@@ -197,6 +223,9 @@ def sync_detailed(
         batch=batch,
         max_bytes=max_bytes,
         values=values,
+        group=group,
+        mode=mode,
+        member=member,
         read_after=read_after,
     )
 
@@ -218,6 +247,9 @@ def sync(
     batch: int | Unset = UNSET,
     max_bytes: int | Unset = UNSET,
     values: SubscribeTopicValues | Unset = UNSET,
+    group: str | Unset = UNSET,
+    mode: GroupMode | Unset = UNSET,
+    member: str | Unset = UNSET,
     read_after: str | Unset = UNSET,
 ) -> Any | Problem | None:
     """Subscribe over WebSocket: each text frame is one record as JSON
@@ -246,6 +278,10 @@ def sync(
             reference: its position, `omitted: true`, the `size` of its value, and the `href` to fetch
             it from.
         values (SubscribeTopicValues | Unset): `only` sends the values without metadata.
+        group (str | Unset): The name of a consumer group. Example: mailer.
+        mode (GroupMode | Unset): `ordered`: each partition has one owner at a time. `queue`: each
+            record is leased to one worker at a time.
+        member (str | Unset): The name of a member of an ordered group. Example: worker-1.
         read_after (str | Unset): A comma-separated list of partition@offset from receipts. The
             read waits for these records, so you can read your own writes on any broker. Example:
             0@17.
@@ -268,6 +304,9 @@ def sync(
         batch=batch,
         max_bytes=max_bytes,
         values=values,
+        group=group,
+        mode=mode,
+        member=member,
         read_after=read_after,
     ).parsed
 
@@ -283,6 +322,9 @@ async def asyncio_detailed(
     batch: int | Unset = UNSET,
     max_bytes: int | Unset = UNSET,
     values: SubscribeTopicValues | Unset = UNSET,
+    group: str | Unset = UNSET,
+    mode: GroupMode | Unset = UNSET,
+    member: str | Unset = UNSET,
     read_after: str | Unset = UNSET,
 ) -> Response[Any | Problem]:
     """Subscribe over WebSocket: each text frame is one record as JSON
@@ -311,6 +353,10 @@ async def asyncio_detailed(
             reference: its position, `omitted: true`, the `size` of its value, and the `href` to fetch
             it from.
         values (SubscribeTopicValues | Unset): `only` sends the values without metadata.
+        group (str | Unset): The name of a consumer group. Example: mailer.
+        mode (GroupMode | Unset): `ordered`: each partition has one owner at a time. `queue`: each
+            record is leased to one worker at a time.
+        member (str | Unset): The name of a member of an ordered group. Example: worker-1.
         read_after (str | Unset): A comma-separated list of partition@offset from receipts. The
             read waits for these records, so you can read your own writes on any broker. Example:
             0@17.
@@ -332,6 +378,9 @@ async def asyncio_detailed(
         batch=batch,
         max_bytes=max_bytes,
         values=values,
+        group=group,
+        mode=mode,
+        member=member,
         read_after=read_after,
     )
 
@@ -351,6 +400,9 @@ async def asyncio(
     batch: int | Unset = UNSET,
     max_bytes: int | Unset = UNSET,
     values: SubscribeTopicValues | Unset = UNSET,
+    group: str | Unset = UNSET,
+    mode: GroupMode | Unset = UNSET,
+    member: str | Unset = UNSET,
     read_after: str | Unset = UNSET,
 ) -> Any | Problem | None:
     """Subscribe over WebSocket: each text frame is one record as JSON
@@ -379,6 +431,10 @@ async def asyncio(
             reference: its position, `omitted: true`, the `size` of its value, and the `href` to fetch
             it from.
         values (SubscribeTopicValues | Unset): `only` sends the values without metadata.
+        group (str | Unset): The name of a consumer group. Example: mailer.
+        mode (GroupMode | Unset): `ordered`: each partition has one owner at a time. `queue`: each
+            record is leased to one worker at a time.
+        member (str | Unset): The name of a member of an ordered group. Example: worker-1.
         read_after (str | Unset): A comma-separated list of partition@offset from receipts. The
             read waits for these records, so you can read your own writes on any broker. Example:
             0@17.
@@ -402,6 +458,9 @@ async def asyncio(
             batch=batch,
             max_bytes=max_bytes,
             values=values,
+            group=group,
+            mode=mode,
+            member=member,
             read_after=read_after,
         )
     ).parsed

@@ -1,0 +1,262 @@
+from http import HTTPStatus
+from typing import Any
+from urllib.parse import quote
+
+import httpx
+
+from ...client import AuthenticatedClient, Client
+from ...models.group_info import GroupInfo
+from ...models.group_spec import GroupSpec
+from ...models.problem import Problem
+from ...types import UNSET, Response, Unset
+
+
+def _get_kwargs(
+    topic: str,
+    group: str,
+    *,
+    body: GroupSpec | Unset = UNSET,
+) -> dict[str, Any]:
+    headers: dict[str, Any] = {}
+
+    _kwargs: dict[str, Any] = {
+        "method": "put",
+        "url": "/v1/topics/{topic}/groups/{group}".format(
+            topic=quote(str(topic), safe=""),
+            group=quote(str(group), safe=""),
+        ),
+    }
+
+    if not isinstance(body, Unset):
+        _kwargs["json"] = body.to_dict()
+
+    headers["Content-Type"] = "application/json"
+
+    _kwargs["headers"] = headers
+    return _kwargs
+
+
+def _parse_response(
+    *, client: AuthenticatedClient | Client, response: httpx.Response
+) -> GroupInfo | Problem:
+    if response.status_code == 200:
+        response_200 = GroupInfo.from_dict(response.json())
+
+        return response_200
+
+    if response.status_code == 201:
+        response_201 = GroupInfo.from_dict(response.json())
+
+        return response_201
+
+    if response.status_code == 400:
+        response_400 = Problem.from_dict(response.json())
+
+        return response_400
+
+    if response.status_code == 403:
+        response_403 = Problem.from_dict(response.json())
+
+        return response_403
+
+    if response.status_code == 404:
+        response_404 = Problem.from_dict(response.json())
+
+        return response_404
+
+    if response.status_code == 409:
+        response_409 = Problem.from_dict(response.json())
+
+        return response_409
+
+    if response.status_code == 410:
+        response_410 = Problem.from_dict(response.json())
+
+        return response_410
+
+    if response.status_code == 413:
+        response_413 = Problem.from_dict(response.json())
+
+        return response_413
+
+    if response.status_code == 415:
+        response_415 = Problem.from_dict(response.json())
+
+        return response_415
+
+    if response.status_code == 416:
+        response_416 = Problem.from_dict(response.json())
+
+        return response_416
+
+    if response.status_code == 422:
+        response_422 = Problem.from_dict(response.json())
+
+        return response_422
+
+    if response.status_code == 503:
+        response_503 = Problem.from_dict(response.json())
+
+        return response_503
+
+    if response.status_code == 504:
+        response_504 = Problem.from_dict(response.json())
+
+        return response_504
+
+    response_default = Problem.from_dict(response.json())
+
+    return response_default
+
+
+def _build_response(
+    *, client: AuthenticatedClient | Client, response: httpx.Response
+) -> Response[GroupInfo | Problem]:
+    return Response(
+        status_code=HTTPStatus(response.status_code),
+        content=response.content,
+        headers=response.headers,
+        parsed=_parse_response(client=client, response=response),
+    )
+
+
+def sync_detailed(
+    topic: str,
+    group: str,
+    *,
+    client: AuthenticatedClient | Client,
+    body: GroupSpec | Unset = UNSET,
+) -> Response[GroupInfo | Problem]:
+    """Create a consumer group
+
+     The default mode is `ordered`. Does nothing if the group exists and matches the body. Omitted fields
+    and `from` are not compared.
+
+    Args:
+        topic (str): The name of a topic. Example: orders.
+        group (str): The name of a consumer group. Example: mailer.
+        body (GroupSpec | Unset):
+
+    Raises:
+        errors.UnexpectedStatus: If the server returns an undocumented status code and Client.raise_on_unexpected_status is True.
+        httpx.TimeoutException: If the request takes longer than Client.timeout.
+
+    Returns:
+        Response[GroupInfo | Problem]
+    """
+
+    kwargs = _get_kwargs(
+        topic=topic,
+        group=group,
+        body=body,
+    )
+
+    response = client.get_httpx_client().request(
+        **kwargs,
+    )
+
+    return _build_response(client=client, response=response)
+
+
+def sync(
+    topic: str,
+    group: str,
+    *,
+    client: AuthenticatedClient | Client,
+    body: GroupSpec | Unset = UNSET,
+) -> GroupInfo | Problem | None:
+    """Create a consumer group
+
+     The default mode is `ordered`. Does nothing if the group exists and matches the body. Omitted fields
+    and `from` are not compared.
+
+    Args:
+        topic (str): The name of a topic. Example: orders.
+        group (str): The name of a consumer group. Example: mailer.
+        body (GroupSpec | Unset):
+
+    Raises:
+        errors.UnexpectedStatus: If the server returns an undocumented status code and Client.raise_on_unexpected_status is True.
+        httpx.TimeoutException: If the request takes longer than Client.timeout.
+
+    Returns:
+        GroupInfo | Problem
+    """
+
+    return sync_detailed(
+        topic=topic,
+        group=group,
+        client=client,
+        body=body,
+    ).parsed
+
+
+async def asyncio_detailed(
+    topic: str,
+    group: str,
+    *,
+    client: AuthenticatedClient | Client,
+    body: GroupSpec | Unset = UNSET,
+) -> Response[GroupInfo | Problem]:
+    """Create a consumer group
+
+     The default mode is `ordered`. Does nothing if the group exists and matches the body. Omitted fields
+    and `from` are not compared.
+
+    Args:
+        topic (str): The name of a topic. Example: orders.
+        group (str): The name of a consumer group. Example: mailer.
+        body (GroupSpec | Unset):
+
+    Raises:
+        errors.UnexpectedStatus: If the server returns an undocumented status code and Client.raise_on_unexpected_status is True.
+        httpx.TimeoutException: If the request takes longer than Client.timeout.
+
+    Returns:
+        Response[GroupInfo | Problem]
+    """
+
+    kwargs = _get_kwargs(
+        topic=topic,
+        group=group,
+        body=body,
+    )
+
+    response = await client.get_async_httpx_client().request(**kwargs)
+
+    return _build_response(client=client, response=response)
+
+
+async def asyncio(
+    topic: str,
+    group: str,
+    *,
+    client: AuthenticatedClient | Client,
+    body: GroupSpec | Unset = UNSET,
+) -> GroupInfo | Problem | None:
+    """Create a consumer group
+
+     The default mode is `ordered`. Does nothing if the group exists and matches the body. Omitted fields
+    and `from` are not compared.
+
+    Args:
+        topic (str): The name of a topic. Example: orders.
+        group (str): The name of a consumer group. Example: mailer.
+        body (GroupSpec | Unset):
+
+    Raises:
+        errors.UnexpectedStatus: If the server returns an undocumented status code and Client.raise_on_unexpected_status is True.
+        httpx.TimeoutException: If the request takes longer than Client.timeout.
+
+    Returns:
+        GroupInfo | Problem
+    """
+
+    return (
+        await asyncio_detailed(
+            topic=topic,
+            group=group,
+            client=client,
+            body=body,
+        )
+    ).parsed

@@ -1,0 +1,266 @@
+from http import HTTPStatus
+from typing import Any
+from urllib.parse import quote
+
+import httpx
+
+from ...client import AuthenticatedClient, Client
+from ...models.group_seek import GroupSeek
+from ...models.group_seek_result import GroupSeekResult
+from ...models.problem import Problem
+from ...types import UNSET, Response, Unset
+
+
+def _get_kwargs(
+    topic: str,
+    group: str,
+    *,
+    body: GroupSeek,
+    if_match: str | Unset = UNSET,
+) -> dict[str, Any]:
+    headers: dict[str, Any] = {}
+    if not isinstance(if_match, Unset):
+        headers["if-match"] = if_match
+
+    _kwargs: dict[str, Any] = {
+        "method": "post",
+        "url": "/v1/topics/{topic}/groups/{group}/seek".format(
+            topic=quote(str(topic), safe=""),
+            group=quote(str(group), safe=""),
+        ),
+    }
+
+    _kwargs["json"] = body.to_dict()
+
+    headers["Content-Type"] = "application/json"
+
+    _kwargs["headers"] = headers
+    return _kwargs
+
+
+def _parse_response(
+    *, client: AuthenticatedClient | Client, response: httpx.Response
+) -> GroupSeekResult | Problem:
+    if response.status_code == 200:
+        response_200 = GroupSeekResult.from_dict(response.json())
+
+        return response_200
+
+    if response.status_code == 400:
+        response_400 = Problem.from_dict(response.json())
+
+        return response_400
+
+    if response.status_code == 403:
+        response_403 = Problem.from_dict(response.json())
+
+        return response_403
+
+    if response.status_code == 404:
+        response_404 = Problem.from_dict(response.json())
+
+        return response_404
+
+    if response.status_code == 410:
+        response_410 = Problem.from_dict(response.json())
+
+        return response_410
+
+    if response.status_code == 412:
+        response_412 = Problem.from_dict(response.json())
+
+        return response_412
+
+    if response.status_code == 413:
+        response_413 = Problem.from_dict(response.json())
+
+        return response_413
+
+    if response.status_code == 415:
+        response_415 = Problem.from_dict(response.json())
+
+        return response_415
+
+    if response.status_code == 416:
+        response_416 = Problem.from_dict(response.json())
+
+        return response_416
+
+    if response.status_code == 503:
+        response_503 = Problem.from_dict(response.json())
+
+        return response_503
+
+    if response.status_code == 504:
+        response_504 = Problem.from_dict(response.json())
+
+        return response_504
+
+    response_default = Problem.from_dict(response.json())
+
+    return response_default
+
+
+def _build_response(
+    *, client: AuthenticatedClient | Client, response: httpx.Response
+) -> Response[GroupSeekResult | Problem]:
+    return Response(
+        status_code=HTTPStatus(response.status_code),
+        content=response.content,
+        headers=response.headers,
+        parsed=_parse_response(client=client, response=response),
+    )
+
+
+def sync_detailed(
+    topic: str,
+    group: str,
+    *,
+    client: AuthenticatedClient | Client,
+    body: GroupSeek,
+    if_match: str | Unset = UNSET,
+) -> Response[GroupSeekResult | Problem]:
+    """Move a consumer group to another position
+
+     Skips records, or delivers them again. Workers can keep running. The group forgets the retries and
+    parked records of the partitions that it moves.
+
+    Args:
+        topic (str): The name of a topic. Example: orders.
+        group (str): The name of a consumer group. Example: mailer.
+        if_match (str | Unset): Apply the request only if the group still has this ETag.
+        body (GroupSeek):
+
+    Raises:
+        errors.UnexpectedStatus: If the server returns an undocumented status code and Client.raise_on_unexpected_status is True.
+        httpx.TimeoutException: If the request takes longer than Client.timeout.
+
+    Returns:
+        Response[GroupSeekResult | Problem]
+    """
+
+    kwargs = _get_kwargs(
+        topic=topic,
+        group=group,
+        body=body,
+        if_match=if_match,
+    )
+
+    response = client.get_httpx_client().request(
+        **kwargs,
+    )
+
+    return _build_response(client=client, response=response)
+
+
+def sync(
+    topic: str,
+    group: str,
+    *,
+    client: AuthenticatedClient | Client,
+    body: GroupSeek,
+    if_match: str | Unset = UNSET,
+) -> GroupSeekResult | Problem | None:
+    """Move a consumer group to another position
+
+     Skips records, or delivers them again. Workers can keep running. The group forgets the retries and
+    parked records of the partitions that it moves.
+
+    Args:
+        topic (str): The name of a topic. Example: orders.
+        group (str): The name of a consumer group. Example: mailer.
+        if_match (str | Unset): Apply the request only if the group still has this ETag.
+        body (GroupSeek):
+
+    Raises:
+        errors.UnexpectedStatus: If the server returns an undocumented status code and Client.raise_on_unexpected_status is True.
+        httpx.TimeoutException: If the request takes longer than Client.timeout.
+
+    Returns:
+        GroupSeekResult | Problem
+    """
+
+    return sync_detailed(
+        topic=topic,
+        group=group,
+        client=client,
+        body=body,
+        if_match=if_match,
+    ).parsed
+
+
+async def asyncio_detailed(
+    topic: str,
+    group: str,
+    *,
+    client: AuthenticatedClient | Client,
+    body: GroupSeek,
+    if_match: str | Unset = UNSET,
+) -> Response[GroupSeekResult | Problem]:
+    """Move a consumer group to another position
+
+     Skips records, or delivers them again. Workers can keep running. The group forgets the retries and
+    parked records of the partitions that it moves.
+
+    Args:
+        topic (str): The name of a topic. Example: orders.
+        group (str): The name of a consumer group. Example: mailer.
+        if_match (str | Unset): Apply the request only if the group still has this ETag.
+        body (GroupSeek):
+
+    Raises:
+        errors.UnexpectedStatus: If the server returns an undocumented status code and Client.raise_on_unexpected_status is True.
+        httpx.TimeoutException: If the request takes longer than Client.timeout.
+
+    Returns:
+        Response[GroupSeekResult | Problem]
+    """
+
+    kwargs = _get_kwargs(
+        topic=topic,
+        group=group,
+        body=body,
+        if_match=if_match,
+    )
+
+    response = await client.get_async_httpx_client().request(**kwargs)
+
+    return _build_response(client=client, response=response)
+
+
+async def asyncio(
+    topic: str,
+    group: str,
+    *,
+    client: AuthenticatedClient | Client,
+    body: GroupSeek,
+    if_match: str | Unset = UNSET,
+) -> GroupSeekResult | Problem | None:
+    """Move a consumer group to another position
+
+     Skips records, or delivers them again. Workers can keep running. The group forgets the retries and
+    parked records of the partitions that it moves.
+
+    Args:
+        topic (str): The name of a topic. Example: orders.
+        group (str): The name of a consumer group. Example: mailer.
+        if_match (str | Unset): Apply the request only if the group still has this ETag.
+        body (GroupSeek):
+
+    Raises:
+        errors.UnexpectedStatus: If the server returns an undocumented status code and Client.raise_on_unexpected_status is True.
+        httpx.TimeoutException: If the request takes longer than Client.timeout.
+
+    Returns:
+        GroupSeekResult | Problem
+    """
+
+    return (
+        await asyncio_detailed(
+            topic=topic,
+            group=group,
+            client=client,
+            body=body,
+            if_match=if_match,
+        )
+    ).parsed

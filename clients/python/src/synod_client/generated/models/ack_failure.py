@@ -1,0 +1,72 @@
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import Any, Self, TypeVar
+
+from attrs import define as _attrs_define
+
+from ..types import UNSET, Unset
+
+T = TypeVar("T", bound="AckFailure")
+
+
+@_attrs_define
+class AckFailure:
+    """
+    Attributes:
+        record (str): A record, as partition@offset. Example: 0@17.
+        delay_ms (int | Unset): The time until the next attempt. Default: the group’s backoff.
+        fence (int | Unset): Ordered mode: the fence from `assigned`. Without it, only records that were sent since then
+            count.
+        reason (str | Unset): Shown if the record is parked. The broker keeps the first 200 bytes.
+    """
+
+    record: str
+    delay_ms: int | Unset = UNSET
+    fence: int | Unset = UNSET
+    reason: str | Unset = UNSET
+
+    def to_dict(self) -> dict[str, Any]:
+        record = self.record
+
+        delay_ms = self.delay_ms
+
+        fence = self.fence
+
+        reason = self.reason
+
+        field_dict: dict[str, Any] = {}
+
+        field_dict.update(
+            {
+                "record": record,
+            }
+        )
+        if delay_ms is not UNSET:
+            field_dict["delayMs"] = delay_ms
+        if fence is not UNSET:
+            field_dict["fence"] = fence
+        if reason is not UNSET:
+            field_dict["reason"] = reason
+
+        return field_dict
+
+    @classmethod
+    def from_dict(cls, src_dict: Mapping[str, Any]) -> Self:
+        d = dict(src_dict)
+        record = d.pop("record")
+
+        delay_ms = d.pop("delayMs", UNSET)
+
+        fence = d.pop("fence", UNSET)
+
+        reason = d.pop("reason", UNSET)
+
+        ack_failure = cls(
+            record=record,
+            delay_ms=delay_ms,
+            fence=fence,
+            reason=reason,
+        )
+
+        return ack_failure

@@ -1,0 +1,8 @@
+from enum import StrEnum
+
+
+class AssignedFrameType(StrEnum):
+    ASSIGNED = "assigned"
+
+    def __str__(self) -> str:
+        return str(self.value)

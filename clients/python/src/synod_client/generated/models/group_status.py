@@ -1,0 +1,223 @@
+from __future__ import annotations
+
+import datetime
+from collections.abc import Mapping
+from typing import TYPE_CHECKING, Any, Self, TypeVar
+
+from attrs import define as _attrs_define
+from attrs import field as _attrs_field
+
+from ..models.group_mode import GroupMode
+from ..models.group_status_blocked_by import GroupStatusBlockedBy
+from ..types import UNSET, Unset
+
+if TYPE_CHECKING:
+    from ..models.group_config import GroupConfig
+    from ..models.group_member import GroupMember
+    from ..models.group_partition import GroupPartition
+
+
+T = TypeVar("T", bound="GroupStatus")
+
+
+@_attrs_define
+class GroupStatus:
+    """
+    Attributes:
+        config (GroupConfig):
+        coordinator (str): The broker that currently manages the group. Example: 1.
+        id (str): Changes if the group is deleted and created again.
+        lag (int): Retained records that are neither acknowledged nor parked.
+        lag_ms (int): The age of the oldest record that counts as lag, or 0.
+        lost (int): Records that were trimmed before they were acknowledged.
+        members (list[GroupMember]):
+        mode (GroupMode): `ordered`: each partition has one owner at a time. `queue`: each record is leased to one
+            worker at a time.
+        name (str): The name of a consumer group. Example: mailer.
+        open_ (int): Records that count towards `openMax`: leased, waiting or parked.
+        parked (int): Records that have used up their attempts.
+        partitions (list[GroupPartition]):
+        paused (bool): A paused group delivers no records. Workers can still settle the ones they have.
+        topic (str): The name of a topic. Example: orders.
+        used_at (datetime.datetime): When the group was last used. Example: 2026-01-31 12:00:00+00:00.
+        blocked_by (GroupStatusBlockedBy | Unset): Present while too many records are open to start new ones. Names the
+            state of most of them. `key`: they wait for a busy key. `shard`: the groups that are stored together have
+            reached their shared limit.
+    """
+
+    config: GroupConfig
+    coordinator: str
+    id: str
+    lag: int
+    lag_ms: int
+    lost: int
+    members: list[GroupMember]
+    mode: GroupMode
+    name: str
+    open_: int
+    parked: int
+    partitions: list[GroupPartition]
+    paused: bool
+    topic: str
+    used_at: datetime.datetime
+    blocked_by: GroupStatusBlockedBy | Unset = UNSET
+    additional_properties: dict[str, Any] = _attrs_field(init=False, factory=dict)
+
+    def to_dict(self) -> dict[str, Any]:
+        config = self.config.to_dict()
+
+        coordinator = self.coordinator
+
+        id = self.id
+
+        lag = self.lag
+
+        lag_ms = self.lag_ms
+
+        lost = self.lost
+
+        members = []
+        for members_item_data in self.members:
+            members_item = members_item_data.to_dict()
+            members.append(members_item)
+
+        mode = self.mode.value
+
+        name = self.name
+
+        open_ = self.open_
+
+        parked = self.parked
+
+        partitions = []
+        for partitions_item_data in self.partitions:
+            partitions_item = partitions_item_data.to_dict()
+            partitions.append(partitions_item)
+
+        paused = self.paused
+
+        topic = self.topic
+
+        used_at = self.used_at.isoformat()
+
+        blocked_by: str | Unset = UNSET
+        if not isinstance(self.blocked_by, Unset):
+            blocked_by = self.blocked_by.value
+
+        field_dict: dict[str, Any] = {}
+        field_dict.update(self.additional_properties)
+        field_dict.update(
+            {
+                "config": config,
+                "coordinator": coordinator,
+                "id": id,
+                "lag": lag,
+                "lagMs": lag_ms,
+                "lost": lost,
+                "members": members,
+                "mode": mode,
+                "name": name,
+                "open": open_,
+                "parked": parked,
+                "partitions": partitions,
+                "paused": paused,
+                "topic": topic,
+                "usedAt": used_at,
+            }
+        )
+        if blocked_by is not UNSET:
+            field_dict["blockedBy"] = blocked_by
+
+        return field_dict
+
+    @classmethod
+    def from_dict(cls, src_dict: Mapping[str, Any]) -> Self:
+        from ..models.group_config import GroupConfig
+        from ..models.group_member import GroupMember
+        from ..models.group_partition import GroupPartition
+
+        d = dict(src_dict)
+        config = GroupConfig.from_dict(d.pop("config"))
+
+        coordinator = d.pop("coordinator")
+
+        id = d.pop("id")
+
+        lag = d.pop("lag")
+
+        lag_ms = d.pop("lagMs")
+
+        lost = d.pop("lost")
+
+        members = []
+        _members = d.pop("members")
+        for members_item_data in _members:
+            members_item = GroupMember.from_dict(members_item_data)
+
+            members.append(members_item)
+
+        mode = GroupMode(d.pop("mode"))
+
+        name = d.pop("name")
+
+        open_ = d.pop("open")
+
+        parked = d.pop("parked")
+
+        partitions = []
+        _partitions = d.pop("partitions")
+        for partitions_item_data in _partitions:
+            partitions_item = GroupPartition.from_dict(partitions_item_data)
+
+            partitions.append(partitions_item)
+
+        paused = d.pop("paused")
+
+        topic = d.pop("topic")
+
+        used_at = datetime.datetime.fromisoformat(d.pop("usedAt"))
+
+        _blocked_by = d.pop("blockedBy", UNSET)
+        blocked_by: GroupStatusBlockedBy | Unset
+        if isinstance(_blocked_by, Unset):
+            blocked_by = UNSET
+        else:
+            blocked_by = GroupStatusBlockedBy(_blocked_by)
+
+        group_status = cls(
+            config=config,
+            coordinator=coordinator,
+            id=id,
+            lag=lag,
+            lag_ms=lag_ms,
+            lost=lost,
+            members=members,
+            mode=mode,
+            name=name,
+            open_=open_,
+            parked=parked,
+            partitions=partitions,
+            paused=paused,
+            topic=topic,
+            used_at=used_at,
+            blocked_by=blocked_by,
+        )
+
+        group_status.additional_properties = d
+        return group_status
+
+    @property
+    def additional_keys(self) -> list[str]:
+        return list(self.additional_properties.keys())
+
+    def __getitem__(self, key: str) -> Any:
+        return self.additional_properties[key]
+
+    def __setitem__(self, key: str, value: Any) -> None:
+        self.additional_properties[key] = value
+
+    def __delitem__(self, key: str) -> None:
+        del self.additional_properties[key]
+
+    def __contains__(self, key: str) -> bool:
+        return key in self.additional_properties
