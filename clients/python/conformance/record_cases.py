@@ -103,7 +103,7 @@ class RecordCases:
             return frame
 
         seen: list[Record] = []
-        with patch("synod_client.session.decode_frame", counting):
+        with patch("synod_client.connection.decode_frame", counting):
             async with self._client.subscribe(TOPIC, credit=CREDIT) as records:
                 async for record in records:
                     # Give the broker time to exceed the credit.

@@ -1,3 +1,8 @@
 #!/bin/sh
 here=$(cd "$(dirname "$0")" && pwd)
-PYTHONPATH="$here/../src" PYTHONDONTWRITEBYTECODE=1 exec "$here/../.cache/conformance/bin/python" "$here/main.py" "$@"
+program=main
+if [ "$1" = worker ]; then
+  program=worker
+  shift
+fi
+PYTHONPATH="$here/../src" PYTHONDONTWRITEBYTECODE=1 exec "$here/../.cache/conformance/bin/python" "$here/$program.py" "$@"

@@ -1,6 +1,9 @@
 """Client of Synod, a replicated, durable message log."""
 
 from .client import SynodClient
+from .groups.link import GroupMode
+from .groups.loop import GroupSubscription
+from .groups.record import GroupRecord
 from .ingest import IngestResult
 from .problem import NoAnswer, SynodError, SynodProblem
 from .records import Batch, NewRecord, Page, Receipt, Record
@@ -11,6 +14,9 @@ __all__ = [
     "Batch",
     "BatchSubscription",
     "Credit",
+    "GroupMode",
+    "GroupRecord",
+    "GroupSubscription",
     "IngestResult",
     "NewRecord",
     "NoAnswer",

@@ -5,7 +5,7 @@ import random
 import re
 import time
 from collections.abc import Mapping, Sequence
-from urllib.parse import urlencode
+from urllib.parse import quote, urlencode
 
 import httpx
 
@@ -150,6 +150,10 @@ class Brokers:
         if not sent.cancelled():
             # Retrieve the exception, or asyncio logs it.
             sent.exception()
+
+
+def topic_path(topic: str) -> str:
+    return f"/v1/topics/{quote(topic, safe='')}"
 
 
 def wait_of(path: str) -> float:

@@ -1,19 +1,24 @@
-"""The client: produce, read, subscribe."""
+"""The client: produce, read, subscribe, work in a group."""
 
+import asyncio
 import json
-import secrets
 from collections.abc import AsyncIterator, Mapping, Sequence
 from types import TracebackType
 from typing import Any, Literal, Self
-from urllib.parse import quote
 
 import httpx
 
-from .brokers import Brokers, Query, wait_of
+from .brokers import Brokers, Query, topic_path, wait_of
 from .feed import Feed, Start
+from .groups.consumer import Consumer
+from .groups.link import GroupMode, Membership
+from .groups.loop import GroupSubscription
+from .groups.record import GroupRecord
+from .groups.worker import Handler, work
 from .ingest import Ingest, IngestResult, Source
 from .problem import NoAnswer, SynodError
-from .records import NewRecord, Page, Receipt, Record, base64_of, batch_body, key_member, places_of
+from .produce import Payload, Produce
+from .records import NewRecord, Page, Receipt, Record, key_member, places_of, without_none
 from .session import Credit
 from .stream import lines_of, record_of
 from .subscription import BatchSubscription, Subscription
@@ -38,6 +43,7 @@ class SynodClient:
         # Brokers limits concurrency instead: leaked connections would eventually exhaust a limit in httpx.
         self._http = httpx.AsyncClient(limits=httpx.Limits(max_connections=None))
         self._brokers = Brokers(urls, self._http, try_timeout)
+        self._consumers: set[Consumer] = set()
 
     async def __aenter__(self) -> Self:
         return self
@@ -48,7 +54,11 @@ class SynodClient:
         await self.close()
 
     async def close(self) -> None:
-        await self._http.aclose()
+        """Leaves all groups, which includes waiting up to 10 seconds for their last acks."""
+        try:
+            await asyncio.gather(*(consumer.close() for consumer in self._consumers))
+        finally:
+            await self._http.aclose()
 
     async def create_topic(
         self,
@@ -64,9 +74,9 @@ class SynodClient:
         wanted = {"partitions": partitions, "replicationFactor": replication_factor, "config": config}
         await self._brokers.request(
             "PUT",
-            _path(topic),
+            topic_path(topic),
             headers={"content-type": "application/json"},
-            content=json.dumps({name: value for name, value in wanted.items() if value is not None}).encode(),
+            content=json.dumps(without_none(wanted)).encode(),
             timeout=timeout,
             tries_max=tries_max,
         )
@@ -77,6 +87,7 @@ class SynodClient:
         records: Sequence[NewRecord],
         *,
         idempotency_key: str | None = None,
+        from_record: GroupRecord | None = None,
         acks: Literal["majority", "all"] | None = None,
         expected_offset: int | None = None,
         timeout: float = CALL_TIMEOUT,
@@ -89,21 +100,13 @@ class SynodClient:
         `idempotency_key` (default: random): repeating a call with the same key stores its records once, but only for
         10 minutes and while the key is among the partition's last 100,000 (topic settings `dedupWindowMs`,
         `dedupWindowCount`). For a load that may be repeated later, use `ingest`.
+        `from_record`: stores the output of that record once, even if it is processed twice. Make one call per record
+        and topic, before the record is done; any other raises RuntimeError.
         `expected_offset`: stored only if that offset is next in their one partition, else `offset-mismatch`.
         """
-        answer = await self._brokers.request(
-            "POST",
-            f"{_path(topic)}/batches",
-            query={"acks": acks},
-            headers={
-                "content-type": "application/json",
-                **_produce_headers(idempotency_key, expected_offset),
-            },
-            content=batch_body(records),
-            timeout=timeout,
-            tries_max=tries_max,
-        )
-        return [Receipt.of_json(each) for each in answer.json()["results"]]
+        payload = Payload.batch(records)
+        call = Produce(self._brokers, topic, payload, acks, expected_offset, timeout, tries_max)
+        return await call.run(idempotency_key, from_record)
 
     async def produce_bytes(
         self,
@@ -115,26 +118,16 @@ class SynodClient:
         content_type: str = "application/octet-stream",
         headers: Mapping[str, str | bytes] | None = None,
         idempotency_key: str | None = None,
+        from_record: GroupRecord | None = None,
         acks: Literal["majority", "all"] | None = None,
         expected_offset: int | None = None,
         timeout: float = CALL_TIMEOUT,
         tries_max: int | None = None,
     ) -> Receipt:
         """Like `produce`, for one raw value. `idempotency_key` lasts 10 minutes by default."""
-        answer = await self._brokers.request(
-            "POST",
-            f"{_path(topic)}/records",
-            query={**key_member(key), "partition": partition, "acks": acks},
-            headers={
-                **_record_headers(headers or {}),
-                **_produce_headers(idempotency_key, expected_offset),
-                "content-type": content_type,
-            },
-            content=value,
-            timeout=timeout,
-            tries_max=tries_max,
-        )
-        return Receipt.of_json(answer.json())
+        payload = Payload.raw(value, {**key_member(key), "partition": partition}, content_type, headers or {})
+        call = Produce(self._brokers, topic, payload, acks, expected_offset, timeout, tries_max)
+        return (await call.run(idempotency_key, from_record))[0]
 
     async def ingest(
         self, topic: str, records: Source, *, key: str, timeout: float = CALL_TIMEOUT
@@ -149,7 +142,7 @@ class SynodClient:
         `idempotency-key-reused` if it finds that the input has changed; the first batch and the last five of each
         partition are compared.
         """
-        return await Ingest(self._brokers, _path(topic), key, timeout).run(records)
+        return await Ingest(self._brokers, topic_path(topic), key, timeout).run(records)
 
     async def read_bytes(
         self,
@@ -161,7 +154,7 @@ class SynodClient:
         timeout: float = CALL_TIMEOUT,
     ) -> bytes:
         """Returns the raw value of one record; a tombstone has none. For `read_after`, see `read_page`."""
-        path = f"{_path(topic)}/partitions/{partition}/records/{offset}"
+        path = f"{topic_path(topic)}/partitions/{partition}/records/{offset}"
         answer = await self._brokers.request("GET", path, headers=_read_headers(read_after), timeout=timeout)
         return answer.content
 
@@ -184,7 +177,7 @@ class SynodClient:
         timeout = CALL_TIMEOUT + wait if timeout is None else timeout
         wait_text = f"{round(wait * 1000)}ms" if wait else None
         query: Query = {"from": start, "cursor": cursor, "limit": limit, "wait": wait_text}
-        path, headers = f"{_path(topic)}/records", _read_headers(read_after)
+        path, headers = f"{topic_path(topic)}/records", _read_headers(read_after)
         answer = await self._brokers.request("GET", path, query=query, headers=headers, timeout=timeout)
         try:
             return Page.of_json(answer.json())
@@ -207,7 +200,7 @@ class SynodClient:
         """
         response = await self._brokers.request(
             "GET",
-            f"{_path(topic)}/stream",
+            f"{topic_path(topic)}/stream",
             query={"from": start, "partition": partition, "follow": "true" if follow else "false"},
             headers=_read_headers(read_after),
             timeout=timeout,
@@ -257,27 +250,50 @@ class SynodClient:
             raise ValueError("The limit of a batch must be positive.")
         return BatchSubscription(Feed(self._brokers, topic, start, cursor, partitions, Credit(limit)), wait)
 
+    def consume(
+        self,
+        topic: str,
+        *,
+        group: str,
+        mode: GroupMode | None = None,
+        start: str | None = None,
+        member: str | None = None,
+        ack: Literal["auto", "manual"] = "auto",
+        stop: asyncio.Event | None = None,
+    ) -> GroupSubscription:
+        """
+        Shares the records with the other consumers of `group`: see GroupSubscription. The group is created on first
+        use, at `start` (default: earliest). `mode` defaults to that of the group, or 'ordered' for a new one.
+        `member`: in ordered mode, a process that restarts under this name within a lease keeps its partitions.
+        `stop`: once it is set, the loop ends after the current record.
+        """
+        membership = Membership(topic, group, mode, start, member)
+        return GroupSubscription(lambda: Consumer(self._brokers, membership, stop, self._consumers), ack)
+
+    async def work(
+        self,
+        topic: str,
+        handler: Handler,
+        *,
+        group: str,
+        mode: GroupMode | None = None,
+        start: str | None = None,
+        member: str | None = None,
+        concurrency: int = 1,
+        stop: asyncio.Event | None = None,
+    ) -> None:
+        """
+        Like `consume`, but runs `concurrency` handlers at once (up to 1,000; in ordered mode, one per partition). A
+        record is done when its handler returns, and has failed when it raises. A handler that loses its lease is
+        cancelled. `stop` lets the running handlers finish; cancelling this call cancels them.
+        """
+        membership = Membership(topic, group, mode, start, member)
+        await work(Consumer(self._brokers, membership, stop, self._consumers, concurrency), handler)
+
     async def get(self, path: str, *, timeout: float | None = None) -> Any:
         """Sends any other read-only request. The default `timeout` is 30 s plus the `wait` in the path."""
         timeout = CALL_TIMEOUT + wait_of(path) if timeout is None else timeout
         return (await self._brokers.request("GET", path, timeout=timeout)).json()
-
-
-def _path(topic: str) -> str:
-    return f"/v1/topics/{quote(topic, safe='')}"
-
-
-def _produce_headers(idempotency_key: str | None, expected_offset: int | None) -> dict[str, str]:
-    headers = {"idempotency-key": idempotency_key or secrets.token_hex(16)}
-    if expected_offset is not None:
-        headers["expected-offset"] = str(expected_offset)
-    return headers
-
-
-def _record_headers(headers: Mapping[str, str | bytes]) -> dict[str, str]:
-    """Unlike Record-Header-*, this form carries any bytes, and proxies cannot change the case of its names."""
-    listed = ",".join(f"{name}={base64_of(value)}" for name, value in headers.items())
-    return {"record-headers-base64": listed} if listed else {}
 
 
 def _read_headers(read_after: Sequence[Receipt]) -> dict[str, str]:

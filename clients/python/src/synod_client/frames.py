@@ -40,8 +40,12 @@ class FrameRecord:
 @dataclass(frozen=True, slots=True)
 class RecordsFrame:
     records: Sequence[FrameRecord]
-    cursor: str
-    """The position after the frame."""
+    members: Mapping[str, Any]
+
+    @property
+    def cursor(self) -> str:
+        """The position after the frame. The frames of a consumer group have none."""
+        return str(self.members["cursor"])
 
 
 @dataclass(frozen=True, slots=True)
@@ -68,7 +72,7 @@ def decode_frame(message: bytes) -> RecordsFrame | OtherFrame:
         size = head.get("size")
         records.append(FrameRecord(head, None if size is None else message[at : at + size]))
         at += size or 0
-    return RecordsFrame(records, header["cursor"])
+    return RecordsFrame(records, header)
 
 
 def _value_of(form: str | None, raw: bytes) -> Any:

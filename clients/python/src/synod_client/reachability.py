@@ -14,7 +14,7 @@ _WARNING_INTERVAL = 30.0
 _FAILED_BROKERS_MAX = 5
 """With backoff, trying more brokers than this would delay the first warning beyond two seconds."""
 
-_log = logging.getLogger("synod_client")
+log = logging.getLogger("synod_client")
 
 
 class Reachability:
@@ -36,7 +36,7 @@ class Reachability:
         self._failures[url] = str(error)
         if len(self._failures) >= self._threshold and time.monotonic() >= self._quiet_until:
             self._quiet_until = time.monotonic() + _WARNING_INTERVAL
-            _log.warning("Cannot reach Synod, still trying. %s", " ".join(self._failures.values()))
+            log.warning("Cannot reach Synod, still trying. %s", " ".join(self._failures.values()))
 
 
 def is_unreachable(error: SynodError) -> bool:

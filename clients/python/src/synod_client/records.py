@@ -108,7 +108,11 @@ def _common(
         "partition": partition,
         "timestamp": None if timestamp is None else timestamp.isoformat(),
     }
-    return {name: value for name, value in common.items() if value is not None}
+    return without_none(common)
+
+
+def without_none(members: Mapping[str, Any]) -> dict[str, Any]:
+    return {name: value for name, value in members.items() if value is not None}
 
 
 def as_bytes(value: str | bytes) -> bytes:

@@ -6,17 +6,12 @@ from contextlib import suppress
 from dataclasses import dataclass
 from typing import Any
 
-from websockets.asyncio.client import ClientConnection, connect
-from websockets.exceptions import ConnectionClosed, InvalidHandshake, InvalidStatus, WebSocketException
+from websockets.asyncio.client import ClientConnection
+from websockets.exceptions import ConnectionClosed
 
-from .frames import SUBPROTOCOL, OtherFrame, RecordsFrame, decode_frame, encode_frame
-from .problem import NoAnswer, SynodError, SynodProblem, problem_of
-from .reachability import reason_of
-
-_SID = "a"
-_OPEN_TIMEOUT = 5.0
-_PING_INTERVAL = 20.0
-_MESSAGE_BYTES_MAX = 64 * 1024 * 1024
+from .connection import SID, open_socket, receive, session_errors
+from .frames import OtherFrame, RecordsFrame, encode_frame
+from .problem import NoAnswer, SynodError, SynodProblem
 
 
 @dataclass(frozen=True, slots=True)
@@ -45,7 +40,7 @@ class Session:
         granted = {"records": credit.records, "bytes": credit.bytes}
         self._url = url
         self._subscribe = encode_frame(
-            {"type": "subscribe", "id": _SID, "sid": _SID, "credit": granted, **subscribe}
+            {"type": "subscribe", "id": SID, "sid": SID, "credit": granted, **subscribe}
         )
         self._credit = credit
         self._on_subscribed = on_subscribed
@@ -66,7 +61,7 @@ class Session:
 
     async def grant(self, records: int, size: int) -> None:
         """Allows the broker to send this many more records and bytes."""
-        await self._send({"type": "credit", "sid": _SID, "records": records, "bytes": size})
+        await self._send({"type": "credit", "sid": SID, "records": records, "bytes": size})
 
     async def done(self, size: int) -> None:
         """Returns the credit of a consumed record. Credit is sent once half of it has been consumed."""
@@ -93,72 +88,24 @@ class Session:
     async def _read(self) -> None:
         """Always queues the error that ended the session, or the consumer would wait forever."""
         try:
-            self._socket = await _connect(self._url)
-            end = await self._take_frames(self._socket)
+            self._socket = await open_socket(self._url)
+            with session_errors(self._socket):
+                await self._socket.send(self._subscribe)
+                while True:
+                    self._on(await receive(self._socket))
         except SynodError as error:
-            end = error
-        except Exception as error:
-            # A malformed frame comes from a proxy or a faulty broker.
-            end = NoAnswer(f"Malformed frame: {error!r}", was_sent=True)
-        self._waiting.put_nowait(end)
+            self._waiting.put_nowait(error)
 
-    async def _take_frames(self, socket: ClientConnection) -> SynodError:
-        """Until something ends the session."""
-        with suppress(ConnectionClosed):
-            await socket.send(self._subscribe)
-            async for message in socket:
-                if isinstance(message, str):
-                    raise TypeError("Unexpected text message.")
-                frame = decode_frame(message)
-                if isinstance(frame, RecordsFrame):
-                    self._waiting.put_nowait(frame)
-                elif (end := self._on(frame)) is not None:
-                    return end
-        return _end_of(socket)
-
-    def _on(self, frame: OtherFrame) -> SynodError | None:
-        """Returns the error with which this frame ends the session, if any."""
-        match frame.type:
-            case "subscribed":
-                self._on_subscribed(frame.members)
-            case "goaway":
-                return NoAnswer("The broker stops.", was_sent=True)
-            case "error":
-                return SynodProblem(frame.members["problem"])
-            case "reset":
-                return _trimmed(frame.members["lost"])
-        return None
-
-
-async def _connect(url: str) -> ClientConnection:
-    """Raises SynodProblem if the handshake is rejected, and NoAnswer if there is no response."""
-    try:
-        return await connect(
-            url.replace("http", "ws", 1) + "/v1/ws",
-            subprotocols=[SUBPROTOCOL],  # type: ignore[list-item]
-            open_timeout=_OPEN_TIMEOUT,
-            ping_interval=_PING_INTERVAL,
-            ping_timeout=_PING_INTERVAL,
-            close_timeout=1,
-            max_size=_MESSAGE_BYTES_MAX,
-            compression=None,
-        )
-    except InvalidStatus as refusal:
-        raise problem_of(refusal.response.status_code, bytes(refusal.response.body or b""), url) from refusal
-    except (OSError, InvalidHandshake, WebSocketException, TimeoutError) as cause:
-        raise NoAnswer(f"{url} cannot be reached: {reason_of(cause)}.", was_sent=False) from cause
-    except Exception as cause:
-        # Not transient: for example, a proxy that needs a missing library.
-        raise SynodError(f"{url} cannot be reached: {cause!r}") from cause
-
-
-def _end_of(socket: ClientConnection) -> SynodError:
-    code, reason = socket.close_code, socket.close_reason
-    sentence = f"The session ended with {code} {reason}".strip() + "."
-    # These close codes mean that reconnecting will not help.
-    if code is not None and 4500 <= code <= 4599:
-        return SynodError(sentence)
-    return NoAnswer(sentence, was_sent=True)
+    def _on(self, frame: RecordsFrame | OtherFrame) -> None:
+        match frame:
+            case RecordsFrame():
+                if "cursor" not in frame.members:
+                    raise ValueError("The records have no cursor.")
+                self._waiting.put_nowait(frame)
+            case OtherFrame("subscribed", members):
+                self._on_subscribed(members)
+            case OtherFrame("reset", members):
+                raise _trimmed(members["lost"])
 
 
 def _trimmed(lost_count: int) -> SynodProblem:

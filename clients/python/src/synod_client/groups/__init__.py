@@ -1,0 +1,1 @@
+"""Consumer groups. See "How consumers work" in clients/CONFORMANCE.md."""

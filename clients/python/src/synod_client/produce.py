@@ -1,0 +1,72 @@
+"""One produce request, and the headers that make its retries safe."""
+
+import secrets
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass
+from typing import Self
+
+from .brokers import Brokers, Query, topic_path
+from .groups.output import produce_once
+from .groups.record import GroupRecord
+from .records import NewRecord, Receipt, base64_of, batch_body
+
+
+@dataclass(frozen=True, slots=True)
+class Payload:
+    """Two payloads are equal only if they store the same records."""
+
+    endpoint: str
+    query: Query
+    headers: Mapping[str, str]
+    content: bytes
+    record_count: int
+
+    @classmethod
+    def batch(cls, records: Sequence[NewRecord]) -> Self:
+        return cls("batches", {}, {"content-type": "application/json"}, batch_body(records), len(records))
+
+    @classmethod
+    def raw(cls, value: bytes, query: Query, content_type: str, headers: Mapping[str, str | bytes]) -> Self:
+        return cls("records", query, {**_record_headers(headers), "content-type": content_type}, value, 1)
+
+
+@dataclass(frozen=True, slots=True)
+class Produce:
+    brokers: Brokers
+    topic: str
+    payload: Payload
+    acks: str | None
+    expected_offset: int | None
+    timeout: float
+    tries_max: int | None
+
+    async def run(self, idempotency_key: str | None, from_record: GroupRecord | None) -> Sequence[Receipt]:
+        if from_record is None:
+            return await self._send({"idempotency-key": idempotency_key or secrets.token_hex(16)})
+        if idempotency_key is not None:
+            raise ValueError("Pass either `from_record` or `idempotency_key`, not both.")
+        return await produce_once(
+            from_record, self.topic, self.payload, self.payload.record_count, self._send
+        )
+
+    async def _send(self, identity: Mapping[str, str]) -> Sequence[Receipt]:
+        headers = {**self.payload.headers, **identity}
+        if self.expected_offset is not None:
+            headers["expected-offset"] = str(self.expected_offset)
+        response = await self.brokers.request(
+            "POST",
+            f"{topic_path(self.topic)}/{self.payload.endpoint}",
+            query={**self.payload.query, "acks": self.acks},
+            headers=headers,
+            content=self.payload.content,
+            timeout=self.timeout,
+            tries_max=self.tries_max,
+        )
+        body = response.json()
+        return [Receipt.of_json(each) for each in body.get("results", [body])]
+
+
+def _record_headers(headers: Mapping[str, str | bytes]) -> dict[str, str]:
+    """Unlike Record-Header-*, this form carries any bytes, and proxies cannot change the case of its names."""
+    listed = ",".join(f"{name}={base64_of(value)}" for name, value in headers.items())
+    return {"record-headers-base64": listed} if listed else {}
