@@ -1316,7 +1316,7 @@ type GroupMember struct {
 	// Member The name of a member of an ordered group.
 	Member string `json:"member"`
 
-	// Partitions Empty for a member that stands by.
+	// Partitions Empty for a standby member.
 	Partitions []int64 `json:"partitions"`
 }
 
