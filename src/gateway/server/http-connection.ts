@@ -99,6 +99,9 @@ export class ConnectionTracker {
   }
 }
 
+/** Shared, because every request ends with an abort, and a new reason would capture a stack trace each time. */
+const ABORTED: unknown = AbortSignal.abort().reason
+
 /**
  * Aborts when the client disconnects or half-closes, or when `closing` aborts. A half-closed client may still read, but
  * it looks the same as one that has left, so open-ended waits must stop.
@@ -107,7 +110,7 @@ export class ConnectionTracker {
 export function disconnectSignal(response: ServerResponse, closing?: AbortSignal): AbortSignal {
   const { socket } = response.req
   const left = new AbortController()
-  const abort = (): void => left.abort()
+  const abort = (): void => left.abort(ABORTED)
   if (socket.readableEnded || response.destroyed || closing?.aborted === true) abort()
   // No 'close' event will follow, so the listeners below would leak.
   if (response.destroyed) return left.signal
