@@ -4,12 +4,13 @@ import { benchOptions } from '../support/options.ts'
 import { withCluster } from '../support/run.ts'
 import { failover } from './failover.ts'
 import { idle } from './idle.ts'
-import { latency, throughput } from './speed.ts'
+import { latency } from './latency.ts'
+import { throughput } from './throughput.ts'
 
 const PARTS = { throughput, latency, idle, failover }
 const names = Object.keys(PARTS) as (keyof typeof PARTS)[]
 const { counts, switches } = benchOptions(
-  { records: 300_000, bytes: 100, workers: 192, rounds: 5, groups: 10_000, times: 20 },
+  { records: 150_000, bytes: 100, workers: 192, rounds: 5, groups: 10_000, times: 20 },
   names,
 )
 const chosen = names.filter((name) => switches[name])

@@ -43,10 +43,6 @@ export class Connection {
   }
 }
 
-export function deliveryOf(fetched: Buffer): string | undefined {
-  return /"delivery":"([^"]+)"/.exec(fetched.toString('latin1', 0, 300))?.[1]
-}
-
 /** Creates a topic with `count` records of `bytes` each, spread over six partitions. */
 export async function fillTopic(url: string, path: string, count: number, bytes: number): Promise<void> {
   await put(url, path, { partitions: 6 })

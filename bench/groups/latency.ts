@@ -1,44 +1,11 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { DevCluster } from '../../test/support/dev-cluster.ts'
-import { call } from '../../test/system/api.ts'
 import { FrameSocket } from '../support/frame-socket.ts'
 import { quantile } from '../support/http-load.ts'
-import { cpuSeconds, pidsOf } from '../support/processes.ts'
-import { Connection, deliveryOf, fillTopic, put, spread } from './workers.ts'
+import { Connection, put, spread } from './workers.ts'
 
 const JOBS = '/v1/topics/jobs'
 const LATENCY_SAMPLES = 400
-
-/** Workers at all brokers drain a backlog. Each request acknowledges ten records and fetches ten more. */
-export async function throughput(
-  cluster: DevCluster,
-  { records, bytes, workers, rounds }: Record<'records' | 'bytes' | 'workers' | 'rounds', number>,
-): Promise<void> {
-  const urls = cluster.brokers().map(({ url }) => url)
-  await fillTopic(urls[0]!, JOBS, records, bytes)
-  const rates: number[] = []
-  const micros: number[] = []
-  // Round 0 warms up the JIT compiler.
-  for (let round = 0; round <= rounds; round++) {
-    const group = `${JOBS}/groups/round-${round}`
-    await put(urls[0]!, group, { mode: 'queue' })
-    const [startMs, cpuBefore] = [performance.now(), cpuSeconds(pidsOf(cluster))]
-    await Promise.all(Array.from({ length: workers }, (_, index) => drain(urls[index % urls.length]!, group)))
-    rates.push((records / (performance.now() - startMs)) * 1_000)
-    micros.push(((cpuSeconds(pidsOf(cluster)) - cpuBefore) / records) * 1e6)
-    const { body } = await call(urls[0]!, group)
-    if (body['lag'] !== 0 || body['open'] !== 0) throw new Error(`Records are left: ${JSON.stringify(body)}`)
-  }
-  console.log(`${workers} workers, ${bytes} bytes, by tens: ${spread(rates.slice(1))} records/s`)
-  console.log(`CPU of all brokers: ${spread(micros.slice(1), 1)} µs per record`)
-}
-
-async function drain(url: string, group: string): Promise<void> {
-  const connection = new Connection(url)
-  for (let done: string | undefined = ''; done !== undefined;)
-    done = deliveryOf(await connection.post(`${group}/fetch?limit=10&wait=0s&done=${done}`))
-  connection.close()
-}
 
 /** The time from sending a record until a WebSocket receives it, without a group and in both modes. */
 export async function latency(cluster: DevCluster, { rounds }: { rounds: number }): Promise<void> {
