@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { NO_MUTANT } from '../../support/simulation/mutant.ts'
 import {
   SKIPPED_WITH_FEW_SEEDS,
   testDeterminism,
@@ -7,6 +8,7 @@ import {
   testSeeds,
 } from '../../support/simulation/seed-tests.ts'
 import { GROUP_FAULTS } from './faults.ts'
+import { CALM } from './mutants/mutant.ts'
 import { runGroups } from './run-groups.ts'
 import { ADMIN_ACTIONS, STYLES } from './swarm.ts'
 
@@ -42,4 +44,17 @@ test('those seeds reach every kind of group, fault and outcome', { skip: SKIPPED
     expected.flat().filter((name) => !occurred.has(name)),
     [],
   )
+})
+
+test('healthy clients lose no lease and repeat no work while their coordinator keeps moving', async () => {
+  const styles = ['queue', 'members', 'borrowers'] as const
+  const swarm = { ...CALM, styles, brokerCount: 3, coordinatorMoveEveryMs: 700, mishapRate: 0 }
+  const { violation, injected, statistics } = await runGroups(1, { mutant: { ...NO_MUTANT, swarm } })
+  assert.equal(violation?.message, undefined)
+  assert.deepEqual(
+    ['revoked: lease', 'member expired', 'delivery expired'].filter((name) => injected.has(name)),
+    [],
+  )
+  assert.ok(statistics['records processed'] > 0)
+  assert.equal(statistics['done twice'], 0)
 })

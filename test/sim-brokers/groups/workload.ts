@@ -6,6 +6,7 @@ import type { Random } from '../../support/random.ts'
 import { beginFaults } from '../../support/simulation/faults.ts'
 import { PROGRESS_MAX_MS, type Runner } from '../../support/simulation/runner.ts'
 import type { Clients } from '../clients/clients.ts'
+import { changesMembers } from '../swarm.ts'
 import type { Workload } from '../world.ts'
 import { Caller, type Stage } from './clients/caller.ts'
 import { churn } from './clients/churn.ts'
@@ -69,7 +70,9 @@ export class GroupsWorkload implements Workload {
   async begin(): Promise<void> {
     const { context, injected } = this.#stage
     this.#caller.spawn('setup', this.#setUp())
-    if (context.swarm.isFormedFirst) await this.#runner.until(CATCH_UP_MAX_MS, () => this.#whyNotCreated())
+    // An operator may drain a broker, which prevents new topics until the fault phase is over.
+    if (context.swarm.isFormedFirst && !changesMembers(context.swarm))
+      await this.#runner.until(CATCH_UP_MAX_MS, () => this.#whyNotCreated())
     beginFaults(GROUP_FAULTS, context, this.#random.fork('faults'), injected)
   }
 
@@ -112,8 +115,10 @@ export class GroupsWorkload implements Workload {
     const group = new TestedGroup(name, style, topic, stage)
     const { mode, config } = group
     this.#groups.set(name, group)
-    const created = await this.#caller.insist(`create ${name}`, (ports) =>
-      ports.groups.create(group.refAt(ports), { mode, config, starts: [] }),
+    const created = await this.#caller.insist(
+      `create ${name}`,
+      (ports) => ports.groups.create(group.refAt(ports), { mode, config, starts: [] }),
+      { expected: changesMembers(stage.context.swarm) ? ['not-enough-brokers'] : [] },
     )
     group.revision = created.group.revision
     const members: Member[] = []

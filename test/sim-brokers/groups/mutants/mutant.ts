@@ -12,7 +12,7 @@ export interface GroupsMutant extends SharedMutant {
 const RATES = Object.keys(drawGroupsSwarm(new Random(0))).filter((name) => name.endsWith('EveryMs'))
 
 /** A short run without broker faults. Each mutant adds the faults that expose it, so that the first seeds catch it. */
-const CALM: Partial<GroupsSwarm> = {
+export const CALM: Partial<GroupsSwarm> = {
   ...Object.fromEntries(RATES.map((name) => [name, Infinity])),
   ...FAST_IO,
   brokerCount: 1,
