@@ -48,8 +48,15 @@ test('those seeds reach every kind of group, fault and outcome', { skip: SKIPPED
 
 test('healthy clients lose no lease and repeat no work while their coordinator keeps moving', async () => {
   const styles = ['queue', 'members', 'borrowers'] as const
-  const swarm = { ...CALM, styles, brokerCount: 3, coordinatorMoveEveryMs: 700, mishapRate: 0 }
-  const { violation, injected, statistics } = await runGroups(1, { mutant: { ...NO_MUTANT, swarm } })
+  const swarm = {
+    ...CALM,
+    styles,
+    brokerCount: 3,
+    coordinatorMoveEveryMs: 700,
+    mishapRate: 0,
+    tailCacheBytes: 0,
+  }
+  const { violation, injected, statistics } = await runGroups(9, { mutant: { ...NO_MUTANT, swarm } })
   assert.equal(violation?.message, undefined)
   assert.deepEqual(
     ['revoked: lease', 'member expired', 'delivery expired'].filter((name) => injected.has(name)),

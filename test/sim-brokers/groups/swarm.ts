@@ -47,6 +47,8 @@ export function drawGroupsSwarm(random: Random): GroupsSwarm {
     ...Object.fromEntries(stretched.map(([name, ms]) => [name, ms * STRETCH])),
     retentionMs: base.retentionMs && 2_500,
     exchangeMs: Math.max(base.exchangeMs, 2_000),
+    // Any single command must fit, such as the removal of many members.
+    appendQueueBytesMax: Math.max(base.appendQueueBytesMax, 8_000),
     producerCount: 2,
     produceEveryMs: random.pick([200, 600]),
     recordsMax: 4,
