@@ -45,6 +45,10 @@ export function drawGroupsSwarm(random: Random): GroupsSwarm {
   return {
     ...base,
     ...Object.fromEntries(stretched.map(([name, ms]) => [name, ms * STRETCH])),
+    // A client must wake up well within the time limit for stopping.
+    operateEveryMs: 2 * base.operateEveryMs,
+    administerEveryMs: 3 * base.administerEveryMs,
+    trimEveryMs: 3 * base.trimEveryMs,
     retentionMs: base.retentionMs && 2_500,
     exchangeMs: Math.max(base.exchangeMs, 2_000),
     // Any single command must fit, such as the removal of many members.
