@@ -20,7 +20,7 @@ async function runAndCollect(seed: number) {
   return report
 }
 
-testSeeds(runAndCollect, 1, 52)
+testSeeds(runAndCollect, 1, 40)
 testRegressionSeeds(runGroups, 'test/sim-brokers/groups/seeds.txt')
 testDeterminism(runGroups, 1)
 

@@ -8,7 +8,7 @@ import { MACHINE_MUTANTS } from './mutants/machine-mutants.ts'
 import { runGroups } from './run-groups.ts'
 
 /** Most mutants need one or two seeds, but any change to the code changes which. */
-const SEEDS_MAX = 100
+const SEEDS_MAX = 200
 const MUTANTS = [...HOST_MUTANTS, ...MACHINE_MUTANTS]
 
 test('each guarantee has a mutant', () => {
@@ -23,7 +23,7 @@ for (const mutant of MUTANTS)
     `${mutant.rule} catches ${mutant.name}: ${mutant.about}`,
     { skip: SKIPPED_WITH_FEW_SEEDS },
     async (t) => {
-      for (const seed of seedsFrom(1, SEEDS_MAX)) {
+      for (const seed of seedsFrom(mutant.firstSeed ?? 1, SEEDS_MAX)) {
         const { violation } = await runGroups(seed, { mutant })
         if (violation?.rule !== mutant.rule) continue
         const control = await runGroups(seed, { mutant: { ...NO_MUTANT, swarm: mutant.swarm } })

@@ -39,6 +39,7 @@ const MUTANTS: readonly GroupsMutant[] = [
     name: 'asks-deposed',
     about: 'A coordinator renews members without confirming that it still leads.',
     rule: 'G9',
+    firstSeed: 2,
     swarm: {
       styles: ['members'],
       clientsPerGroup: 10,
@@ -85,6 +86,7 @@ const MUTANTS: readonly GroupsMutant[] = [
     name: 'renews-leaving',
     about: 'A coordinator renews a member whose removal it has already proposed.',
     rule: 'G9',
+    firstSeed: 28,
     swarm: { styles: ['members'], clientsPerGroup: 20, mishapRate: 0.3, diskMeanMs: 300, diskMaxMs: 1_000 },
     install: wrapping(MemberLeases, 'stateOf', (stateOf) => (id) => {
       const state = stateOf(id)
@@ -95,6 +97,7 @@ const MUTANTS: readonly GroupsMutant[] = [
     name: 'counts-pauses',
     about: 'Leases run out while their coordinator is paused.',
     rule: 'G9',
+    firstSeed: 5,
     swarm: { styles: ['members', 'queue'], clusterPauseEveryMs: 4_000 },
     install: inLeadership(({ time, clock }) => {
       const startMs = clock.nowMs()
@@ -115,6 +118,7 @@ const MUTANTS: readonly GroupsMutant[] = [
     name: 'tells-old-time',
     about: 'The rest of a lease is counted from the last entry instead of from now.',
     rule: 'G9',
+    firstSeed: 7,
     swarm: { styles: ['borrowers', 'queue'], produceEveryMs: 1_000, mishapRate: 0.15 },
     install: inLeadership(({ time, clock, machine }) => {
       time.toClockMs = () => clock.nowMs() - machine.now
@@ -157,6 +161,7 @@ const MUTANTS: readonly GroupsMutant[] = [
     name: 'forgets-waiting-fetches',
     about: 'The fetches that waited at a former coordinator never get a response.',
     rule: 'answer',
+    firstSeed: 2,
     swarm: { styles: ['queue'], brokerCount: 3, coordinatorMoveEveryMs: 500, faultPhaseMs: 4_000 },
     install: wrapping(Inbox, 'outcome', (outcome) => async (ticket, mailbox, signal) => {
       const result = await outcome(ticket, mailbox, signal)
@@ -184,6 +189,7 @@ const MUTANTS: readonly GroupsMutant[] = [
     name: 'counts-unsent',
     about: 'Records that were leased but never sent to their worker count as attempted.',
     rule: 'G5',
+    firstSeed: 2,
     swarm: { styles: ['queue'], mishapRate: 0.2, clientsPerGroup: 6, diskMeanMs: 20 },
     // A settlement of a client always has `ack` here.
     install: rewriting((command) =>
@@ -208,6 +214,7 @@ const MUTANTS: readonly GroupsMutant[] = [
     name: 'outputs-per-fence',
     about: 'A broker recognises a repeated output only under the same fence.',
     rule: 'exactly-once',
+    firstSeed: 2,
     swarm: { styles: ['borrowers'], hasOutputs: true, mishapRate: 0.15, partitionsMax: 4 },
     install: wrapping(PartitionLog, 'append', (append) => (request) => {
       const { idempotency: own } = request

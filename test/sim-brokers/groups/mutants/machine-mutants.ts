@@ -74,6 +74,7 @@ const MUTANTS: readonly GroupsMutant[] = [
     name: 'ignores-delay',
     about: 'A failed record is retried at once.',
     rule: 'G5',
+    firstSeed: 3,
     swarm: { styles: ['queue'], mishapRate: 0.05 },
     install: wrapping(
       QueueRecords,
