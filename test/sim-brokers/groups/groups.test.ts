@@ -12,6 +12,7 @@ import { CALM } from './mutants/mutant.ts'
 import { runGroups } from './run-groups.ts'
 import { ADMIN_ACTIONS, STYLES } from './swarm.ts'
 
+const SEED_COUNT = 40
 const occurred = new Set<string>()
 
 async function runAndCollect(seed: number) {
@@ -20,31 +21,46 @@ async function runAndCollect(seed: number) {
   return report
 }
 
-testSeeds(runAndCollect, 1, 40)
+testSeeds(runAndCollect, 1, SEED_COUNT)
 testRegressionSeeds(runGroups, 'test/sim-brokers/groups/seeds.txt')
 testDeterminism(runGroups, 1)
 
-test('those seeds reach every kind of group, fault and outcome', { skip: SKIPPED_WITH_FEW_SEEDS }, () => {
-  const expected = [
-    STYLES,
-    GROUP_FAULTS.map(({ name }) => name),
-    ADMIN_ACTIONS.map((action) => `administrator: ${action}`),
-    ['crash a worker', 'crash a member', 'hang', 'hang up', 'lose a response', 'repeat a request', 'extend'],
-    [
-      'delivery expired',
-      'member expired',
-      'member removed',
-      'records lost',
-      'dead letter',
-      'duplicate output',
-    ],
-    ['released', 'lease', 'seek', 'failed', 'fenced'].map((reason) => `revoked: ${reason}`),
-  ]
-  assert.deepEqual(
-    expected.flat().filter((name) => !occurred.has(name)),
-    [],
-  )
-})
+test(
+  'the first seeds reach every kind of group, fault and outcome',
+  { skip: SKIPPED_WITH_FEW_SEEDS },
+  async (t) => {
+    const expected = [
+      STYLES,
+      GROUP_FAULTS.map(({ name }) => name),
+      ADMIN_ACTIONS.map((action) => `administrator: ${action}`),
+      [
+        'crash a worker',
+        'crash a member',
+        'hang',
+        'hang up',
+        'lose a response',
+        'repeat a request',
+        'extend',
+      ],
+      [
+        'delivery expired',
+        'member expired',
+        'member removed',
+        'records lost',
+        'dead letter',
+        'duplicate output',
+      ],
+      ['released', 'lease', 'seek', 'failed', 'fenced'].map((reason) => `revoked: ${reason}`),
+    ]
+    const missing = () => expected.flat().filter((name) => !occurred.has(name))
+    // Any change to the code changes which seeds reach a rare outcome.
+    for (let seed = SEED_COUNT + 1; seed <= 200 && missing().length > 0; seed++) {
+      t.diagnostic(`seed ${seed} runs for ${missing().join(', ')}`)
+      await runAndCollect(seed)
+    }
+    assert.deepEqual(missing(), [])
+  },
+)
 
 test('healthy clients lose no lease and repeat no work while their coordinator keeps moving', async () => {
   const styles = ['queue', 'members', 'borrowers'] as const
