@@ -33,7 +33,7 @@ const EXPOSED = [
 const PREFLIGHT_SECONDS = 600
 const HEADER_LIST = /^[\w!#$%&'*+.^`|~, -]{1,2048}$/
 /** The paths that `anyOriginTopics` allows: producing and reading, but no administration. */
-const RECORDS_PATH = /^\/v1\/topics\/([^/?]+)\/(?:records|events|subscribe)(?:\?|$)/
+const RECORDS_PATH = /^\/v1\/topics\/([^/?]+)\/(?:records|events|subscribe)(?:\?(.*)|$)/s
 /** A client can invent any number of origins, so only this many are logged per hour. */
 const WARNINGS_MAX = 100
 const HOUR_MS = 3_600_000
@@ -65,16 +65,22 @@ export class OriginGuard {
   /** Errors: 'origin-not-allowed'. */
   checkOrigin({ headers, url = '' }: IncomingMessage): void {
     if (headers.origin === undefined || isOriginAllowed(headers.origin, headers.host, this.#rules())) return
-    const topic = RECORDS_PATH.exec(url)?.[1]
-    if (topic !== undefined && this.#gateway.options.anyOriginTopics.includes(topic)) return
+    if (this.#allowsAnyOrigin(url)) return
     const origin = headers.origin.slice(0, 200)
     const hint =
       origin === 'null' || origin.startsWith('file:')
-        ? 'A page opened from a file can use only the topics in anyOriginTopics (--any-origin-topics). ' +
+        ? 'A page opened from a file can use only the topics in anyOriginTopics (--any-origin-topics), and no groups. ' +
           'Add the topic there, or serve the page from an origin in allowedOrigins.'
         : `Add it to allowedOrigins (--allowed-origins ${origin}). If the client is not a browser, ` +
           "omit the Origin header instead (Python's websocket-client: suppress_origin=True)."
     this.#reject({ origin }, `The origin '${origin}' is not allowed.`, hint)
+  }
+
+  /** A group subscription is more than a read: it creates groups, and takes records away from their workers. */
+  #allowsAnyOrigin(url: string): boolean {
+    const [, topic, search] = RECORDS_PATH.exec(url) ?? []
+    if (topic === undefined || !this.#gateway.options.anyOriginTopics.includes(topic)) return false
+    return !new URLSearchParams(search).has('group')
   }
 
   /**
