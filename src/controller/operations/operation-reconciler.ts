@@ -4,7 +4,14 @@ import { invariant } from '../../types/invariant.ts'
 import type { Operation } from '../../types/operation.ts'
 import { LevelRaiser } from '../level-raiser.ts'
 import { controllerVoters, isStuck, planChanges, planGrowth, type ClusterSnapshot } from './operation-plan.ts'
-import { changesForBrokers, hasMajority, isCaughtUp, movesTo, votersOnRecord } from './operation-steps.ts'
+import {
+  changesForBrokers,
+  growthMoves,
+  hasMajority,
+  isCaughtUp,
+  movesTo,
+  votersOnRecord,
+} from './operation-steps.ts'
 import { PartitionPoller, retryNextRound, type ReconcilerHost } from './reconciler-host.ts'
 import { StoreReplacer } from './store-replacer.ts'
 import { isReplacement } from '../metadata/store-replacement.ts'
@@ -115,13 +122,19 @@ export class OperationReconciler {
 
   /** Abandons moves to brokers that are down, so that the next plan chooses others. */
   async #abandon(): Promise<void> {
-    const { metadata, submit, isAlive, nowMs } = this.#host
-    const learning = changesForBrokers(metadata).filter(({ change }) => change?.phase === 'learning')
+    const { metadata, submit, isAlive, nowMs, wallMs } = this.#host
+    const growing = growthMoves(metadata)
+    const learning = [...changesForBrokers(metadata), ...growing].filter(
+      ({ change }) => change?.phase === 'learning',
+    )
     const down = new Set(learning.flatMap(({ learners }) => learners.filter((id) => !isAlive(id))))
     const gone = this.#downLearners.update([...down], nowMs())
     for (const { group, change, learners } of learning) {
       if (change === undefined || !learners.some((broker) => gone.includes(broker))) continue
-      await submit({ kind: 'abandonChange', operation: change.operation, group })
+      const { operation } = change
+      if (growing.some((move) => move.group === group))
+        await submit({ kind: 'cancelOperation', operation, atMs: wallMs() })
+      else await submit({ kind: 'abandonChange', operation, group })
     }
   }
 

@@ -1,7 +1,7 @@
 import { storeId, type BrokerId, type GroupId, type Replica as ReplicaId } from '../../types/ids.ts'
 import { invariant } from '../../types/invariant.ts'
 import { majority } from '../../types/majority.ts'
-import type { PartitionPlacement } from '../../types/topic.ts'
+import { isInternalTopic, type PartitionPlacement } from '../../types/topic.ts'
 import type { GroupState } from '../../partition/routing/inspect.ts'
 import type { Metadata } from '../metadata/metadata.ts'
 import type { CommandOf } from '../metadata/commands.ts'
@@ -32,6 +32,14 @@ export function hasMajority(
 /** The moves of drains, removals and repairs. Unlike explicit moves, they accept any target broker. */
 export function changesForBrokers(metadata: Changes): PartitionPlacement[] {
   return metadata.changing().filter((placement) => !isExplicitMove(placement, metadata))
+}
+
+/** The moves that grow internal topics. They look like explicit moves, but no operator watches them. */
+export function growthMoves(metadata: Changes): PartitionPlacement[] {
+  return metadata.changing().filter(({ change }) => {
+    const subject = change && metadata.operation(change.operation)?.subject
+    return subject?.kind === 'move-replicas' && isInternalTopic(subject.topic)
+  })
 }
 
 /** The ids of the explicit moves that add a replica to this broker, excluding reverted ones. */

@@ -112,3 +112,22 @@ test('brokers that ask for different numbers of partitions get the same internal
   const topics = await cluster.finish(Promise.all(asked))
   assert.equal(new Set(topics.map(({ id, partitions }) => `${id}/${partitions.length}`)).size, 1)
 })
+
+test('an internal topic grows onto another broker if its new broker dies', async (t) => {
+  const { cluster, topic } = await withCounter(t)
+  const { operations } = cluster.services(1)
+  const { metadata } = cluster.broker(1).engine
+  const placement = () => metadata.topic(topic.name)!.partitions[0]!
+  for (const id of [3, 2]) {
+    await cluster.finish(operations.drain(brokerId(id)))
+    await cluster.until(() =>
+      assert.deepEqual([placement().replicas.length, metadata.runningOperations()], [id - 1, []]),
+    )
+  }
+  cluster.network.loses = (_from, to, group) => to === 3 && group === placement().group
+  await cluster.finish(operations.activate(brokerId(3)))
+  await cluster.until(() => assert.deepEqual(placement().learners, [3]))
+  await cluster.finish(operations.activate(brokerId(2)))
+  await cluster.kill(3)
+  await cluster.until(() => assert.deepEqual(placement().replicas, [1, 2]), { withinMs: 30_000 })
+})
