@@ -1,5 +1,5 @@
 import { SynodError } from '../errors.ts'
-import type { LeasedRecord } from '../types/consumer-groups.ts'
+import type { FetchRequest, LeasedRecord } from '../types/consumer-groups.ts'
 import type { GroupId } from '../types/ids.ts'
 import type { Topic } from '../types/topic.ts'
 import type { RecordReader } from './consumed/record-reader.ts'
@@ -24,12 +24,12 @@ interface Origin {
   readonly group: FetchReply['group']
 }
 
-/** Reads the records of a lease up to `bytesMax` of keys and values, and the first one whatever its size. */
+/** Reads up to `limit` records of a lease and `bytesMax` of keys and values, and the first one whatever its size. */
 export async function readLease(
   reader: RecordReader,
   { topic, shard, group }: Origin,
   lease: Lease,
-  bytesMax: number,
+  { limit, bytesMax }: Pick<FetchRequest, 'limit' | 'bytesMax'>,
 ): Promise<LeaseContent> {
   const content: LeaseContent = { records: [], read: [], cut: [], unreadable: [], error: undefined }
   const { records } = content
@@ -39,12 +39,14 @@ export async function readLease(
   let runStart = 0
   for (const [index, [partition, first, count]] of lease.runs.entries()) {
     const source = sourceOf(shard, group.id, partition, lease.seekFences[index]!)
+    // A repeated fetch gets its earlier lease, even if it now asks for fewer records.
+    const wanted = Math.min(count, limit - records.length)
     let taken = 0
     try {
-      while (taken < count && bytes <= bytesMax && !failedPartitions.has(partition)) {
+      while (taken < wanted && bytes <= bytesMax && !failedPartitions.has(partition)) {
         const batch = await reader.batchAt(topic, partition, first + taken)
         const start = first - batch.baseOffset
-        for (const record of batch.records.slice(start + taken, start + count)) {
+        for (const record of batch.records.slice(start + taken, start + wanted)) {
           bytes += record.value.length + Buffer.byteLength(record.key ?? '')
           if (bytes > bytesMax && records.length > 0) break
           records.push({

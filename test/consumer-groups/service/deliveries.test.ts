@@ -29,6 +29,15 @@ for (const mode of GROUP_MODES) {
     assert.equal(second.records[0]!.attempt, 1)
   })
 
+  test(`${mode}: a repeated fetch with a lower limit cannot acknowledge more than that`, async (t) => {
+    const { produce, fetch } = await groupScene(t, { mode })
+    await produce('abc')
+    await fetch({ idempotencyKey: 'k' })
+    const repeated = await fetch({ idempotencyKey: 'k', limit: 1 })
+    const next = await fetch({ settle: [all(repeated, 'done')] })
+    assert.deepEqual([repeated, next].map(valuesOf), ['a', 'bc'])
+  })
+
   test(`${mode}: concurrent workers get each record of many partitions once`, async (t) => {
     const { cluster, topic, startFetch } = await groupScene(t, { mode, partitions: 14 })
     const finished = new AbortController()
