@@ -1,13 +1,20 @@
 import { Metadata } from '../../controller/metadata/metadata.ts'
 import type { StoredGroup } from '../../partition/hosting/group-kind.ts'
+import type { StateMachine } from '../../partition/replica/state-machine.ts'
 
-/** Replays the stored metadata log, including entries that may not be chosen, up to its end or first damaged entry. */
-export function heldMetadata({ rows, applied, recovered }: StoredGroup): Metadata {
-  const metadata = new Metadata()
-  metadata.restore(rows, applied)
-  for (const entry of recovered.tail) {
-    if (entry.slot !== metadata.appliedSlot + 1) break
-    metadata.apply(entry)
+export function heldMetadata(stored: StoredGroup): Metadata {
+  return replayHeld(new Metadata(), stored)
+}
+
+/** Replays a stored log, including entries that may not be chosen, up to its end or first damaged entry. */
+export function replayHeld<Machine extends StateMachine<unknown>>(
+  machine: Machine,
+  { rows, applied, recovered }: StoredGroup,
+): Machine {
+  machine.restore(rows, applied)
+  for (const [index, entry] of recovered.tail.entries()) {
+    if (entry.slot !== applied.slot + index + 1) break
+    machine.apply(entry)
   }
-  return metadata
+  return machine
 }

@@ -15,6 +15,7 @@ import type { Hello, PeerAddress } from '../../transport/transport.ts'
 import { heldMetadata } from './held-metadata.ts'
 import { reachableVoters } from '../membership/reachable-voters.ts'
 import { bootstrapCalls } from '../network.ts'
+import { shardRecoveries } from './shard-recovery.ts'
 import { lastHeld, writeRecovery, type RecoveryNote } from './write-recovery.ts'
 
 /** The local state of a group that has lost its majority. */
@@ -71,7 +72,7 @@ export async function recoverUnsafely(
     onIdle: () => {},
   })
   try {
-    const recovery = await recover(store, config, options)
+    const recovery = await recoverStore(store, config, options)
     if (failures[0] !== undefined) throw failures[0]
     return recovery
   } finally {
@@ -79,7 +80,8 @@ export async function recoverUnsafely(
   }
 }
 
-async function recover(
+/** Like `recoverUnsafely`, for a store that is already open. */
+export async function recoverStore(
   store: LogStore,
   config: BrokerConfig,
   options: UnsafeRecoveryOptions,
@@ -120,7 +122,7 @@ async function recover(
     text: noteOf(recovery, options.by),
   }
   await store.begin()
-  await writeRecovery(store, self, lost, note)
+  await writeRecovery(store, self, lost, note, await shardRecoveries(store, metadata, lost, options.wallMs))
   return recovery
 }
 

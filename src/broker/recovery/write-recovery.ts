@@ -1,5 +1,11 @@
 import { crc32 } from 'node:zlib'
-import { CONTROLLER_GROUP, slot, type Replica as ReplicaId, type Slot } from '../../types/ids.ts'
+import {
+  CONTROLLER_GROUP,
+  slot,
+  type GroupId,
+  type Replica as ReplicaId,
+  type Slot,
+} from '../../types/ids.ts'
 import { invariant } from '../../types/invariant.ts'
 import { encodeCommand } from '../../controller/metadata/command-codec.ts'
 import { RECOVERED_GROUPS_MAX, type CommandOf } from '../../controller/metadata/commands.ts'
@@ -23,19 +29,22 @@ export interface RecoveryNote {
  */
 const NUMBERS_SKIPPED = 1_000
 
-/** Durably appends to each group a configuration with this replica as the only voter. */
+/** Durably appends to each group its command, if it has one, and a configuration with this replica as the only voter. */
 export async function writeRecovery(
   store: LogStore,
   self: ReplicaId,
   lost: readonly RecoveredGroup[],
   note: RecoveryNote,
+  commands: ReadonlyMap<GroupId, Uint8Array>,
 ): Promise<void> {
   // Write the metadata first, so that no partition is recovered without an audit record.
   const ordered = lost.toSorted((a, b) => a.group - b.group)
   invariant(ordered[0]?.group === CONTROLLER_GROUP, 'A recovery includes the metadata group.')
   for (const found of ordered) {
     const isMetadata = found.group === CONTROLLER_GROUP
-    const bodies = isMetadata ? recordsOf(self, ordered, note).map(encodeCommand) : []
+    const bodies: Uint8Array[] = isMetadata ? recordsOf(self, ordered, note).map(encodeCommand) : []
+    const command = commands.get(found.group)
+    if (command !== undefined) bodies.push(command)
     await new Promise<void>((onDurable) =>
       store.append({ group: found.group, writes: soleVoterWrites(found, self, bodies), onDurable }),
     )

@@ -7,6 +7,8 @@ import { ENTRY_KIND } from '../../partition/replica/state-machine.ts'
 import { joinEntries, stampEntry } from '../machine/entry-codec.ts'
 import { ShardMachine, type AppliedEntry } from '../machine/shard-machine.ts'
 
+export const SHARD_TOPIC_NAME = '_synod.groups'
+
 const JOINED_BYTES_MAX = 64 * 1024
 /** The log between two checkpoints. It grows with the state, by four times the size of a checkpoint's part. */
 const LOG_BYTES_MIN = 4 * 1024 * 1024
@@ -23,7 +25,7 @@ interface ShardOptions {
 
 /** The internal topic whose partitions are the shards. */
 export class ShardTopic implements InternalTopic {
-  readonly name = '_synod.groups'
+  readonly name = SHARD_TOPIC_NAME
   readonly level = 2
   readonly partitions: number
   /** `role`: a replica on this broker has changed its role or ballot, or has stopped. */

@@ -87,6 +87,7 @@ const SHAPES: { [C in Command as C['kind']]: Record<Exclude<keyof C, 'kind' | 'g
   grow: { partitions: partitionCount },
   trim: { logs: list(object(LOG)) },
   tick: {},
+  recover: { topics: list(object({ topicId: text(NAME_BYTES_MAX), ends: list(object(POSITION)) })) },
   lease: {
     request,
     limit: integer(1, Infinity),

@@ -101,6 +101,12 @@ export interface CommitCommand extends ToGroup<'commit'>, MemberCommit {
   readonly member: string
 }
 
+/** Written offline by an unsafe recovery. `ends` names only the partitions that were recovered. */
+export interface RecoverCommand {
+  readonly kind: 'recover'
+  readonly topics: readonly { readonly topicId: string; readonly ends: readonly GroupPosition[] }[]
+}
+
 export type GroupCommand =
   | AlterCommand
   | DeleteCommand
@@ -116,6 +122,7 @@ export type GroupCommand =
 export type Command =
   | GroupCommand
   | CreateCommand
+  | RecoverCommand
   | { readonly kind: 'deleteTopic'; readonly topicId: string }
   | { readonly kind: 'tick' }
 
@@ -146,6 +153,7 @@ export interface Results {
   grow: Empty
   trim: Empty
   tick: Empty
+  recover: Empty
   lease: Lease | { readonly why: WhyEmpty }
   /** `expiresAt` is set if the lease was extended. */
   settle: {

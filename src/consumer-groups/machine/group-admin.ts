@@ -10,6 +10,7 @@ import type {
   CreateCommand,
   DeleteCommand,
   LogRange,
+  RecoverCommand,
   Refusal,
   ResultOf,
   UnparkCommand,
@@ -19,11 +20,13 @@ import type { OrderedPartitions } from './ordered-partitions.ts'
 import { groupInfo, parkedRecords } from './queries.ts'
 import type { QueueRecords } from './queue-records.ts'
 import type { ShardState } from './shard-state.ts'
-import { newGroup, type Group, type Partition } from './state.ts'
+import { newGroup, sortedById, type Group, type Partition } from './state.ts'
 
 // A repetition arrives within seconds, so a short memory is enough.
 const REQUESTS_REMEMBERED = 8
 const TOMBSTONES_MAX = 100
+/** Lost entries have issued ids and fences that clients and output topics still know. New ones must be higher. */
+const SERIALS_SKIPPED = 1_000_000_000
 
 interface Modes {
   readonly queue: QueueRecords
@@ -131,6 +134,33 @@ export class GroupAdmin {
     group.unparkRequests = [...group.unparkRequests, [request, result] as const].slice(-REQUESTS_REMEMBERED)
     this.#state.save(group)
     return result
+  }
+
+  /** Adapts a shard to an unsafe recovery, in which its own log and the consumed logs may each have lost their end. */
+  recover({ topics }: RecoverCommand): void {
+    this.#state.serial += SERIALS_SKIPPED
+    for (const { topicId, ends } of topics) {
+      for (const group of sortedById(this.#state.topics.get(topicId) ?? new Map<string, Group>())) {
+        // A seek in a queue would wait for these leases.
+        if (group.mode === 'queue')
+          for (const delivery of sortedById(group.deliveries)) this.#modes.queue.expire(delivery)
+        for (const { partition: index, nextOffset } of ends) {
+          const partition = group.partitions[index]
+          if (partition !== undefined) this.#truncate(partition, nextOffset)
+        }
+      }
+    }
+  }
+
+  /**
+   * New records will reuse the offsets from `end` on. Even a group that is behind needs the seek, for its new source:
+   * otherwise an output topic could drop the outputs of those records as duplicates.
+   */
+  #truncate(partition: Partition, end: number): void {
+    const kept = [...(partition.records?.byOffset ?? [])].filter(([offset]) => offset < end)
+    partition.start = Math.min(partition.start, end)
+    this.#modes[partition.group.mode].seek(partition, Math.min(partition.next, end))
+    for (const [offset, record] of kept) this.#state.setRecord(partition, offset, record)
   }
 
   #replaceParked(

@@ -4,7 +4,15 @@ import type { Row } from '../../partition/replica/state-machine.ts'
 import { unknownFeature } from '../../types/feature-level.ts'
 import type { OpenRecord } from './open-records.ts'
 import { CHUNK_OFFSETS, type ShardState } from './shard-state.ts'
-import { newGroup, type Delivery, type Entity, type Group, type Member, type Partition } from './state.ts'
+import {
+  newGroup,
+  sortedById,
+  type Delivery,
+  type Entity,
+  type Group,
+  type Member,
+  type Partition,
+} from './state.ts'
 
 /** In the order of a restore, in which a row needs only the ones before it. */
 const PREFIX = {
@@ -101,10 +109,6 @@ function markClean({ dirty, dirtyChunks, now, serial, tombstones }: ShardState) 
   dirty.clear()
   dirtyChunks.clear()
   return { now, serial, tombstones }
-}
-
-function sortedById<T extends { id: number }>(map: ReadonlyMap<unknown, T>): T[] {
-  return [...map.values()].sort((a, b) => a.id - b.id)
 }
 
 function keyOf(entity: Entity): string {

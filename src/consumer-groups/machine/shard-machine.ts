@@ -151,6 +151,11 @@ export class ShardMachine implements StateMachine<AppliedEntry> {
       admin.deleteTopic(command.topicId)
       return {}
     }
+    if (command.kind === 'recover') {
+      admin.recover(command)
+      membership.rebalancePending()
+      return {}
+    }
     const group = state.groups.get(command.group)
     if (group === undefined) return { error: 'group-not-found', detail: 'The group was deleted.' }
     const result = this.#executeIn(group, command)

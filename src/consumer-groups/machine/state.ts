@@ -149,3 +149,8 @@ export function newPartition(group: Group, index: number): Partition {
     retryAt: undefined,
   }
 }
+
+/** The order of a map differs between replicas, because a restore fills it in the order of the rows. */
+export function sortedById<T extends { id: number }>(map: ReadonlyMap<unknown, T>): T[] {
+  return [...map.values()].sort((a, b) => a.id - b.id)
+}

@@ -89,6 +89,20 @@ test('deleting a topic removes every row and deadline of its groups', () => {
   assert.deepEqual(pluck([...shard.machine.allRows()], 'key').map(String), ['s', `g${id}`, `p${id}/0`])
 })
 
+test('a recovery keeps the retries below the end of the log, and moves members back to it', () => {
+  const queue = new TestGroup('queue', [9])
+  const ordered = new TestGroup('ordered', [9], {}, queue.shard)
+  for (const limit of [1, 4]) queue.lease(limit)
+  const { fence } = ordered.join('a')[0]!
+  const commit = () => ordered.commit('a', { positions: [{ partition: 0, fence, nextOffset: 7 }] })
+  commit()
+  ordered.trim(0, 5)
+  queue.shard.send({ kind: 'recover', topics: [{ topicId: 't', ends: [{ partition: 0, nextOffset: 2 }] }] })
+  assert.deepEqual(queue.lease(4).attempts, [2, 2, 1, 1])
+  assert.deepEqual(commit(), [0])
+  assert.equal(ordered.owned('a')[0]!.nextOffset, 2)
+})
+
 test('shard time never moves back, and only consumers update usedAtMs', () => {
   const group = new TestGroup('queue', [1])
   group.shard.advance(9_000)

@@ -1,0 +1,71 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { recoverStore } from '../../../src/broker/recovery/unsafe-recovery.ts'
+import { GROUP_MODES } from '../../../src/types/group-settings.ts'
+import type { Hello } from '../../../src/transport/transport.ts'
+import { all, groupScene, valuesOf } from '../../consumer-groups/service/scene.ts'
+import type { TestCluster } from '../../support/cluster.ts'
+import { openMemoryStore } from '../../../src/storage/memory-log-store.ts'
+import { testConfig } from '../../support/test-broker.ts'
+
+async function continueAlone(cluster: TestCluster, survivor: number): Promise<void> {
+  await cluster.pass(100)
+  for (const id of cluster.ids) await cluster.kill(id)
+  const config = testConfig(survivor, cluster.ids)
+  const store = await openMemoryStore(cluster.disk(survivor), {
+    brokerId: config.brokerId,
+    nowMs: () => cluster.clock.nowMs(),
+    schedule: (run, delayMs) => void cluster.clock.later(run, delayMs),
+    onFailure: assert.ifError,
+    randomStoreId: () => assert.fail('The disk is empty.'),
+  })
+  await cluster.finish(
+    recoverStore(store, config, {
+      isConfirmed: true,
+      by: 'test',
+      wallMs: 1_700_000_000_000,
+      // Unreachable addresses would be retried in real time.
+      askHello: async () => ({ clusterId: 'another' }) as Hello,
+    }),
+  )
+  await cluster.finish(store.close())
+  await cluster.open(survivor)
+  await cluster.allReady()
+}
+
+for (const mode of GROUP_MODES) {
+  test(`${mode}: after an unsafe recovery, a group gets the records that reuse lost offsets`, async (t) => {
+    const scene = await groupScene(t, { mode, group: { attemptsMax: 1 } })
+    const { cluster, topic, ref, produce, fetch, settle } = scene
+    const survivor = cluster.others(cluster.leaderOf(topic), scene.gateway)[0]!
+    await produce('ab')
+    await settle(all(await fetch({ limit: 1 }), 'failed'))
+    cluster.network.loses = (_from, to, group) => to === survivor && group === topic.partitions[0]!.group
+    await produce('cde')
+    await settle(all(await fetch({ limit: 2 }), 'done'))
+    await settle(all(await fetch({ limit: 1 }), 'failed'))
+    const held = await fetch()
+    assert.equal(valuesOf(held), 'e')
+
+    await continueAlone(cluster, survivor)
+    await cluster.finish(cluster.append(survivor, topic, ['w', 'x', 'y', 'z']))
+    assert.equal((await settle(all(held, 'done'), survivor)).settled, 0)
+    const fetched = await fetch({}, survivor)
+    assert.equal(valuesOf(fetched), 'wxyz')
+    assert.notEqual(fetched.records[0]!.source, held.records[0]!.source)
+    assert.equal((await cluster.finish(scene.groups(survivor).describe(ref))).parked, 1)
+  })
+
+  test(`${mode}: after an unsafe recovery, the token of a lost delivery matches no new one`, async (t) => {
+    const { cluster, third, shard, produce, fetch, settle } = await groupScene(t, { mode })
+    await produce('a')
+    const shardId = shard().replica.group
+    cluster.network.loses = (_from, to, group) => to === third && group === shardId
+    const lost = [await fetch()]
+    while (lost.length < 3) lost.push(await fetch({ settle: [all(lost.at(-1)!, 'failed', { delayMs: 0 })] }))
+
+    await continueAlone(cluster, third)
+    assert.equal(valuesOf(await fetch({}, third)), 'a')
+    for (const old of lost) assert.equal((await settle(all(old, 'done'), third)).settled, 0)
+  })
+}
