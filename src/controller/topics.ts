@@ -2,6 +2,7 @@ import type { InternalTopic } from '../partition/hosting/group-kind.ts'
 import type { TopicId } from '../types/ids.ts'
 import {
   isInternalTopic,
+  REPLICATION_FACTOR_DEFAULT,
   RESERVED_TOPIC_PREFIX,
   type Topic,
   type TopicQuery,
@@ -82,8 +83,10 @@ export class TopicDirectory {
       })
     }
     requireLevel(metadata.level, level, `The internal topic ${name}`)
+    // The default also counts drained brokers, which cannot take replicas. The controller adds the missing ones later.
+    const replicationFactor = Math.min(REPLICATION_FACTOR_DEFAULT, metadata.loads().length)
     try {
-      return (await this.#create(name, { partitions, replicationFactor: undefined, config: {} })).topic
+      return (await this.#create(name, { partitions, replicationFactor, config: {} })).topic
     } catch (error) {
       if (!(error instanceof SynodError) || error.code !== 'topic-config-differs') throw error
       // A broker that is configured with another number of partitions came first.

@@ -131,3 +131,11 @@ test('an internal topic grows onto another broker if its new broker dies', async
   await cluster.kill(3)
   await cluster.until(() => assert.deepEqual(placement().replicas, [1, 2]), { withinMs: 30_000 })
 })
+
+test('an internal topic can be created while a broker is drained', async (t) => {
+  const cluster = await TestCluster.start(t)
+  const { operations, directory } = cluster.services(1)
+  await cluster.finish(operations.drain(brokerId(3)))
+  const { partitions } = await cluster.finish(directory.internal(COUNTER_TOPIC))
+  assert.deepEqual(new Set(partitions[0]!.replicas), new Set([1, 2]))
+})
