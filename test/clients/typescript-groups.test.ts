@@ -21,6 +21,20 @@ async function worker(t: TestContext, options?: ClientOptions) {
   return group
 }
 
+test('rejects unknown options, a missing group and a missing handler before it connects', async (t) => {
+  const { client, socket } = await worker(t)
+  const before = socket()
+  for (const name of ['concurency', 'leaseMs', 'grup']) {
+    const options = { group: 'g', [name]: 1 }
+    const error = new RegExp(`TypeError: Unknown option '${name}'`)
+    await assert.rejects(client.work('t', options, () => undefined), error)
+    await assert.rejects(client.consume('t', options).next(), error)
+  }
+  await assert.rejects(client.consume('t', undefined as never).next(), /TypeError: .*'group'/)
+  await assert.rejects(client.work('t', { group: 'g' }, undefined as never), /TypeError: The handler/)
+  assert.equal(socket(), before)
+})
+
 test('rejoins under its id, then commits and skips what it has done', async (t) => {
   const group = await member(t)
   await group.receive({ type: 'goaway' })

@@ -82,6 +82,7 @@ export interface SynodClient {
    * Yields this process's share of a group's records, each at least once. A record is done when the loop asks for the next one,
    * so call `done` before a `break`. Extends leases and reconnects for as long as the loop runs. Throws SynodProblem if it cannot
    * continue: the topic or the group was deleted, the mode differs, or another process has taken the member's name.
+   * Throws TypeError for an unknown option.
    */
   consume(topic: string, options: ConsumeOptions): AsyncGenerator<GroupRecord, void, void>
   /**

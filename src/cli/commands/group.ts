@@ -11,9 +11,9 @@ import {
   type GroupSummaryJson,
   type SeekJson,
 } from '../group/group-api.ts'
-import { failureText, listText, seekText, statusText } from '../group/group-text.ts'
+import { configText, failureText, listText, seekText, statusText } from '../group/group-text.ts'
 import { call, callJson, ProblemError } from '../http.ts'
-import { countText, outColors, settingsText, type Output } from '../output.ts'
+import { countText, outColors, type Output } from '../output.ts'
 import { topicPath } from '../topic-api.ts'
 import { setting, wholeNumber, POSITIONS, withClientOptions, type ClientOptions } from './client-options.ts'
 import { recordText } from './record-text.ts'
@@ -88,6 +88,7 @@ function subcommands(parent: Command, output: Output) {
 function withCommandHint(error: unknown, { topic, name }: GroupName): unknown {
   if (!(error instanceof ProblemError)) return error
   const hints: Readonly<Record<string, string>> = {
+    'topic-not-found': 'Name the topic first, then the group. To see both: synod group list',
     'group-not-found': `To see the groups: synod group list ${topic}`,
     'group-config-differs': `The mode is fixed. To change a setting: synod group set ${topic} ${name} NAME=VALUE`,
     'not-found': `To see the members: synod group show ${topic} ${name}`,
@@ -135,6 +136,7 @@ async function show(run: Run): Promise<void> {
 
 async function create(run: Run<{ mode?: string; from?: string; config?: object }>): Promise<void> {
   const { mode, from, config } = run
+  checkSettings(config ?? {})
   const response = await call(run.url, groupPath(run), { method: 'PUT', json: { mode, from, config } })
   const group = (await response.json()) as GroupInfoJson
   const text =
@@ -144,9 +146,21 @@ async function create(run: Run<{ mode?: string; from?: string; config?: object }
   print(run, group, text)
 }
 
+function checkSettings(config: object): void {
+  if ('mode' in config)
+    throw new CommandError(EXIT.usage, 'The mode is not a setting. It is fixed when the group is created.', {
+      hint: `To create a group: synod group create TOPIC NAME --mode ${String(config.mode)}`,
+    })
+  const problem = groupSettings.boundsProblem(config)
+  if (problem === undefined) return
+  const unit = problem.field.endsWith('Ms') ? ' The unit is milliseconds: write 10000 for 10 seconds.' : ''
+  throw new CommandError(EXIT.usage, problem.detail, { hint: `${problem.hint}${unit}` })
+}
+
 async function set(run: Run, config: object): Promise<void> {
+  checkSettings(config)
   const group = await callJson<GroupInfoJson>(run.url, groupPath(run), { method: 'PATCH', json: { config } })
-  print(run, group, `Changed ${title(run)}.\n${settingsText(group.config)}`)
+  print(run, group, `Changed ${title(run)}.\n${configText(group)}`)
 }
 
 async function setPaused(run: Run, paused: boolean): Promise<void> {
@@ -172,6 +186,14 @@ async function parked(run: Run<{ replay?: string[] | true; dismiss?: string[] | 
   const action = run.replay === undefined ? 'dismiss' : 'replay'
   const records = run[action]
   if (records === undefined) return listParked(run)
+  const hint = `To see the parked records: synod group parked ${run.topic} ${run.name}`
+  const invalid = records === true ? undefined : records.find((record) => !/^\d+@\d+$/.test(record))
+  if (invalid !== undefined)
+    throw new CommandError(
+      EXIT.usage,
+      `'${invalid}' does not name a record. Write PARTITION@OFFSET, such as 0@17.`,
+      { hint },
+    )
   const request = { method: 'POST', json: records === true ? { all: action } : { [action]: records } }
   const result = await callJson<{ replayed: number; dismissed: number }>(
     run.url,
@@ -179,6 +201,12 @@ async function parked(run: Run<{ replay?: string[] | true; dismiss?: string[] | 
     request,
   )
   const count = result.replayed + result.dismissed
+  if (records !== true && count === 0)
+    throw new CommandError(
+      EXIT.refused,
+      `Nothing was ${action}ed: ${records.join(', ')} ${records.length === 1 ? 'is' : 'are'} not parked.`,
+      { hint },
+    )
   print(run, result, `${action === 'replay' ? 'Replayed' : 'Dismissed'} ${countText(count, 'record')}.`)
   if (records !== true && count < records.length)
     run.output.note(`${countText(records.length - count, 'record was', 'records were')} not parked.`)

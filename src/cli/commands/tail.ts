@@ -5,7 +5,7 @@ import type { Output } from '../output.ts'
 import { checkSameTopic, parseOffsets, streamRecords } from '../record-stream.ts'
 import { retryFor } from '../retry.ts'
 import { getTopic, resolveOffset, type PartitionJson, type TopicJson } from '../topic-api.ts'
-import { modeOption } from '../worker/group-worker.ts'
+import { memberOption, modeOption } from '../worker/group-worker.ts'
 import { tailGroup } from '../worker/tail-group.ts'
 import { wholeNumber, withClientOptions, type ClientOptions } from './client-options.ts'
 import { recordText } from './record-text.ts'
@@ -16,6 +16,7 @@ export interface TailOptions extends ClientOptions {
   readonly follow: boolean
   readonly group?: string
   readonly mode?: GroupMode
+  readonly member?: string
 }
 
 export function addCommand(program: Command, output: Output): void {
@@ -32,10 +33,12 @@ export function addCommand(program: Command, output: Output): void {
       .option('--follow', 'wait for more records', true)
       .option('--no-follow', 'stop at the current end of the topic')
       .option('--group <name>', 'share the records with this consumer group, and continue at its position')
-      .addOption(modeOption()),
+      .addOption(modeOption())
+      .addOption(memberOption()),
   ).action(async (topic: string, options: TailOptions) => {
-    const { group, mode, partition, follow } = options
-    if (group === undefined && mode !== undefined) throw new CommandError(EXIT.usage, '--mode needs --group.')
+    const { group, mode, member, partition, follow } = options
+    if (group === undefined && (mode ?? member) !== undefined)
+      throw new CommandError(EXIT.usage, `${mode === undefined ? '--member' : '--mode'} needs --group.`)
     if (group === undefined) return tail(topic, options, output, undefined)
     if (partition !== undefined || !follow)
       throw new CommandError(

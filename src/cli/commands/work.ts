@@ -3,7 +3,7 @@ import { InvalidArgumentError, type Command } from 'commander'
 import { CommandError, EXIT } from '../exit-codes.ts'
 import { countText, type Output } from '../output.ts'
 import { stopRequest } from '../signals.ts'
-import { modeOption, runWorker, type WorkerOptions } from '../worker/group-worker.ts'
+import { memberOption, modeOption, runWorker, type WorkerOptions } from '../worker/group-worker.ts'
 import { RecordCommand } from '../worker/record-command.ts'
 import { POSITIONS, wholeNumber, withClientOptions } from './client-options.ts'
 
@@ -17,7 +17,9 @@ SYNOD_ATTEMPT and SYNOD_URL. Its exit code decides what happens to the record:
   0      done
   75     released: it is tried again, and this attempt does not count
   other  failed: it is tried again, or parked after the group's attemptsMax
+The last line of its standard error is kept as the reason for a failure.
 
+If its broker fails, the worker continues on another one.
 Ctrl-C lets the running commands finish. A second Ctrl-C kills them.
 
 Example:
@@ -33,8 +35,12 @@ export function addCommand(program: Command, output: Output): void {
       .argument('<command...>')
       .requiredOption('--group <name>', 'the consumer group; it is created on first use')
       .addOption(modeOption())
+      .addOption(memberOption())
       .option('--from <position>', `where a new group starts: ${POSITIONS} (default: earliest)`)
       .option('--concurrency <count>', 'how many commands run at once', concurrency, 1)
+      .showHelpAfterError(
+        "Options go before -- and the command after it: synod work TOPIC --group NAME -- sh -c '…'",
+      )
       .addHelpText('after', HELP),
   ).action((topic: string, words: string[], options: WorkerOptions) =>
     work(topic, new RecordCommand(words, options), options, output),
@@ -69,9 +75,9 @@ async function work(
         `Waiting for ${countText(command.runningCount, 'command')} to finish. Press Ctrl-C again to stop at once.`,
       )
   })
-  await runWorker(topic, { ...options, signal: stop.signal }, output, async (record) => {
+  await runWorker(topic, { ...options, signal: stop.signal }, output, async (record, brokerUrl) => {
     const { partition, offset, attempt } = record
-    const { outcome, reason } = await command.run(record)
+    const { outcome, reason } = await command.run(record, brokerUrl)
     counts[outcome]++
     if (options.json !== true)
       output.note(

@@ -1,5 +1,5 @@
 import { countText, durationText, outColors, printable, settingsText, table } from '../output.ts'
-import type { GroupStatusJson, GroupSummaryJson, SeekJson } from './group-api.ts'
+import type { GroupInfoJson, GroupName, GroupStatusJson, GroupSummaryJson, SeekJson } from './group-api.ts'
 
 const BLOCKED_BY = {
   leased: 'workers hold openMax records. Settle them sooner, or raise openMax',
@@ -30,12 +30,22 @@ export function statusText(group: GroupStatusJson): string {
     `${durationText(heardMs)} ago`,
   ])
   const sections = [
-    `${outColors.bold(group.name)}  topic ${group.topic}  ${modeText(group)}  ${lagText(group)}\n${settingsText(group.config)}`,
+    `${outColors.bold(group.name)}  topic ${group.topic}  ${modeText(group)}  ${lagText(group)}\n${configText(group)}`,
     partitionTable(group),
     members.length === 0 ? '' : table(['member', 'partitions', 'last heard'], members),
     [...warnings(group)].map(outColors.yellow).join('\n'),
   ]
   return sections.filter((section) => section !== '').join('\n\n')
+}
+
+/** `order` applies only to queues. */
+export function configText({ mode, config }: GroupInfoJson): string {
+  const { order: _, ...others } = config
+  return settingsText(mode === 'queue' ? config : others)
+}
+
+export function pausedText({ topic, name }: GroupName): string {
+  return `The group is paused. To continue: synod group resume ${topic} ${name}`
 }
 
 function lagText({ lag, lagMs, partitions }: GroupStatusJson): string {
@@ -67,7 +77,7 @@ function* warnings({
   lost,
   partitions,
 }: GroupStatusJson): Generator<string> {
-  if (paused) yield `The group is paused. To continue: synod group resume ${topic} ${name}`
+  if (paused) yield pausedText({ topic, name })
   if (blockedBy !== undefined) yield `The group starts no new records: ${BLOCKED_BY[blockedBy]}.`
   for (const { partition, nextOffset, stuck } of partitions) {
     if (stuck === undefined) continue

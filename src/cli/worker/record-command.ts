@@ -2,12 +2,17 @@ import { spawn, type ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
 import { accessSync, constants, existsSync, statSync } from 'node:fs'
 import { delimiter, join } from 'node:path'
+import { setTimeout as delay } from 'node:timers/promises'
 import { keyBytesOf, type GroupRecord } from '../../../clients/typescript/src/client.ts'
 import type { ClientOptions } from '../commands/client-options.ts'
 import { codeOf, CommandError, EXIT, messageOf } from '../exit-codes.ts'
+import { printable } from '../output.ts'
 
 /** The time between SIGTERM and SIGKILL. */
 const GRACE_MS = 2_000
+/** A background process can keep the command's standard error open after the command has exited. */
+const DRAIN_MS = 200
+const STDERR_TAIL_BYTES = 4_096
 
 export interface CommandResult {
   readonly outcome: 'done' | 'failed' | 'released' | 'lost'
@@ -35,8 +40,8 @@ export class RecordCommand {
   }
 
   /** If the command cannot be started, this releases the record and throws CommandError. */
-  async run(record: GroupRecord): Promise<CommandResult> {
-    const [code, signal] = await this.#spawn(record).catch((cause: unknown) => {
+  async run(record: GroupRecord, brokerUrl: string): Promise<CommandResult> {
+    const { code, signal, lastLine } = await this.#spawn(record, brokerUrl).catch((cause: unknown) => {
       record.release()
       const hint =
         codeOf(cause) === 'ENOENT' ? 'Check that the file and the interpreter in its first line exist. ' : ''
@@ -51,7 +56,8 @@ export class RecordCommand {
     if (record.signal.aborted)
       return { outcome: 'lost', reason: 'its lease ended, so the command was stopped' }
     if (code === 0) return { outcome: 'done' }
-    const reason = signal === null ? `exit code ${code}` : `killed by ${signal}`
+    const ending = signal === null ? `exit code ${code}` : `killed by ${signal}`
+    const reason = lastLine === '' ? ending : `${ending}: ${printable(lastLine)}`
     return { outcome: code === EXIT.tryAgain || this.#isKilled ? 'released' : 'failed', reason }
   }
 
@@ -60,15 +66,16 @@ export class RecordCommand {
     for (const child of this.#children) signalGroup(child, 'SIGKILL')
   }
 
-  async #spawn(record: GroupRecord): Promise<[code: number | null, signal: string | null]> {
+  async #spawn(record: GroupRecord, brokerUrl: string) {
     const child = spawn(this.#program, this.#args, {
-      env: { ...process.env, ...environmentOf(record), SYNOD_URL: this.#options.url },
-      stdio: ['pipe', this.#options.json === true ? process.stderr : 'inherit', 'inherit'],
+      env: { ...process.env, ...environmentOf(record), SYNOD_URL: brokerUrl },
+      stdio: ['pipe', this.#options.json === true ? process.stderr : 'inherit', 'pipe'],
       // In its own process group, the command does not get the terminal's Ctrl-C and can finish.
       detached: true,
     })
     // The command need not read its input.
     child.stdin?.on('error', () => undefined).end(record.rawValue())
+    const lastLine = forwardStderr(child)
     let timer: NodeJS.Timeout | undefined
     const terminate = (): void => {
       signalGroup(child, 'SIGTERM')
@@ -77,12 +84,34 @@ export class RecordCommand {
     record.signal.addEventListener('abort', terminate)
     this.#children.add(child)
     try {
-      return (await once(child, 'exit')) as [number | null, string | null]
+      const [code, signal] = (await once(child, 'exit')) as [number | null, string | null]
+      return { code, signal, lastLine: await lastLine() }
     } finally {
       clearTimeout(timer)
       record.signal.removeEventListener('abort', terminate)
       this.#children.delete(child)
     }
+  }
+}
+
+/** Returns a function that gives the last line of standard error, after the command has exited. */
+function forwardStderr(child: ChildProcess): () => Promise<string> {
+  let tail = Buffer.alloc(0)
+  child.stderr?.on('data', (data: Buffer) => {
+    child.stderr?.pause()
+    process.stderr.write(data, () => child.stderr?.resume())
+    tail = Buffer.concat([tail, data]).subarray(-STDERR_TAIL_BYTES)
+  })
+  const closed = new Promise((resolve) => child.once('close', resolve))
+  return async () => {
+    await Promise.race([closed, delay(DRAIN_MS)])
+    return (
+      tail
+        .toString()
+        .trim()
+        .split(/[\r\n]/)
+        .at(-1) ?? ''
+    )
   }
 }
 

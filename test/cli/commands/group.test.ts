@@ -37,6 +37,25 @@ test('synod group', async (t) => {
     await assert.rejects(run(`show ${name} g`), { exitCode: 1, hint: /synod group list/ })
   })
 
+  await t.test('explains common mistakes', async () => {
+    const { name } = await scene([1], PARKING_QUEUE)
+    await assert.rejects(run(`show g ${name}`), { hint: /topic first/ })
+    await assert.rejects(run(`set ${name} g mode=ordered`), { exitCode: 64, hint: /--mode ordered/ })
+    await assert.rejects(run(`set ${name} g leaseMs=10s`), { exitCode: 64, hint: /milliseconds/ })
+    await assert.rejects(run(`parked ${name} g --replay 6`), { exitCode: 64, message: /PARTITION@OFFSET/ })
+    await assert.rejects(run(`parked ${name} g --replay 0@99`), {
+      exitCode: 1,
+      message: /0@99 is not parked/,
+    })
+  })
+
+  await t.test('shows the setting order only for a queue', async () => {
+    const { name } = await scene([0], PARKING_QUEUE)
+    await run(`create ${name} ordered`)
+    assert.match(await run(`show ${name} g`), /order=/)
+    assert.doesNotMatch(await run(`show ${name} ordered`), /order=/)
+  })
+
   await t.test('seek shows its effect', async () => {
     const { name } = await scene([3, 1], {})
     assert.match(

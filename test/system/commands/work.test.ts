@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { test, type TestContext } from 'node:test'
 import { setTimeout as delay } from 'node:timers/promises'
 import { SECOND_SIGNAL_AFTER_MS } from '../../../src/cli/signals.ts'
-import { MAIN } from '../../support/dev-cluster.ts'
+import { MAIN, startDev } from '../../support/dev-cluster.ts'
 import { within } from '../../support/eventually.ts'
 import { launchBroker } from '../../support/served-broker.ts'
 import { tempDir } from '../../support/temp-dir.ts'
@@ -96,6 +96,49 @@ const CASES: Readonly<Record<string, (t: TestContext, url: string) => Promise<vo
         { partition: 0, offset: 0, attempt: 2, outcome: 'done' },
       ],
     )
+  },
+
+  async 'work says that it created the group, is on standby, or is paused'(t, url) {
+    const scene = await openScene(t, url, 'idle', ['{}', '{}'])
+    const owner = scene.synod('work idle --group mailer --member ann -- ./send-mail')
+    await owner.prints(/^Created group mailer of idle \(ordered\), .*earliest record: 2 records.*\n0@0 done/)
+    await scene.synod('tail idle --group mailer --member bob').prints(/^Joined.*\nOn standby.*--mode queue/)
+    assert.doesNotMatch(owner.said.err, /standby/)
+    assert.match(JSON.stringify((await scene.group()).body['members']), /"ann".*"bob"/)
+    await call(url, '/v1/topics/idle/groups/mailer', json('PATCH', { paused: true }))
+    await scene
+      .synod('work idle --group mailer -- ./send-mail')
+      .prints(/paused.*synod group resume idle mailer/)
+  },
+
+  async 'the reason has the last line of standard error, even if a background process keeps it open'(t, url) {
+    const script = `(${GATED}) & echo connecting >&2; echo mailbox full >&2; exit 3`
+    const scene = await openScene(t, url, 'reason', ['{}'], script)
+    await call(
+      url,
+      '/v1/topics/reason/groups/mailer',
+      json('PUT', { mode: 'queue', config: { attemptsMax: 1 } }),
+    )
+    await scene.synod('work reason --group mailer -- ./send-mail').prints(/connecting\nmailbox full\n/)
+    await within(PATIENCE_MS, async () =>
+      assert.match(JSON.stringify((await scene.group('GET', '/parked')).body), /"exit code 3: mailbox full"/),
+    )
+  },
+
+  async 'work explains a missing --'(t, url) {
+    await startSynod(t, url, '.', 'work orders --group mailer sh -c true').prints(
+      /'-c'\nOptions go before --/,
+    )
+  },
+
+  async 'work and its commands continue on another broker'(t) {
+    const cluster = await startDev(t)
+    const [own, other] = [cluster.broker('1'), cluster.broker('2')]
+    const scene = await openScene(t, other.url, 'moved', ['{}'], 'echo "at $SYNOD_URL"; exit 75')
+    const worker = scene.synod(`work moved --group mailer --url ${own.url} -- ./send-mail`)
+    await worker.prints(/released/)
+    process.kill(own.pid, 'SIGKILL')
+    await worker.prints(new RegExp(`^at (?!${own.url}$)http`, 'm'))
   },
 
   async 'Ctrl-C finishes the running commands and starts no more'(t, url) {

@@ -21,11 +21,26 @@ export interface WorkOptions extends GroupOptions {
 export type Handler = (record: GroupRecord) => unknown
 
 const CONCURRENCY_MAX = 1_000
+const GROUP_OPTIONS = ['group', 'mode', 'from', 'member', 'signal', 'onOpen'] as const
+/** The client adds these itself. */
+const LINK_OPTIONS = new Set(['urls', 'topic', 'fetch', 'WebSocket'])
+
+/** In plain JavaScript, no compiler catches a misspelled option. */
+function checkOptions<Options extends GroupOptions>(options: Options, known: readonly (keyof Options & string)[]): void {
+  const unknown = Object.keys(options).find((name) => !LINK_OPTIONS.has(name) && !known.some((each) => each === name))
+  if (unknown !== undefined)
+    throw new TypeError(
+      `Unknown option '${unknown}'. The options are: ${known.join(', ')}. ` +
+        'To change a setting of the group, such as leaseMs, use `synod group set`.',
+    )
+  if (typeof options.group !== 'string') throw new TypeError("The option 'group' must be a name, as in { group: 'mailer' }.")
+}
 
 export async function* consume(
   options: ConsumeOptions & LinkOptions,
   reachability: Reachability,
 ): AsyncGenerator<GroupRecord, void, void> {
+  checkOptions(options, [...GROUP_OPTIONS, 'ack'])
   const consumer = new Consumer(options, reachability)
   try {
     for (;;) {
@@ -43,6 +58,8 @@ export async function* consume(
 }
 
 export async function work(options: WorkOptions & LinkOptions, reachability: Reachability, handler: Handler): Promise<void> {
+  checkOptions(options, [...GROUP_OPTIONS, 'concurrency', 'onError'])
+  if (typeof handler !== 'function') throw new TypeError('The handler must be a function: work(topic, options, async (record) => { … }).')
   const { concurrency = 1, onError } = options
   if (!Number.isInteger(concurrency) || concurrency < 1 || concurrency > CONCURRENCY_MAX)
     throw new RangeError(`The concurrency must be a whole number from 1 to ${CONCURRENCY_MAX}.`)

@@ -14,8 +14,8 @@ export interface GroupOptions {
   readonly member?: string | undefined
   /** Stops taking records. The records in progress are finished and acknowledged. */
   readonly signal?: AbortSignal | undefined
-  /** Called whenever the consumer has joined the group, also after a reconnect. */
-  readonly onOpen?: ((url: string, mode: GroupMode) => void) | undefined
+  /** Called whenever the consumer has joined the group, also after a reconnect. A queue has no `member`. */
+  readonly onOpen?: ((url: string, mode: GroupMode, member: string | undefined) => void) | undefined
 }
 
 export type LinkOptions = GroupOptions & ConnectorOptions
@@ -138,6 +138,6 @@ export class Link {
     this.#leaseMs = leaseMs
     this.#connector.resetBackoff()
     this.#reachability.reached()
-    this.#options.onOpen?.(this.#connector.url, mode)
+    this.#options.onOpen?.(this.#connector.url, mode, member)
   }
 }
