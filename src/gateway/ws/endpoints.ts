@@ -46,25 +46,21 @@ export const WEBSOCKET_ENDPOINTS: readonly Endpoint[] = [
             { min: FRAME_LIMIT_BYTES_MIN, max: SERVER_FRAME_BYTES_MAX },
           ),
           values: z.enum(['only']).optional().describe('`only` sends the values without metadata.'),
-          group: groupNameSchema
-            .optional()
-            .openapi({
-              param: {
-                description:
-                  'Shares the records with the other subscribers of this consumer group. A record is acknowledged when the ' +
-                  'client has received it. A new group starts at `from`, by default at the earliest record.',
-              },
-            }),
+          group: groupNameSchema.optional().openapi({
+            param: {
+              description:
+                'Shares the records with the other subscribers of this consumer group. A record is acknowledged when the ' +
+                'client has received it. A new group starts at `from`, by default at the earliest record.',
+            },
+          }),
           mode: groupModeSchema
             .optional()
             .openapi({ param: { description: 'The mode of the group. Default for a new group: ordered.' } }),
-          member: memberNameSchema
-            .optional()
-            .openapi({
-              param: {
-                description: 'A member with a name keeps its partitions for one lease after it disconnects.',
-              },
-            }),
+          member: memberNameSchema.optional().openapi({
+            param: {
+              description: 'A member with a name keeps its partitions for one lease after it disconnects.',
+            },
+          }),
         }),
       },
       responses: {
