@@ -20,14 +20,16 @@ for (const archive of archives) {
       const folder = tempDir(t)
       execFileSync('tar', ['-xzf', join(RECORDINGS, archive), '-C', folder])
       if (index === 'without') rmSync(join(folder, 'index'), { recursive: true })
-      const recorded: unknown = JSON.parse(
+      const recorded = JSON.parse(
         readFileSync(join(RECORDINGS, archive.replace(/tgz$/, 'json')), 'utf8'),
-      )
+      ) as object[]
       const broker = await launchBroker(folder)
       try {
         await eventually(async () => assert.deepEqual(await contents(broker.url), recorded))
         assert.equal((await produceNumbered(broker.url)).body['duplicate'], true)
-        assert.equal((await call(broker.url, '/v1/topics/next', { method: 'PUT' })).body['id'], 't4')
+        // The internal topic of consumer groups has an id too.
+        const nextId = recorded.some((item) => 'mode' in item) ? 't5' : 't4'
+        assert.equal((await call(broker.url, '/v1/topics/next', { method: 'PUT' })).body['id'], nextId)
       } finally {
         await broker.stop()
       }

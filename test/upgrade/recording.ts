@@ -34,9 +34,30 @@ export async function fill(url: string): Promise<void> {
   for (const [path, init] of steps)
     assert.ok((await call(url, `/v1/topics/${path}`, init)).status < 300, path)
   assert.equal((await produceNumbered(url)).status, 201)
+  for (const mode of ['ordered', 'queue']) await fillGroup(url, mode)
 }
 
-/** Each topic with its id, its records, and the settings that `fill` chose. */
+/** Leaves one record done, one parked and one leased. */
+async function fillGroup(url: string, mode: string): Promise<void> {
+  const path = `/v1/topics/orders/groups/${mode}`
+  await call(url, path, json('PUT', { mode, config: { attemptsMax: 1, leaseMs: 3_600_000 } }))
+  const fetchOne = async (query: string) => {
+    const { body } = await call(url, `${path}/fetch?limit=1&${query}`, { method: 'POST' })
+    assert.equal(typeof body['delivery'], 'string')
+    return String(body['delivery'])
+  }
+  const first = await fetchOne('done=')
+  const second = await fetchOne(`done=${first}`)
+  await fetchOne(`failed=${second}`)
+}
+
+async function groupState(url: string, group: { topic: string; name: string }): Promise<unknown> {
+  const { body } = await call(url, `/v1/topics/${group.topic}/groups/${group.name}`)
+  const fields = ['name', 'id', 'mode', 'lag', 'partitions', 'nextOffset', 'leased', 'parked']
+  return JSON.parse(JSON.stringify(body, fields))
+}
+
+/** Each topic with its id, its records, and the settings that `fill` chose. Then each consumer group. */
 export async function contents(url: string): Promise<unknown[]> {
   const topics = (await call(url, '/v1/topics')).body['items'] as {
     name: string
@@ -44,10 +65,12 @@ export async function contents(url: string): Promise<unknown[]> {
     partitionCount: number
     config: Record<string, unknown>
   }[]
-  return Promise.all(
-    topics.map(async ({ name, id, partitionCount, config: { maxLagMs, cleanup } }) => {
+  const groups = (await call(url, '/v1/groups')).body['items'] as { topic: string; name: string }[]
+  return Promise.all([
+    ...topics.map(async ({ name, id, partitionCount, config: { maxLagMs, cleanup } }) => {
       const { records } = (await call(url, `/v1/topics/${name}/records?consistency=linearizable`)).body
       return { name, id, partitionCount, maxLagMs, cleanup, records }
     }),
-  )
+    ...groups.map((group) => groupState(url, group)),
+  ])
 }
