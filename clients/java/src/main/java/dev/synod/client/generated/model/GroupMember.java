@@ -104,7 +104,7 @@ public class GroupMember {
   }
 
   /**
-   * Empty for a member that stands by.
+   * Empty for a standby member.
    * @return partitions
    */
   @javax.annotation.Nonnull
