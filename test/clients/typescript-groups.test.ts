@@ -199,3 +199,13 @@ test('takes a reused key for a duplicate, but not the failure of another partiti
   results[1] = { problem: { code: 'offset-mismatch' } }
   await assert.rejects(client.produce('out', [{}, {}], { from: started[1] }), /idempotency-key-reused/)
 })
+
+test('a release after an output ends the fence', async (t) => {
+  const group = await scriptedGroup(t, 'ordered', { fetch: () => Promise.resolve(Response.json({ results: [{}] })) })
+  await group.assign(1)
+  await group.records([0], { fence: 1 })
+  await group.client.produce('out', [{}], { from: group.started[0] })
+  group.started[0]!.release()
+  await group.finish()
+  assert.deepEqual([group.offsets(), group.sent('release', 'partitions')], [[0], [CLAIM]])
+})

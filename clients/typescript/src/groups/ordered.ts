@@ -128,12 +128,15 @@ export class OrderedMode implements Mode {
   }
 
   /** A released record is still in the buffer. So is, after the reconnect, one that failed without a connection. */
-  #settle(partition: Partition, { id, record }: Lease, outcome: Outcome): void {
-    if (outcome === 'released' || record.source !== partition.source || record.offset < partition.nextOffset) return
+  #settle(partition: Partition, { id, record, outputs }: Lease, outcome: Outcome): void {
+    if (record.source !== partition.source || record.offset < partition.nextOffset) return
     if (outcome === 'done') {
       partition.nextOffset = record.offset + 1
       this.#discard(partition, partition.nextOffset)
       if (isHeld(partition)) this.#commit(partition)
+    } else if (outcome === 'released') {
+      // The broker rejects a different output under the same fence, so the next attempt needs a new one.
+      if (outputs.size > 0 && isHeld(partition)) this.#release(partition)
     } else if (isHeld(partition)) {
       this.#send({ type: 'ack', sid: SID, failed: [{ record: id, fence: partition.fence, ...outcome }] })
       this.#end(partition, 'it failed')

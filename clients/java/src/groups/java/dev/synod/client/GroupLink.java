@@ -43,7 +43,7 @@ final class GroupLink {
   /** The listener gets the time before which no other member can get this member's partitions. */
   GroupLink(Brokers brokers, OkHttpClient connections, String topic, Group group, LongConsumer onDisconnected) {
     this.brokers = brokers;
-    this.connections = connections;
+    this.connections = connections.newBuilder().socketFactory(new NoDelaySockets(connections.socketFactory())).build();
     this.topic = topic;
     this.group = group;
     this.onDisconnected = onDisconnected;

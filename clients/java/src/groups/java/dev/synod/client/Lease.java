@@ -63,6 +63,10 @@ final class Lease {
     }
   }
 
+  boolean hasOutputs() {
+    return !outputs.isEmpty();
+  }
+
   void beginOutput(String topic, ByteString digest) {
     if (isSettled) {
       throw new IllegalStateException(

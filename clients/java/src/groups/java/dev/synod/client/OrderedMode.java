@@ -109,7 +109,7 @@ final class OrderedMode implements ConsumerMode {
       if (partition.running == null) {
         turns.remove(partition);
         turns.add(partition);
-        partition.running = new Lease(partition.buffer.element(), (lease, outcome) -> settle(partition, lease.received, outcome));
+        partition.running = new Lease(partition.buffer.element(), (lease, outcome) -> settle(partition, lease, outcome));
         return partition.running;
       }
     }
@@ -180,7 +180,8 @@ final class OrderedMode implements ConsumerMode {
   }
 
   /** A released record is still in the buffer. So is, after the reconnect, one that failed without a connection. */
-  private void settle(Partition partition, Received received, Outcome outcome) {
+  private void settle(Partition partition, Lease lease, Outcome outcome) {
+    Received received = lease.received;
     if (!received.source().equals(partition.source) || received.record().offset() < partition.nextOffset) {
       return;
     }
@@ -193,6 +194,9 @@ final class OrderedMode implements ConsumerMode {
     } else if (outcome.kind() == Outcome.Kind.FAILED && partition.isHeld()) {
       send.accept(Session.frame("ack", "failed", List.of(outcome.failureOf(received.id(), partition.fence))));
       end(partition, "it failed");
+    } else if (lease.hasOutputs() && partition.isHeld()) {
+      // The broker rejects a different output under the same fence, so the next attempt needs a new one.
+      release(partition);
     }
   }
 

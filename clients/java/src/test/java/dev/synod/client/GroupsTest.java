@@ -142,6 +142,15 @@ public class GroupsTest {
     assertThrows(IllegalStateException.class, () -> produce(input, "other", "a"));
   }
 
+  @Test
+  public void aReleaseAfterAnOutputEndsTheFence() throws Exception {
+    GroupRecord input = new GroupSubscription(member()).iterator().next();
+    group.server.enqueue(new MockResponse().setBody("{results:[]}"));
+    produce(input, "out", "a");
+    input.release();
+    group.expect("{type:release,partitions:[{partition:0,fence:1}]}");
+  }
+
   private GroupConsumer member() throws InterruptedException {
     group = new ScriptedGroup(Group.of("g").withMode(Group.Mode.ORDERED));
     group.assign(1, "s");
