@@ -9,7 +9,7 @@ from fake_broker import group_records
 
 from synod_client import GroupRecord, Receipt, SynodProblem
 from synod_client.frames import OtherFrame, decode_frame
-from synod_client.groups.lease import Lease
+from synod_client.groups.lease import Lease, Output
 from synod_client.groups.ordered import OrderedMode
 from synod_client.groups.output import produce_once
 from synod_client.groups.queue import QueueMode
@@ -76,6 +76,13 @@ class OrderedTest(TestCase):
         self.assign(fence=1, count=4)
         self.assertIsNone(self.mode.take())
         self.assertEqual([frame["type"] for frame in self.sent], ["ack", "ack", "release"])
+
+    def test_a_release_after_an_output_ends_the_fence(self) -> None:
+        self.first.outputs["out"] = Output(b"a", "stored")
+        GroupRecord.of_lease(self.first).release()
+        self.finish(self.first)
+        self.assertEqual(self.sent, [{"type": "release", "partitions": [CLAIM]}])
+        self.assertIsNone(self.mode.take())
 
     def test_bounds_a_failure_and_drops_the_records_behind_it(self) -> None:
         GroupRecord.of_lease(self.first).fail(delay=float("inf"), reason="\ud800" + "ü" * 300)

@@ -76,6 +76,16 @@ func TestAPartitionIsReleasedAfterItsHandlerAndStaysReleased(t *testing.T) {
 	})
 }
 
+func TestAReleaseAfterAnOutputEndsTheFence(t *testing.T) {
+	play(t, "ordered", func(s *script) {
+		_ = s.started[0].Output("out", "a", func() error { return nil })
+		s.started[0].Release()
+		s.finish(0)
+		s.hasSent("release partitions:[{fence:1}]")
+		s.hasStarted("0")
+	})
+}
+
 func TestAFailureDropsLaterRecordsAndStaysWithinTheBounds(t *testing.T) {
 	play(t, "ordered", func(s *script) {
 		delay := 24 * time.Hour

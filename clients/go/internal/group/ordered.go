@@ -168,6 +168,9 @@ func (o *ordered) settle(p *partition, lease *Lease, result outcome) {
 		result.failure.Fence = p.Fence
 		o.send(request{Type: "ack", Failed: []failure{*result.failure}})
 		o.end(p, "it failed")
+	} else if len(lease.outputs) > 0 && p.isHeld() {
+		// The broker rejects a different output under the same fence, so the next attempt needs a new one.
+		p.state = revoking
 	}
 }
 

@@ -139,6 +139,9 @@ class OrderedMode:
         elif isinstance(outcome, Mapping) and partition.is_held:
             self._send({"type": "ack", "failed": [{"record": lease.id, "fence": partition.fence, **outcome}]})
             self._end(partition, "it failed")
+        elif lease.outputs and partition.is_held:
+            # The broker rejects a different output under the same fence, so the next attempt needs a new one.
+            partition.state = "revoking"
 
     def _commit(self, partition: _Partition) -> None:
         self._send({"type": "ack", "positions": [{**partition.claim, "nextOffset": partition.next_offset}]})
