@@ -48,7 +48,8 @@ export class OrderedDeliveries {
     const log = inTurn(group, logs).find((each) => this.leasableCount(group, each, state.now) > 0)
     if (log === undefined) return undefined
     const partition = group.partitions[log.partition]!
-    const isIsolated = needsIsolation(group.config, partition)
+    const isIsolated =
+      needsIsolation(group.config, partition) || partition.next < (partition.isolateBelow ?? 0)
     const count = isIsolated ? 1 : Math.min(limit, log.end - partition.next)
     this.#partitions.raiseFence(partition, 'assigned')
     partition.leaseEnd = partition.next + count
@@ -93,6 +94,8 @@ export class OrderedDeliveries {
   expire(delivery: Delivery): void {
     const partition = partitionOf(delivery)
     this.#partitions.fail(partition, EXPIRED)
+    if (!delivery.isIsolated && needsIsolation(delivery.group.config, partition))
+      partition.isolateBelow = partition.leaseEnd
     this.#partitions.free(partition)
   }
 

@@ -91,6 +91,7 @@ export class OrderedPartitions {
     this.#state.clearRecords(partition)
     this.raiseFence(partition, 'seek')
     partition.seekFence = partition.fence
+    partition.isolateBelow = undefined
     this.#moveTo(partition, offset)
     this.skipTo(partition, partition.start)
   }

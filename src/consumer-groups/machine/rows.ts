@@ -33,7 +33,7 @@ const FIELDS = {
     'unparkRequests', 'lost', 'turn', 'usedAtMs', 'longLeaseEndsAt'] satisfies (keyof Group)[],
   member: ['id', 'name', 'instance', 'former'] satisfies (keyof Member)[],
   partition: ['next', 'start', 'seekFence', 'fence', 'cause', 'leaseEnd', 'attempts', 'expiries', 'owner',
-    'releaseBy', 'formerHolder', 'reason', 'retryAt', 'seekTo'] satisfies (keyof Partition)[],
+    'releaseBy', 'formerHolder', 'reason', 'retryAt', 'seekTo', 'isolateBelow'] satisfies (keyof Partition)[],
   delivery: ['id', 'request', 'runs', 'isIsolated', 'expiresAt'] satisfies (keyof Delivery)[],
   record: ['state', 'delivery', 'isReturned', 'attempts', 'expiries', 'time', 'key',
     'reason'] satisfies (keyof OpenRecord)[],

@@ -66,6 +66,8 @@ export interface Partition {
   /** Failed attempts of the record at `next`, including expiries. */
   attempts: number
   expiries: number
+  /** The end of a delivery that kept expiring. Any of its records may be the cause, so each is leased alone. */
+  isolateBelow: number | undefined
   reason: string | undefined
   retryAt: number | undefined
 }
@@ -145,6 +147,7 @@ export function newPartition(group: Group, index: number): Partition {
     leaseEnd: 0,
     attempts: 0,
     expiries: 0,
+    isolateBelow: undefined,
     reason: undefined,
     retryAt: undefined,
   }

@@ -18,6 +18,8 @@ export class NaivePartition {
   fence: number | undefined
   /** The offsets that the delivery with that fence may acknowledge. */
   leased: number[] = []
+  /** The offsets of a delivery that kept expiring. */
+  #suspects: number[] = []
   #highestFence = 0
 
   grant(holder: string | number, fence: number): void {
@@ -49,9 +51,20 @@ export class NaivePartition {
         now + (delayMs ?? (this.attempts === 1 ? 0 : Math.min(300_000, retryMs * 2 ** (this.attempts - 2))))
   }
 
+  expire(config: GroupConfig, now: number): void {
+    this.fail({ as: 'abandoned' }, config, now)
+    if (this.isSuspect(config)) this.#suspects.push(...this.leased)
+  }
+
+  isSuspect({ attemptsMax }: GroupConfig): boolean {
+    const isLastRetry = this.attempts > 0 && this.attempts + 1 === attemptsMax
+    return this.expiries >= 2 || isLastRetry || this.#suspects.includes(this.next)
+  }
+
   seek(next: number): void {
     this.fence = undefined
     this.parked = []
+    this.#suspects = []
     this.#moveTo(next)
     this.skipTrimmed()
   }

@@ -82,6 +82,19 @@ test('a record that kills its workers is isolated and then parked', () => {
   assert.equal(text(group.parked), '0@0')
 })
 
+test('isolation covers the whole delivery that kept expiring, and ends behind it', () => {
+  const group = new TestGroup('ordered', [5])
+  for (const _ of upTo(2)) {
+    group.lease(3)
+    group.shard.advance(LEASE_MS)
+  }
+  for (const expected of ['0@0', '0@1', '0@2', '0@3 0@4']) {
+    const lease = group.lease(3)
+    assert.equal(text(lease), expected)
+    group.settle(lease, ALL_DONE)
+  }
+})
+
 test('without room to park it, a record stays at the position', () => {
   const group = new TestGroup('ordered', [3], { attemptsMax: 1, openMax: 1 })
   for (const _ of upTo(2)) group.settle(group.lease(), ALL_FAILED)

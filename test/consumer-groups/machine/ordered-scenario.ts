@@ -38,7 +38,7 @@ export class OrderedScenario {
     const { shard, state } = this.#group
     for (const naive of this.#naive) {
       if (naive.until > shard.at) continue
-      if (naive.holder === naive.fence) naive.fail({ as: 'abandoned' }, state.config, shard.at)
+      if (naive.holder === naive.fence) naive.expire(state.config, shard.at)
       naive.free()
     }
   }
@@ -175,10 +175,8 @@ export class OrderedScenario {
     if ('why' in lease) return assert.equal(ready.length, 0)
     const [partition] = lease.runs[0]!
     const naive = this.#naive[partition]!
-    const isSuspect =
-      naive.expiries >= 2 || (naive.attempts > 0 && naive.attempts + 1 === state.config.attemptsMax)
     assert.ok(ready.includes(naive))
-    assert.deepEqual(lease.runs, [[partition, naive.next, isSuspect ? 1 : 3]])
+    assert.deepEqual(lease.runs, [[partition, naive.next, naive.isSuspect(state.config) ? 1 : 3]])
     naive.grant(lease.delivery, lease.delivery)
     naive.until = shard.at + state.config.leaseMs
     naive.leased = pluck(recordsOf(lease.runs), 'offset')
