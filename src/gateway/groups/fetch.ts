@@ -126,7 +126,8 @@ function valueResponse(fetched: Fetched): FullResponse {
   })
   if (fence !== undefined) headers['Synod-Fence'] = fence
   // A plain read returns 204 for a tombstone. Here that status means that there is nothing to settle.
-  if (record.form === 'tombstone') headers['Record-Tombstone'] = 'true'
+  if (record.form === 'tombstone')
+    Object.assign(headers, { 'Record-Tombstone': 'true', 'Content-Type': 'application/octet-stream' })
   // The value is a view. Without a copy, a slow client would keep the whole batch in memory.
   return { status: 200, headers, body: Buffer.from(record.value) }
 }

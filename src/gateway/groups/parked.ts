@@ -159,7 +159,11 @@ function recordReader(log: Log, topic: Topic): (id: RecordId) => Promise<StoredR
     try {
       const { batches } = await log.read({ topic, partition, freshness, ...bounds })
       last = { partition, records: batches[0]?.records ?? [] }
-      return find()
+      const record = find()
+      if (record !== undefined) return record
+      // A committed batch can be unreadable until the index has it. Reporting it as trimmed would invite a dismissal.
+      const detail = `Record ${partition}@${offset} cannot be read at the moment.`
+      throw new SynodError('replica-behind', detail, { retryAfterMs: 1_000 })
     } catch (error) {
       if (trimmedTo(error) === undefined) throw error
       return undefined

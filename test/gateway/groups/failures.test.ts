@@ -109,3 +109,10 @@ test('a parked record that was trimmed is listed without content', async (t) => 
       fields({ items: [{ topic: 't', ...parked, trimmed: true, parkedAt: new Date(0).toISOString() }] }),
     )
 })
+
+test('a parked record that cannot be read yet is not reported as trimmed', async (t) => {
+  const parked = { partition: 0, offset: 0, attempts: 5, reason: 'bad', parkedAtMs: 0 }
+  const { api, ports } = await open(t, { parked: () => Promise.resolve([parked]) })
+  t.mock.method(ports.log, 'read', () => Promise.resolve({ batches: [], logStart: 0, highWatermark: 1 }))
+  await api.get(`${GROUP}/parked`).expect(problem('replica-behind'))
+})

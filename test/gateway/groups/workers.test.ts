@@ -25,8 +25,9 @@ test('HTTP workers', async (t) => {
         .expect('Access-Control-Expose-Headers', /Synod-Delivery/)
       const second = await api
         .post(`${group}/next?done=${headers['synod-delivery']}`)
-        .expect(200, '')
+        .expect(200, Buffer.alloc(0))
         .expect('Record-Tombstone', 'true')
+        .expect('Content-Type', 'application/octet-stream')
       await api
         .post(`${group}/next?wait=0&done=${second.headers['synod-delivery']}`)
         .expect(204)
