@@ -157,6 +157,11 @@ export interface Claim {
   readonly fence: number
 }
 
+/** Drops all other fields, which must not reach a frame or a command. */
+export function claimOf({ partition, fence }: Claim): Claim {
+  return { partition, fence }
+}
+
 export interface Assignment extends Claim, GroupPosition {
   /** A valid Producer-Id for the outputs of this group and partition. Only a seek changes it. */
   readonly source: string

@@ -154,7 +154,7 @@ export class FetchQueue {
     const group = this.#group
     const isKeyed = group.config.order === 'key'
     for (let keyCount = this.#reserved + 2 * limit; ; keyCount *= 8) {
-      const before = this.#positionSum()
+      const before = isKeyed ? this.#positionSum() : 0
       const demand = { leases: this.#leasing.size, records: this.#reserved + limit }
       const usable = usableLogs(leadership, group, this.ranges.known(), demand)
       const logs = isKeyed ? await withKeys(leadership, group, usable, keyCount) : usable

@@ -1,5 +1,11 @@
 import type { Timer, Timers } from '../../time/clock.ts'
-import type { Assignment, Claim, MemberCommit, MemberListener } from '../../types/consumer-groups.ts'
+import {
+  claimOf,
+  type Assignment,
+  type Claim,
+  type MemberCommit,
+  type MemberListener,
+} from '../../types/consumer-groups.ts'
 import type { OwnedPartition } from '../machine/views.ts'
 
 /** A member stops after this share of any time that the coordinator grants, because clocks run at different speeds. */
@@ -141,10 +147,6 @@ export class HeldPartitions {
     }
     for (const [reason, claims] of byReason) this.#parts.listener()?.revoked(claims, reason)
   }
-}
-
-function claimOf({ partition, fence }: Claim): Claim {
-  return { partition, fence }
 }
 
 function firstReleaseMs(held: readonly Held[]): number {

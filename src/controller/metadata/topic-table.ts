@@ -130,7 +130,7 @@ export class TopicTable {
     for (; found.length < limit && index < this.#names.length; index++) {
       const name = this.#names[index]!
       if (!name.startsWith(prefix)) break
-      if (isPublic(name)) found.push(this.#entries.get(name)!.topic)
+      if (!isInternalTopic(name)) found.push(this.#entries.get(name)!.topic)
     }
     return found
   }
@@ -138,7 +138,10 @@ export class TopicTable {
   suggest(name: string): string | undefined {
     const place = this.#lowerBound(name)
     const half = Math.ceil(SUGGESTION_LETTERS_MAX / 2 / Math.max(1, name.length))
-    return suggestName(name, this.#names.slice(Math.max(0, place - half), place + half).filter(isPublic))
+    return suggestName(
+      name,
+      this.#names.slice(Math.max(0, place - half), place + half).filter((near) => !isInternalTopic(near)),
+    )
   }
 
   /** Index of the first name that is not below `name`. */
@@ -173,8 +176,4 @@ export class TopicTable {
       else this.#loads.set(broker, next)
     }
   }
-}
-
-function isPublic(name: string): boolean {
-  return !isInternalTopic(name)
 }

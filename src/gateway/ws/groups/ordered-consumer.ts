@@ -1,10 +1,11 @@
 import { randomBytes } from 'node:crypto'
-import type {
-  Assignment,
-  Claim,
-  GroupMember,
-  MemberCommit,
-  MemberListener,
+import {
+  claimOf,
+  type Assignment,
+  type Claim,
+  type GroupMember,
+  type MemberCommit,
+  type MemberListener,
 } from '../../../types/consumer-groups.ts'
 import type { RecordId } from '../../../types/group-status.ts'
 import { invariant } from '../../../types/invariant.ts'
@@ -207,8 +208,4 @@ export class OrderedConsumer implements Consumer, MemberListener {
     }
     if (release.length > 0) this.ack({ release }).catch(fail)
   }
-}
-
-function claimOf({ partition, fence }: Claim): Claim {
-  return { partition, fence }
 }
