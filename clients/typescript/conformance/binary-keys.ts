@@ -2,7 +2,9 @@ import assert from 'node:assert/strict'
 import { WebSocket } from 'ws'
 import { createSynodClient } from '../src/client.ts'
 
-const KEYS = Array.from({ length: 12 }, (_, index) => Buffer.alloc(index + 1, 0xff - index))
+const KEYS = Array.from({ length: 12 }, (_, index) => new Uint8Array(index + 1).fill(0xff - index))
+/** This case also runs in a browser, which has no Buffer. */
+const base64 = (bytes: Uint8Array): string => btoa(String.fromCharCode(...bytes))
 
 export async function binaryKeys(urls: readonly string[]): Promise<void> {
   const client = createSynodClient(urls, { WebSocket })
@@ -10,11 +12,11 @@ export async function binaryKeys(urls: readonly string[]): Promise<void> {
   for (const partitioner of ['crc32', 'murmur2']) {
     const topic = `_${partitioner}`
     await client.createTopic(topic, { partitions: 3, config: { partitioner } })
-    await client.ingest(topic, KEYS.map((key) => ({ ...fields, keyBase64: key.toString('base64') })), { key: 'load' })
+    await client.ingest(topic, KEYS.map((key) => ({ ...fields, keyBase64: base64(key) })), { key: 'load' })
     const chosen = new Map<string | undefined, number>()
     for (const key of KEYS) {
       const headers = { __TypeId__: 'é', rawID: Uint8Array.of(0xff, 0) }
-      chosen.set(key.toString('base64'), (await client.produceBytes(topic, key, { key, headers })).partition)
+      chosen.set(base64(key), (await client.produceBytes(topic, key, { key, headers })).partition)
     }
     let count = 0
     for await (const { partition, keyBase64, headers, headersBase64 } of client.subscribe(topic)) {

@@ -7,10 +7,12 @@ const CASES = `(async (urls) => {
   const at = '/clients/typescript/conformance/'
   const { ask, report } = await import(at + 'talk.js')
   const { recordCases } = await import(at + 'records.js')
+  const { binaryKeys } = await import(at + 'binary-keys.js')
   const { breakCases } = await import(at + 'breaks.js')
   const { errorCases } = await import(at + 'errors.js')
   const { pipelineCases } = await import(at + 'pipeline.js')
   for (const [name, run] of recordCases({ urls })) await report(name, run)
+  await report('binary-keys', () => binaryKeys(urls))
   for (const [name, run] of breakCases({ urls })) await report(name, run)
   await ask({ event: 'start-all' })
   for (const [name, run] of errorCases({ urls })) await report(name, run)
