@@ -1661,7 +1661,7 @@ components:
           format: int64
         leader:
           type: string
-          description: Omitted while there is no leader.
+          description: Omitted until the replicas elect a leader.
           example: "1"
         replicas:
           type: array
@@ -1997,7 +1997,7 @@ components:
           description: The current ballot.
         leader:
           type: string
-          description: Omitted while there is no leader.
+          description: Omitted until the replicas elect a leader.
           example: "1"
         role:
           type: string
@@ -2159,7 +2159,7 @@ components:
             - paused
             - owned-by-members
             - open-full
-          description: "Why there is no record. `owned-by-members`: WebSocket members own the partitions. `open-full`: the group has reached `openMax`."
+          description: "The reason for an empty response. `owned-by-members`: WebSocket members own the partitions. `open-full`: the group has reached `openMax`."
         lost:
           type: array
           items:
@@ -6438,7 +6438,7 @@ paths:
                 type: string
                 format: binary
         "204":
-          description: No record became available.
+          description: The group had no record to deliver.
           headers:
             Request-Id:
               schema:
@@ -6466,9 +6466,9 @@ paths:
                   - paused
                   - owned-by-members
                   - open-full
-                description: "Why there is no record. `owned-by-members`: WebSocket members own the partitions. `open-full`: the group has reached `openMax`."
+                description: "The reason for an empty response. `owned-by-members`: WebSocket members own the partitions. `open-full`: the group has reached `openMax`."
               required: true
-              description: "Why there is no record. `owned-by-members`: WebSocket members own the partitions. `open-full`: the group has reached `openMax`."
+              description: "The reason for an empty response. `owned-by-members`: WebSocket members own the partitions. `open-full`: the group has reached `openMax`."
         "400":
           description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`, `invalid-offset`, `invalid-cursor`, `invalid-delivery`"
           content:
@@ -6680,9 +6680,9 @@ paths:
                   - paused
                   - owned-by-members
                   - open-full
-                description: "Why there is no record. `owned-by-members`: WebSocket members own the partitions. `open-full`: the group has reached `openMax`."
+                description: "The reason for an empty response. `owned-by-members`: WebSocket members own the partitions. `open-full`: the group has reached `openMax`."
               required: false
-              description: "Why there is no record. `owned-by-members`: WebSocket members own the partitions. `open-full`: the group has reached `openMax`."
+              description: "The reason for an empty response. `owned-by-members`: WebSocket members own the partitions. `open-full`: the group has reached `openMax`."
           content:
             application/json:
               schema:

@@ -1215,11 +1215,11 @@ type Fetched struct {
 	Lost    *[]string      `json:"lost,omitempty"`
 	Records []LeasedRecord `json:"records"`
 
-	// Why Why there is no record. `owned-by-members`: WebSocket members own the partitions. `open-full`: the group has reached `openMax`.
+	// Why The reason for an empty response. `owned-by-members`: WebSocket members own the partitions. `open-full`: the group has reached `openMax`.
 	Why *FetchedWhy `json:"why,omitempty"`
 }
 
-// FetchedWhy Why there is no record. `owned-by-members`: WebSocket members own the partitions. `open-full`: the group has reached `openMax`.
+// FetchedWhy The reason for an empty response. `owned-by-members`: WebSocket members own the partitions. `open-full`: the group has reached `openMax`.
 type FetchedWhy string
 
 // GroupChange defines model for GroupChange.
@@ -1712,7 +1712,7 @@ type Partition struct {
 	// InSync The replicas that lag by at most `maxLagMs`. Omitted if unknown.
 	InSync *[]string `json:"inSync,omitempty"`
 
-	// Leader Omitted while there is no leader.
+	// Leader Omitted until the replicas elect a leader.
 	Leader *string `json:"leader,omitempty"`
 
 	// LogStart The first retained offset.
@@ -1748,7 +1748,7 @@ type Paxos struct {
 	// HighWatermark The first offset that is not yet readable.
 	HighWatermark int64 `json:"highWatermark"`
 
-	// Leader Omitted while there is no leader.
+	// Leader Omitted until the replicas elect a leader.
 	Leader *string `json:"leader,omitempty"`
 
 	// Partition The partition number, starting at 0.

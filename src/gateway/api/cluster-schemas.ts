@@ -19,7 +19,7 @@ export const paxosSchema = z
     partition: partitionNumber,
     answeredBy: brokerIdSchema('The broker that reported this state.'),
     ballot: z.string().describe('The current ballot.'),
-    leader: brokerIdSchema('Omitted while there is no leader.').optional(),
+    leader: brokerIdSchema('Omitted until the replicas elect a leader.').optional(),
     role: z.enum(['leader', 'candidate', 'follower', 'retired']),
     promised: z.string().describe('The highest ballot promised.'),
     accepted: z.string().describe('The ballot of the last accepted entry.'),

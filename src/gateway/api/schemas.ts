@@ -143,7 +143,7 @@ export const trimmedSchema = z
 export const partitionSchema = z
   .object({
     partition: partitionNumber,
-    leader: brokerIdSchema('Omitted while there is no leader.').optional(),
+    leader: brokerIdSchema('Omitted until the replicas elect a leader.').optional(),
     replicas: z.array(z.string()).describe('The brokers that hold the partition.'),
     inSync: z
       .array(z.string())

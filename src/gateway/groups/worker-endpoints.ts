@@ -69,7 +69,7 @@ const leaseMs = count('The time that is left to settle the records or to extend 
 const why = z
   .enum(['no-records', 'paused', 'owned-by-members', 'open-full'])
   .describe(
-    'Why there is no record. `owned-by-members`: WebSocket members own the partitions. `open-full`: the group has reached `openMax`.',
+    'The reason for an empty response. `owned-by-members`: WebSocket members own the partitions. `open-full`: the group has reached `openMax`.',
   )
 const lost = z
   .array(recordIdSchema)
@@ -148,7 +148,7 @@ export const WORKER_ENDPOINTS: readonly Endpoint[] = [
           headers: nextHeaders,
         },
         204: {
-          description: 'No record became available.',
+          description: 'The group had no record to deliver.',
           headers: lostHeaders.extend({ 'Synod-Why': why }),
         },
         ...fetchProblems,

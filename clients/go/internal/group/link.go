@@ -51,7 +51,7 @@ func (l *link) deadline() time.Time {
 	return l.heardAt.Add(joinTimeout)
 }
 
-// send drops the frame while there is no subscription.
+// send drops the frame if the client is not subscribed.
 func (l *link) send(frame request) {
 	if l.isSubscribed && !l.hasUnsubscribed {
 		frame.SID = SubscriptionID

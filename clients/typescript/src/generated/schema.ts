@@ -1805,7 +1805,7 @@ export interface components {
              */
             partition: number;
             /**
-             * @description Omitted while there is no leader.
+             * @description Omitted until the replicas elect a leader.
              * @example 1
              */
             leader?: string;
@@ -2039,7 +2039,7 @@ export interface components {
             /** @description The current ballot. */
             ballot: string;
             /**
-             * @description Omitted while there is no leader.
+             * @description Omitted until the replicas elect a leader.
              * @example 1
              */
             leader?: string;
@@ -2132,7 +2132,7 @@ export interface components {
             leaseMs: number;
             records: components["schemas"]["LeasedRecord"][];
             /**
-             * @description Why there is no record. `owned-by-members`: WebSocket members own the partitions. `open-full`: the group has reached `openMax`.
+             * @description The reason for an empty response. `owned-by-members`: WebSocket members own the partitions. `open-full`: the group has reached `openMax`.
              * @enum {string}
              */
             why?: "no-records" | "paused" | "owned-by-members" | "open-full";
@@ -5402,7 +5402,7 @@ export interface operations {
                     "application/octet-stream": string;
                 };
             };
-            /** @description No record became available. */
+            /** @description The group had no record to deliver. */
             204: {
                 headers: {
                     /** @description Identifies this request in the broker’s log. */
@@ -5411,7 +5411,7 @@ export interface operations {
                     "Synod-Broker": string;
                     /** @description The first 100 records of `done` and `failed` that the worker no longer held, as `0@17,0@18`. */
                     "Synod-Lost"?: string;
-                    /** @description Why there is no record. `owned-by-members`: WebSocket members own the partitions. `open-full`: the group has reached `openMax`. */
+                    /** @description The reason for an empty response. `owned-by-members`: WebSocket members own the partitions. `open-full`: the group has reached `openMax`. */
                     "Synod-Why": "no-records" | "paused" | "owned-by-members" | "open-full";
                     [name: string]: unknown;
                 };
@@ -5549,7 +5549,7 @@ export interface operations {
                     "Synod-Delivery"?: string;
                     /** @description The time that is left to settle the records or to extend their lease. */
                     "Synod-Lease-Ms"?: number;
-                    /** @description Why there is no record. `owned-by-members`: WebSocket members own the partitions. `open-full`: the group has reached `openMax`. */
+                    /** @description The reason for an empty response. `owned-by-members`: WebSocket members own the partitions. `open-full`: the group has reached `openMax`. */
                     "Synod-Why"?: "no-records" | "paused" | "owned-by-members" | "open-full";
                     [name: string]: unknown;
                 };

@@ -1,7 +1,7 @@
 import type { ClientFrame, ServerFrame } from '../frames.ts'
 import type { Lease } from './lease.ts'
 
-/** Drops the frame while there is no subscription. */
+/** Drops the frame if the client is not subscribed. */
 export type Send = (frame: ClientFrame) => void
 
 /** The part of a consumer that differs between ordered and queue mode. It has no timers, and times are monotonic. */

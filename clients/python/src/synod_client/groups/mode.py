@@ -7,7 +7,7 @@ from ..frames import OtherFrame, RecordsFrame
 from .lease import Lease
 
 Send = Callable[[Mapping[str, Any]], None]
-"""Drops the frame while there is no subscription."""
+"""Drops the frame if the client is not subscribed."""
 
 
 class Mode(Protocol):

@@ -24,8 +24,8 @@ class Fetched:
         records (list[LeasedRecord]):
         delivery (str | Unset): An opaque token for records that were leased together. At most 200 characters.
         lost (list[str] | Unset): Records that the delivery does not hold, or whose lease could not be extended.
-        why (FetchedWhy | Unset): Why there is no record. `owned-by-members`: WebSocket members own the partitions.
-            `open-full`: the group has reached `openMax`.
+        why (FetchedWhy | Unset): The reason for an empty response. `owned-by-members`: WebSocket members own the
+            partitions. `open-full`: the group has reached `openMax`.
     """
 
     lease_ms: int

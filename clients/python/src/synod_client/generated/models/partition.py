@@ -19,7 +19,7 @@ class Partition:
         replicas (list[str]): The brokers that hold the partition.
         high_watermark (int | Unset): The first offset that is not yet readable.
         in_sync (list[str] | Unset): The replicas that lag by at most `maxLagMs`. Omitted if unknown.
-        leader (str | Unset): Omitted while there is no leader. Example: 1.
+        leader (str | Unset): Omitted until the replicas elect a leader. Example: 1.
         log_start (int | Unset): The first retained offset.
         size_bytes (int | Unset): Bytes on the leader’s disk.
     """

@@ -31,7 +31,7 @@ class Paxos:
         replicas (list[Replica]):
         role (PaxosRole):
         topic (str): The name of a topic. Example: orders.
-        leader (str | Unset): Omitted while there is no leader. Example: 1.
+        leader (str | Unset): Omitted until the replicas elect a leader. Example: 1.
     """
 
     accepted: str

@@ -73,7 +73,7 @@ final class GroupLink {
     session = new Session(connections, broker(), subscribe, null);
   }
 
-  /** Drops the frame while there is no subscription. */
+  /** Drops the frame if the client is not subscribed. */
   void send(JsonObject frame) {
     if (isSubscribed && !hasUnsubscribed) {
       session.send(frame);

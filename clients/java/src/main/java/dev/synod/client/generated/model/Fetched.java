@@ -70,7 +70,7 @@ public class Fetched {
   private List<LeasedRecord> records = new ArrayList<>();
 
   /**
-   * Why there is no record. &#x60;owned-by-members&#x60;: WebSocket members own the partitions. &#x60;open-full&#x60;: the group has reached &#x60;openMax&#x60;.
+   * The reason for an empty response. &#x60;owned-by-members&#x60;: WebSocket members own the partitions. &#x60;open-full&#x60;: the group has reached &#x60;openMax&#x60;.
    */
   @JsonAdapter(WhyEnum.Adapter.class)
   public enum WhyEnum {
@@ -213,7 +213,7 @@ public class Fetched {
   }
 
   /**
-   * Why there is no record. &#x60;owned-by-members&#x60;: WebSocket members own the partitions. &#x60;open-full&#x60;: the group has reached &#x60;openMax&#x60;.
+   * The reason for an empty response. &#x60;owned-by-members&#x60;: WebSocket members own the partitions. &#x60;open-full&#x60;: the group has reached &#x60;openMax&#x60;.
    * @return why
    */
   @javax.annotation.Nullable

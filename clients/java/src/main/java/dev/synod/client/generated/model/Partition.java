@@ -118,7 +118,7 @@ public class Partition {
   }
 
   /**
-   * Omitted while there is no leader.
+   * Omitted until the replicas elect a leader.
    * @return leader
    */
   @javax.annotation.Nullable

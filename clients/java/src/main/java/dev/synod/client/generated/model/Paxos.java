@@ -259,7 +259,7 @@ public class Paxos {
   }
 
   /**
-   * Omitted while there is no leader.
+   * Omitted until the replicas elect a leader.
    * @return leader
    */
   @javax.annotation.Nullable
