@@ -7622,7 +7622,7 @@ paths:
       tags:
         - groups
       summary: Move a consumer group to another position
-      description: Skips records, or delivers them again. Workers can keep running. The group forgets the retries and parked records of the partitions that it moves.
+      description: Skips records, or delivers them again. Workers can keep running. All records from the new position on start again at attempt 1. Parked records before it stay parked. Retries before it continue, unless the seek moves forward.
       parameters:
         - schema:
             type: string

@@ -118,11 +118,10 @@ export function seekText(
   return `${table(['partition', 'before', 'after', 'effect'], rows)}\n\n${result}`
 }
 
-function seekEffect(records: number, { parked, waiting } = { parked: 0, waiting: 0 }): string {
-  const move = `${records < 0 ? 'repeats' : 'skips'} ${countText(Math.abs(records), 'record')}`
-  const cleared =
-    parked + waiting === 0 ? '' : `, clears ${countText(parked + waiting, 'parked or waiting record')}`
-  return `${records === 0 ? 'same position' : move}${cleared}`
+function seekEffect(records: number, { waiting } = { waiting: 0 }): string {
+  if (records === 0) return 'same position'
+  if (records < 0) return `repeats ${countText(-records, 'record')}`
+  return `skips ${countText(records, 'record')}${waiting === 0 ? '' : ` and ${countText(waiting, 'waiting record')}`}`
 }
 
 function modeText({ mode, paused }: Pick<GroupSummaryJson, 'mode' | 'paused'>): string {

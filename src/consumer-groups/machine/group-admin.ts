@@ -109,12 +109,12 @@ export class GroupAdmin {
     const state = this.#state
     partition.start = start
     state.save(partition)
-    // A worker may still finish a record that it holds. Going backwards avoids shifting the lane of a key.
-    for (const [offset, record] of [...(partition.records?.byOffset ?? [])].reverse()) {
-      if (offset >= start || record.state === 'leased') continue
-      state.setRecord(partition, offset, undefined)
-      state.countLost(partition.group, 1)
-    }
+    // A worker may still finish a record that it holds.
+    const lost = state.closeRecords(
+      partition,
+      (offset, record) => offset < start && record.state !== 'leased',
+    )
+    if (lost > 0) state.countLost(partition.group, lost)
     this.#modes[partition.group.mode].skipTrimmed(partition)
   }
 
@@ -157,10 +157,8 @@ export class GroupAdmin {
    * otherwise an output topic could drop the outputs of those records as duplicates.
    */
   #truncate(partition: Partition, end: number): void {
-    const kept = [...(partition.records?.byOffset ?? [])].filter(([offset]) => offset < end)
     partition.start = Math.min(partition.start, end)
     this.#modes[partition.group.mode].seek(partition, Math.min(partition.next, end))
-    for (const [offset, record] of kept) this.#state.setRecord(partition, offset, record)
   }
 
   #replaceParked(

@@ -88,7 +88,7 @@ export class OrderedPartitions {
   seek(partition: Partition, offset: number): void {
     const delivery = this.#state.deliveries.get(partition.fence)
     if (delivery !== undefined) this.block(partition, delivery.id, delivery.expiresAt)
-    this.#state.clearRecords(partition)
+    this.#state.closeRecords(partition, (parked) => parked >= offset)
     this.raiseFence(partition, 'seek')
     partition.seekFence = partition.fence
     partition.isolateBelow = undefined

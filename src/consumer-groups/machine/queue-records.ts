@@ -100,13 +100,17 @@ export class QueueRecords {
     }
   }
 
-  /** The seek waits until no record of the partition is leased. Otherwise two workers could hold the same record. */
+  /**
+   * Records from `offset` on become new again. Earlier ones stay open, except that a forward seek skips those that wait.
+   * The seek waits until no record of the partition is leased. Otherwise two workers could hold the same record.
+   */
   seek(partition: Partition, offset: number): void {
     const state = this.#state
     const mustWait = (partition.records?.counts.leased ?? 0) > 0
     partition.seekTo = mustWait ? offset : undefined
     if (!mustWait) {
-      state.clearRecords(partition)
+      const isForward = offset > partition.next
+      state.closeRecords(partition, (at, record) => at >= offset || (isForward && record.state === 'waiting'))
       partition.next = offset
       partition.seekFence = ++state.serial
       this.skipTrimmed(partition)

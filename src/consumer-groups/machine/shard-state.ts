@@ -61,7 +61,7 @@ export class ShardState {
     for (const delivery of group.deliveries.values()) this.removeDelivery(delivery)
     for (const member of group.members.values()) this.removeMember(member)
     for (const partition of group.partitions) {
-      this.clearRecords(partition)
+      this.#clearRecords(partition)
       this.deadlines.delete(partition)
       this.#markDirty(partition, false)
     }
@@ -135,7 +135,14 @@ export class ShardState {
     this.#markChunk(partition, offset)
   }
 
-  clearRecords(partition: Partition): void {
+  /** Returns how many records it closed. Going backwards avoids shifting the lane of a key. */
+  closeRecords(partition: Partition, isChosen: (offset: number, record: OpenRecord) => boolean): number {
+    const chosen = [...(partition.records?.byOffset ?? [])].filter((entry) => isChosen(...entry)).reverse()
+    for (const [offset] of chosen) this.setRecord(partition, offset, undefined)
+    return chosen.length
+  }
+
+  #clearRecords(partition: Partition): void {
     const { group, records } = partition
     if (records === undefined) return
     for (const offset of records.byOffset.keys()) this.#markChunk(partition, offset)

@@ -63,8 +63,8 @@ export const SEEK_ENDPOINT = honoEndpoint({
     tags: ['groups'],
     summary: 'Move a consumer group to another position',
     description:
-      'Skips records, or delivers them again. Workers can keep running. The group forgets the retries and ' +
-      'parked records of the partitions that it moves.',
+      'Skips records, or delivers them again. Workers can keep running. All records from the new position on start ' +
+      'again at attempt 1. Parked records before it stay parked. Retries before it continue, unless the seek moves forward.',
     request: {
       params: groupParams,
       headers: ifMatch,

@@ -1,7 +1,6 @@
 import { setTimeout as pause } from 'node:timers/promises'
 import type { GroupPosition, RecordId } from '../../../src/types/group-status.ts'
 import type { GroupOperation } from '../../history/groups/operation.ts'
-import { showPlace } from '../../history/observed-log.ts'
 import { json } from '../../system/api.ts'
 import { Caller, type ClientOptions, type Reply } from './caller.ts'
 import { groupPath, type GroupPlan } from './plan.ts'
@@ -22,7 +21,7 @@ interface ParkedPage {
 const ROUND_MS = 1_000
 const SEEK_CHANCE = 0.03
 const SEEK_RECORDS_MAX = 30
-/** The checker finds unprocessed records only after a partition's last seek, so the other partitions have none. */
+/** The other partitions have no seeks, so that the checks which compare deliveries cover their whole history. */
 const SEEK_PARTITION = 0
 
 /** Watches one group as an operator would, and sometimes moves it back. */
@@ -30,8 +29,6 @@ export class GroupAdmin {
   /** As last reported. */
   coordinator: number | undefined
   seeks = 0
-  /** The ids of all records that were ever listed as parked. */
-  readonly parked = new Set<string>()
   readonly #plan: GroupPlan
   readonly #options: ClientOptions
   readonly #caller: Caller
@@ -67,23 +64,24 @@ export class GroupAdmin {
       if (status === undefined) continue
       if (status.lag < leastLag) endMs = performance.now() + timeoutMs
       leastLag = Math.min(leastLag, status.lag)
-      if (isDrained(status) && (await this.#listParked()))
-        return this.#record({ type: 'end', ends, lost: status.lost })
+      if (isDrained(status)) return this.#record({ type: 'end', ends, lost: status.lost })
     }
     this.#options.wrong(`Group ${name} made no progress for ${timeoutMs} ms: ${JSON.stringify(status)}`)
   }
 
-  /** Returns whether it got the whole list. */
-  async #listParked(): Promise<boolean> {
+  /** Also adds the records to the history. Returns undefined if a request failed. */
+  async parked(): Promise<readonly RecordId[] | undefined> {
+    const records: RecordId[] = []
     for (let query: string | undefined = ''; query !== undefined;) {
       const page: Reply<ParkedPage> | undefined = await this.#caller.once(
         `${groupPath(this.#plan)}/parked${query}`,
       )
-      if (page === undefined) return false
-      for (const item of page.body.items) this.parked.add(showPlace(item))
+      if (page === undefined) return undefined
+      records.push(...page.body.items.map(({ partition, offset }) => ({ partition, offset })))
       query = page.body.nextPageToken && `?pageToken=${page.body.nextPageToken}`
     }
-    return true
+    this.#record({ type: 'parked', records })
+    return records
   }
 
   async #status(): Promise<Reply<Status> | undefined> {
@@ -98,8 +96,8 @@ export class GroupAdmin {
   }
 
   async #seek({ body, headers }: Reply<Status>): Promise<void> {
-    // A seek discards the parked records of its partition.
-    if (!(await this.#listParked())) return
+    // The parked records from the target on become new again, and may succeed then.
+    if ((await this.parked()) === undefined) return
     const back = this.#options.random.integer(SEEK_RECORDS_MAX)
     const nextOffset = Math.max(0, body.partitions[SEEK_PARTITION]!.nextOffset - back)
     const request = json(
@@ -121,6 +119,7 @@ export class GroupAdmin {
       endMs: performance.now(),
       outcome: reply === undefined ? 'unknown' : 'ok',
       seek,
+      isBackward: true,
     })
   }
 }

@@ -78,8 +78,9 @@ export class GroupRun {
     for (const { partition, offset } of jobs) ends[partition] = offset + 1
     await this.#watching
     await this.admin.drain(ends, timeoutMs)
+    const parked = new Set((await this.admin.parked())?.map(showPlace))
     const dead = new Set(await this.#values(deadLetterTopic))
-    this.#parked = jobs.filter((job) => this.admin.parked.has(showPlace(job)) || dead.has(job.value))
+    this.#parked = jobs.filter((job) => parked.has(showPlace(job)) || dead.has(job.value))
     this.#history.add({ type: 'parked', records: this.#parked })
     const outputs = await this.#values(outputTopic)
     if (outputs === undefined) return

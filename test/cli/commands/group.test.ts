@@ -78,7 +78,7 @@ test('synod group', async (t) => {
       assert.ok(text.includes(`0@100 ${value}\n`), text)
       assert.match(text, /after 1 attempt: \\x1b\[2J\n.*101 parked records/)
       assert.equal((await run(`parked ${name} g --json`)).split('\n').length, 101)
-      assert.match(await run(`seek ${name} g --to latest --dry-run`), /clears 101 parked/)
+      assert.match(await run(`seek ${name} g --to latest --dry-run`), /same position/)
       await assert.rejects(run(`parked ${name} g --replay --dismiss`), /cannot be used with/)
       assert.equal(
         await run(`parked ${name} g --replay 0@1 0@999`),

@@ -63,7 +63,7 @@ export class NaivePartition {
 
   seek(next: number): void {
     this.fence = undefined
-    this.parked = []
+    this.parked = this.parked.filter((offset) => offset < next)
     this.#suspects = []
     this.#moveTo(next)
     this.skipTrimmed()

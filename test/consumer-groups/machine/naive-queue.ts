@@ -109,8 +109,12 @@ export class NaiveQueue {
     for (const partition of this.partitions) {
       const { records, seekTo } = partition
       if (seekTo === undefined || records.some(({ state }) => state === 'leased')) continue
-      for (const record of records)
-        Object.assign(record, FRESH, { state: record.offset < seekTo ? 'closed' : 'new' })
+      const isForward = records[seekTo - 1]?.state === 'new'
+      for (const record of records) {
+        record.holder = undefined
+        if (record.offset >= seekTo) Object.assign(record, FRESH, { state: 'new' })
+        else if (isForward && record.state !== 'parked') record.state = 'closed'
+      }
       partition.seekTo = undefined
       this.applyTrimsAndSeeks()
     }

@@ -202,3 +202,18 @@ test('a seek waits for running leases, which cannot be extended meanwhile', () =
   assert.deepEqual([text(after), after.attempts], ['0@0', [1]])
   assert.notDeepEqual(after.seekFences, before.seekFences)
 })
+
+for (const [direction, target, parked, leased] of [
+  ['backward', 2, '0@0', '0@1 0@2 0@3 0@4 0@5'],
+  ['in place', 4, '0@0 0@2', '0@1 0@3 0@4 0@5'],
+  ['forward', 5, '0@0 0@2', '0@5'],
+] as const)
+  test(`a seek ${direction} leaves ${parked} parked, and delivers ${leased}`, () => {
+    const group = new TestGroup('queue', [6], { attemptsMax: 1 })
+    const lease = group.lease(4)
+    const nack = [0, 2].map((offset) => ({ partition: 0, offset }))
+    group.settle(lease, { nack, rest: { as: 'released' } })
+    group.seek(0, target)
+    assert.equal(text(parkedRecords(group.state, { after: undefined, limit: 9 })), parked)
+    assert.equal(text(group.lease()), leased)
+  })

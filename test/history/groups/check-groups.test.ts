@@ -85,9 +85,16 @@ const CASES: Record<GroupAnomalyName, Case> = {
   unprocessed: {
     group: QUEUE,
     history: [work(1, 0), end(2)],
-    wrong: [[], [work(0, 0, FAILED)], [work(0, 0), seek(1, 50)], [seek(2, 50, { outcome: 'failed' })]],
+    wrong: [
+      [],
+      [work(0, 0, FAILED)],
+      [work(0, 0), seek(1, 50)],
+      [seek(2, 50, { outcome: 'failed' })],
+      [seek(2, 50, { isBackward: true })],
+    ],
     right: [
       [work(0, 0, UNCONFIRMED)],
+      [work(0, 0), seek(2, 50, { isBackward: true })],
       [PARKED],
       [seek(2, 50)],
       [work(0, 0), seek(1, 50, { outcome: 'unknown' })],

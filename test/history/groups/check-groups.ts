@@ -96,8 +96,11 @@ export class GroupHistoryChecker {
     const { outcome, startMs, endMs, seek = [] } = change
     if (outcome === 'failed') return
     if (outcome === 'ok') this.#changes.push(change)
-    for (const { partition, nextOffset } of seek)
-      this.#of(partition).seeks.push({ nextOffset, startMs, endMs: outcome === 'ok' ? endMs : Infinity })
+    for (const { partition, nextOffset } of seek) {
+      const history = this.#of(partition)
+      history.seeks.push({ nextOffset, startMs, endMs: outcome === 'ok' ? endMs : Infinity })
+      if (change.isBackward !== true) history.unskippedFrom = Math.max(history.unskippedFrom, nextOffset)
+    }
   }
 
   #park({ type, records }: ParkOperation): void {

@@ -69,6 +69,8 @@ export interface AlterOperation {
   readonly endMs: number
   readonly outcome: Outcome
   readonly seek?: readonly GroupPosition[] | undefined
+  /** The client knows that the seek did not move the group forward, so it skipped nothing. */
+  readonly isBackward?: boolean
   readonly ifRevision?: number | undefined
   /** From the response. */
   readonly revision?: number | undefined

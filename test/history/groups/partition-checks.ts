@@ -46,7 +46,10 @@ export function checkSeekCount(
     )
 }
 
-/** Checks that all records since the last seek were processed. Returns how many were trimmed before that happened. */
+/**
+ * Checks that the records from the last seek's target on were processed after it, and earlier ones at any time unless a
+ * seek skipped them. Returns how many were trimmed before that happened.
+ */
 export function checkCoverage(history: PartitionHistory, end: number, findings: GroupFindings): number {
   const confirmed = history.seeks.filter(({ endMs }) => endMs < Infinity)
   // Concurrent seeks and unknown outcomes leave several candidates for the last seek. One of them must fit.
@@ -62,10 +65,11 @@ export function checkCoverage(history: PartitionHistory, end: number, findings: 
 function unprocessedSince(history: PartitionHistory, { nextOffset, startMs }: Seek, end: number) {
   const retained: number[] = []
   let trimmedCount = 0
-  for (let offset = nextOffset; offset < end; offset++) {
+  for (let offset = Math.min(nextOffset, history.unskippedFrom); offset < end; offset++) {
+    const sinceMs = offset < nextOffset ? -Infinity : startMs
     const isDone = history.attempts
       .of(offset)
-      .some(({ result, receivedMs }) => result === 'done' && receivedMs >= startMs)
+      .some(({ result, receivedMs }) => result === 'done' && receivedMs >= sinceMs)
     if (isDone || history.parked.has(offset)) continue
     if (offset < history.logStart) trimmedCount++
     else retained.push(offset)

@@ -26,9 +26,12 @@ export class PartitionHistory {
   /** The number of requested replays, by offset. */
   readonly replays = new Map<number, number>()
   logStart = 0
+  /** No seek can have skipped a record from this offset on. */
+  unskippedFrom: number
 
   constructor(partition: number, start: number) {
     this.partition = partition
+    this.unskippedFrom = start
     this.seeks = [{ nextOffset: start, startMs: -Infinity, endMs: -Number.MAX_VALUE }]
   }
 

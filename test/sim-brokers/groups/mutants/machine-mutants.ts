@@ -1,6 +1,6 @@
 import { GroupAdmin } from '../../../../src/consumer-groups/machine/group-admin.ts'
 import { Membership } from '../../../../src/consumer-groups/machine/membership.ts'
-import { OpenRecords } from '../../../../src/consumer-groups/machine/open-records.ts'
+import { OpenRecords, UNTRIED } from '../../../../src/consumer-groups/machine/open-records.ts'
 import { OrderedPartitions } from '../../../../src/consumer-groups/machine/ordered-partitions.ts'
 import { QueueRecords } from '../../../../src/consumer-groups/machine/queue-records.ts'
 import { ShardMachine } from '../../../../src/consumer-groups/machine/shard-machine.ts'
@@ -47,6 +47,17 @@ const MUTANTS: readonly GroupsMutant[] = [
     install: wrapping(QueueRecords, 'seek', (seek) => (partition, offset) => {
       if (partition.records !== undefined) partition.records.counts.leased = 0
       seek(partition, offset)
+    }),
+  },
+  {
+    name: 'seek-drops-retries',
+    about: 'A backward seek in a queue also discards the open records before its target.',
+    rule: 'G2',
+    swarm: { styles: ['queue'], adminActions: ['seek'] },
+    install: wrapping(ShardState, 'closeRecords', (close) => (partition, isChosen) => {
+      // A trim never chooses the highest offsets.
+      const isSeek = isChosen(Infinity, UNTRIED)
+      return close(partition, isSeek ? () => true : isChosen)
     }),
   },
   {

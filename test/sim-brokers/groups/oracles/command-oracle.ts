@@ -51,7 +51,10 @@ export class CommandOracle {
     if (after.revision !== before.revision) this.#checkChange(before)
     for (const old of before.partitions) {
       const current = after.partitions[old.index]!
-      if (current.seekFence !== old.seekFence) continue
+      if (current.seekFence !== old.seekFence) {
+        this.#checkSeek(old, current)
+        continue
+      }
       this.#demand(current.next >= old.next, 'G4', `moved partition ${old.index} back`)
       this.#checkStale(old, current)
       this.#checkParked(old, current)
@@ -115,6 +118,18 @@ export class CommandOracle {
     this.#demand(!this.#appliedRequests.has(command.request), 'G8', 'took effect twice')
     this.#demand((command.ifRevision ?? revision) === revision, 'G8', `overwrote revision ${revision}`)
     this.#appliedRequests.add(command.request)
+  }
+
+  /** The command that lets a waiting seek take effect can also acknowledge records, so this skips its delivery. */
+  #checkSeek(old: PartitionSnapshot, current: PartitionSnapshot): void {
+    const command = this.#command
+    for (const [offset, { state, delivery }] of old.records) {
+      if (offset >= current.next || offset < current.start) continue
+      if (command.kind === 'settle' && command.delivery === delivery) continue
+      if (state === 'parked' || current.next <= old.next)
+        this.#demand(current.records.has(offset), 'G2', `dropped the ${state} record ${old.index}@${offset}`)
+    }
+    this.#checkParked(old, current)
   }
 
   #checkStale(old: PartitionSnapshot, current: PartitionSnapshot): void {
