@@ -9,6 +9,7 @@ import { describeMetrics } from './broker/metrics.ts'
 import { buildTransport, bootstrapCalls } from './broker/network.ts'
 import { connectionsWithin, openFilesMax } from './broker/open-files.ts'
 import { findWorkingCluster } from './broker/recovery/working-cluster.ts'
+import { BrokerSecrets } from './broker/secrets/broker-secrets.ts'
 import type { BrokerConfig } from './config.ts'
 import { describeGroupMetrics } from './consumer-groups/metrics.ts'
 import { Gateway } from './gateway/gateway.ts'
@@ -59,6 +60,7 @@ export async function startBroker(config: BrokerConfig): Promise<RunningBroker> 
 interface Parts {
   readonly store: LevelLogStore
   readonly storeEvents: EventEmitter<{ failure: [unknown]; idle: []; damage: [DamageReport] }>
+  readonly secrets: BrokerSecrets
   readonly logger: Logger
   readonly metrics: Metrics
   readonly stages: Stages
@@ -69,6 +71,7 @@ class Broker implements RunningBroker {
   readonly ready: Promise<void>
   readonly done: Promise<void>
   readonly #config: BrokerConfig
+  readonly #secrets: BrokerSecrets
   readonly #logger: Logger
   readonly #metrics: Metrics
   readonly #stages: Stages
@@ -83,13 +86,15 @@ class Broker implements RunningBroker {
   static async open(config: BrokerConfig): Promise<Broker> {
     const storeEvents: Parts['storeEvents'] = new EventEmitter()
     const logger = createLogger({ level: config.logLevel, facts: { broker: config.brokerId } })
+    const secrets = new BrokerSecrets(config, logger)
     const metrics = createMetrics({ withProcess: true })
     const stages = countStages(metrics)
     const seeds = config.seeds.filter((seed) => seed.id !== config.brokerId)
     const warn = (sentence: string) => logger.warn({}, sentence)
     const store = await openBrokerStore(config.dataFolder, {
       hasPeers: seeds.length > 0,
-      canBeRebuilt: (clusterId) => findWorkingCluster({ ...bootstrapCalls(config), seeds, clusterId, warn }),
+      canBeRebuilt: (clusterId) =>
+        findWorkingCluster({ ...bootstrapCalls(config, secrets.cluster), seeds, clusterId, warn }),
       warn,
       brokerId: config.brokerId,
       onFailure: (error) => storeEvents.emit('failure', error),
@@ -98,12 +103,13 @@ class Broker implements RunningBroker {
       onWarning: warn,
       onDamaged: (report) => storeEvents.emit('damage', report),
     })
-    return new Broker(config, { store, storeEvents, logger, metrics, stages })
+    return new Broker(config, { store, storeEvents, secrets, logger, metrics, stages })
   }
 
-  constructor(config: BrokerConfig, { store, storeEvents, logger, metrics, stages }: Parts) {
+  constructor(config: BrokerConfig, { store, storeEvents, secrets, logger, metrics, stages }: Parts) {
     this.id = config.brokerId
     this.#config = config
+    this.#secrets = secrets
     this.#logger = logger
     this.#metrics = metrics
     this.#stages = stages
@@ -113,12 +119,18 @@ class Broker implements RunningBroker {
     })
     this.done.catch(() => {})
     const bootId = randomUUID()
-    const transport = buildTransport(config, { bootId, clusterId: () => store.identity.clusterId, logger })
+    const transport = buildTransport(config, {
+      bootId,
+      clusterId: () => store.identity.clusterId,
+      logger,
+      secrets: secrets.cluster,
+    })
     this.#composition = new Composition({
       config,
       store,
       transport,
-      bootstrapCalls: bootstrapCalls(config),
+      secrets: secrets.cluster,
+      bootstrapCalls: bootstrapCalls(config, secrets.cluster),
       clock: SYSTEM_CLOCK,
       wallMs: () => Date.now(),
       uptimeMs: () => uptime() * 1_000,
@@ -167,6 +179,7 @@ class Broker implements RunningBroker {
     await this.#composition.listen()
     const { port } = await this.#gateway.listen(this.#config.public)
     this.#publicPort = port
+    this.#secrets.start()
   }
 
   /** Joins the cluster in the background. */
@@ -181,6 +194,7 @@ class Broker implements RunningBroker {
 
   async #stop(): Promise<void> {
     this.#logger.info({}, 'The broker is shutting down.')
+    this.#secrets.stop()
     await this.#composition.leave()
     await this.#gateway.close({ drainMs: 1_000 })
     await this.#composition.stop()

@@ -3,7 +3,7 @@ import { parse as parseYaml } from 'yaml'
 import { bytesOfSize, MEMORY_BYTES_MIN, memoryShares, type MemoryShares } from './config/memory.ts'
 import { configFields, SCHEMA, valueAt, valueOfText, type Settings } from './config/schema.ts'
 import { didYouMean, firstOfEach, sentencesOfIssue } from './config/sentences.ts'
-import { parseSeed, readSecret, type Seed } from './config/values.ts'
+import { parseSeed, readSecrets, type Seed } from './config/values.ts'
 import { SynodError } from './errors.ts'
 import type { LevelRange } from './types/feature-level.ts'
 import { brokerId, type BrokerId } from './types/ids.ts'
@@ -14,16 +14,19 @@ interface DerivedSettings {
   readonly brokerId: BrokerId
   /** Empty for a single-broker cluster. */
   readonly seeds: readonly Seed[]
-  /** At least 32 bytes. If undefined, peers are not authenticated. */
-  readonly clusterSecret: Buffer | undefined
+  /** As read at the start; a running broker follows `clusterSecretFile`. If empty, peers are not authenticated. */
+  readonly clusterSecrets: readonly Buffer[]
   readonly memory: MemoryShares
-  /** Not settings: tests use them to imitate another version and to trim the metadata's log early. */
-  readonly overrides?: { readonly levels?: LevelRange; readonly checkpointEntries?: number }
+  /** Not settings: tests use them to imitate another version, and to trim logs and reload files early. */
+  readonly overrides?: {
+    readonly levels?: LevelRange
+    readonly checkpointEntries?: number
+    readonly reloadMs?: number
+  }
 }
 
 /** The validated configuration of one broker. config/schema.ts describes each setting. */
-export type BrokerConfig = Readonly<Omit<Settings, keyof DerivedSettings | 'clusterSecretFile'>> &
-  DerivedSettings
+export type BrokerConfig = Readonly<Omit<Settings, keyof DerivedSettings | 'clusterSecret'>> & DerivedSettings
 
 export type ConfigSource = 'flag' | 'environment' | 'file' | 'default'
 
@@ -94,7 +97,7 @@ function check(settings: Settings): BrokerConfig {
   const report = (problem: string): void => void problems.push(problem)
   const id = brokerId(settings.brokerId)
   const seeds = settings.seeds.flatMap((text) => parseSeed(text, report))
-  const secret = readSecret(settings, report)
+  const secrets = readSecrets(settings, report)
   const isWild = (name: string): boolean => name === '0.0.0.0' || name === '::'
 
   for (const [index, seed] of seeds.entries()) {
@@ -122,7 +125,7 @@ function check(settings: Settings): BrokerConfig {
       `public.host ${settings.public.host} is open to other machines and there is no access control yet: set insecure to allow it.`,
     )
   }
-  if (!isLoopback(settings.internal.host) && secret === undefined && !settings.insecureInternal) {
+  if (!isLoopback(settings.internal.host) && secrets.length === 0 && !settings.insecureInternal) {
     report(`internal.host ${settings.internal.host} is open to other machines: set clusterSecretFile.`)
   }
   if (
@@ -142,12 +145,12 @@ function check(settings: Settings): BrokerConfig {
   else if (memoryBytes < MEMORY_BYTES_MIN) report(`memory ${settings.memory} is below the minimum of 128MiB.`)
   if (problems.length > 0) throw invalid(problems)
 
-  const { clusterSecretFile: _file, ...rest } = settings
+  const { clusterSecret: _text, ...rest } = settings
   return {
     ...rest,
     brokerId: id,
     seeds,
-    clusterSecret: secret,
+    clusterSecrets: secrets,
     memory: memoryShares(memoryBytes ?? MEMORY_BYTES_MIN),
     publicUrl: settings.publicUrl?.replace(/\/+$/, ''),
     failureDomain: settings.failureDomain === '' ? `broker-${id}` : settings.failureDomain,

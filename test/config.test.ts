@@ -74,7 +74,7 @@ describe('precedence', () => {
     const { config } = load({})
     assert.equal(config.public.host, '127.0.0.1')
     assert.equal(config.internal.host, '127.0.0.1')
-    assert.equal(config.clusterSecret, undefined)
+    assert.deepEqual(config.clusterSecrets, [])
     assert.equal(config.failureDomain, 'broker-1')
   })
 
@@ -194,8 +194,8 @@ describe('settings that must fit together', () => {
   test('refuses an internal address off this machine without a secret', () => {
     const flags = { brokerId: '1', 'internal.host': '10.0.0.1' }
     assert.match(problems({ flags })[0] ?? '', /set clusterSecretFile/)
-    assert.equal(load({ flags: { ...flags, insecureInternal: true } }).config.clusterSecret, undefined)
-    assert.equal(load({ flags, env: { SYNOD_CLUSTER_SECRET: SECRET } }).config.clusterSecret?.length, 32)
+    assert.deepEqual(load({ flags: { ...flags, insecureInternal: true } }).config.clusterSecrets, [])
+    assert.equal(load({ flags, env: { SYNOD_CLUSTER_SECRET: SECRET } }).config.clusterSecrets[0]?.length, 32)
   })
 
   test('refuses an address that others cannot use', () => {
@@ -236,9 +236,24 @@ describe('the cluster secret', () => {
     const file = join(tempDir(t), 'secret')
     writeFileSync(file, `${SECRET}\n`, { mode: 0o600 })
     const env = { SYNOD_CLUSTER_SECRET_FILE: file }
-    assert.deepEqual(load({ env }).config.clusterSecret, Buffer.from(SECRET, 'hex'))
+    assert.deepEqual(load({ env }).config.clusterSecrets, [Buffer.from(SECRET, 'hex')])
     chmodSync(file, 0o644)
     assert.deepEqual(problems({ env }), [`${file} can be read by others: run chmod 600 ${file}.`])
+  })
+
+  test('may be up to three, one on each line', (t) => {
+    const file = join(tempDir(t), 'secret')
+    const env = { SYNOD_CLUSTER_SECRET_FILE: file }
+    const lines = ['01', '02', '03', '04'].map((byte) => byte.repeat(32))
+    writeFileSync(file, lines.slice(0, 3).join('\r\n'), { mode: 0o600 })
+    assert.deepEqual(
+      load({ env }).config.clusterSecrets.map((secret) => secret[0]),
+      [1, 2, 3],
+    )
+    writeFileSync(file, lines.join('\n'))
+    assert.match(problems({ env })[0] ?? '', /4 cluster secrets, but at most 3/)
+    writeFileSync(file, '')
+    assert.match(problems({ env })[0] ?? '', /at least 64 hex digits/)
   })
 
   test('rejects a folder without suggesting chmod', (t) => {

@@ -3,6 +3,7 @@ import { ShardTopic } from '../consumer-groups/coordinator/shard.ts'
 import { Metadata } from '../controller/metadata/metadata.ts'
 import { CallTable } from '../partition/routing/call-table.ts'
 import type { Clock } from '../time/clock.ts'
+import type { ClusterSecrets } from '../types/cluster-secrets.ts'
 import type { Replica as ReplicaId } from '../types/ids.ts'
 import type { BrokerConfig } from '../config.ts'
 import { ClusterTime } from '../detector/cluster-time.ts'
@@ -28,6 +29,7 @@ export interface Environment {
   /** Open, but not recovered yet. */
   readonly store: LogStore & { readonly isSyncing: boolean }
   readonly transport: Transport
+  readonly secrets: ClusterSecrets
   readonly clock: Clock
   /** This machine's wall clock, in epoch milliseconds. */
   readonly wallMs: () => number

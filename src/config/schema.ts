@@ -52,7 +52,12 @@ export const SCHEMA = z.strictObject({
     .string()
     .optional()
     .describe('Secret shared by all brokers, at least 64 hex digits. Not available as a flag.'),
-  clusterSecretFile: z.string().optional().describe('File (mode 0600) that holds the cluster secret.'),
+  clusterSecretFile: z
+    .string()
+    .optional()
+    .describe(
+      'File (mode 0600) with the cluster secret, or with up to three during a rotation. Reloaded when it changes.',
+    ),
   failureDomain: z
     .string()
     .default('')

@@ -16,6 +16,8 @@ export interface Seed extends ListenAddress {
 export type Report = (problem: string) => void
 
 const SECRET_BYTES_MIN = 32
+/** A forged message is checked against each secret, so their number is bounded. */
+const SECRETS_MAX = 3
 
 /** Reads `id=host:port`. */
 export function parseSeed(text: string, report: Report): Seed[] {
@@ -28,33 +30,39 @@ export function parseSeed(text: string, report: Report): Seed[] {
   return [{ id: brokerId(id), host: address.replaceAll(/[[\]]/g, ''), port: portNumber }]
 }
 
-/** Reads the cluster secret from either setting. Messages never include the secret. */
-export function readSecret(settings: Settings, report: Report): Buffer | undefined {
+/** Reads the cluster secrets from either setting, one from each line. Messages never include a secret. */
+export function readSecrets(
+  settings: Pick<Settings, 'clusterSecret' | 'clusterSecretFile'>,
+  report: Report,
+): Buffer[] {
   const { clusterSecret, clusterSecretFile: file } = settings
   if (clusterSecret !== undefined && file !== undefined)
     report('Set clusterSecret or clusterSecretFile, not both.')
-  let text = clusterSecret
-  if (file !== undefined) {
-    try {
-      const found = statSync(file)
-      // Never suggest chmod 600 for a folder such as /tmp.
-      const isOpen = found.isFile() && (found.mode & 0o077) !== 0
-      if (isOpen && process.platform !== 'win32')
-        report(`${file} can be read by others: run chmod 600 ${file}.`)
-      text = readFileSync(file, 'utf8').trim()
-    } catch (error) {
-      report(
-        `The cluster secret ${file} cannot be read: ${error instanceof Error ? error.message : String(error)}.`,
-      )
-      return undefined
-    }
-  }
-  if (text === undefined) return undefined
-  if (!/^([0-9a-fA-F]{2})+$/.test(text) || text.length < SECRET_BYTES_MIN * 2) {
+  const text = file === undefined ? clusterSecret : readSecretFile(file, report)
+  if (text === undefined) return []
+  const lines = text.trim().split(/\s+/)
+  if (lines.some((line) => !/^([0-9a-fA-F]{2})+$/.test(line) || line.length < SECRET_BYTES_MIN * 2)) {
     report(
       `The cluster secret must be at least ${SECRET_BYTES_MIN * 2} hex digits: openssl rand -hex ${SECRET_BYTES_MIN} generates one.`,
     )
+    return []
+  }
+  if (lines.length > SECRETS_MAX)
+    report(
+      `There are ${lines.length} cluster secrets, but at most ${SECRETS_MAX} are allowed: remove the oldest.`,
+    )
+  return lines.map((line) => Buffer.from(line, 'hex'))
+}
+
+function readSecretFile(file: string, report: Report): string | undefined {
+  let text: string
+  try {
+    text = readFileSync(file, 'utf8')
+  } catch (error) {
+    report(`The cluster secret ${file} cannot be read: ${(error as Error).message}.`)
     return undefined
   }
-  return Buffer.from(text, 'hex')
+  if ((statSync(file).mode & 0o077) !== 0 && process.platform !== 'win32')
+    report(`${file} can be read by others: run chmod 600 ${file}.`)
+  return text
 }

@@ -1,18 +1,19 @@
 import { request as httpRequest, type IncomingMessage, type ServerResponse } from 'node:http'
 import { z } from 'zod'
 import { SynodError } from '../errors.ts'
+import type { ClusterSecrets } from '../types/cluster-secrets.ts'
 import { brokerId, type BrokerId } from '../types/ids.ts'
 import { InvariantError } from '../types/invariant.ts'
 import { errorFromJson, errorToJson } from './codec/request-codec.ts'
 import { parseJson, readBody, RequestProblem, brokerHeader, headerOf, sendJson } from './http-messages.ts'
 import { Challenges } from './challenges.ts'
+import { KeyRing } from './key-ring.ts'
 import {
-  clusterKey,
   freshNonce,
   HEADER,
   isNonce,
   prove,
-  sameProof,
+  isProven,
   PROTOCOL_VERSION,
   notAuthenticated,
   versionMismatch,
@@ -52,7 +53,7 @@ const helloSchema = z.object({
 
 export interface ClusterBootstrapOptions {
   readonly self: BrokerId
-  readonly secret: Buffer | undefined
+  readonly secrets: ClusterSecrets
   readonly timeoutMs: number
 }
 
@@ -75,7 +76,7 @@ export async function sendBootstrap(
   options: ClusterBootstrapOptions,
 ): Promise<void> {
   const { challenge } = await exchangeHello(address, options)
-  const key = clusterKey(options.secret)
+  const keys = new KeyRing(options.secrets)
   const nonce = freshNonce()
   const body = JSON.stringify(bootstrap)
   let reply: Reply
@@ -84,14 +85,16 @@ export async function sendBootstrap(
       [HEADER.FROM]: String(options.self),
       [HEADER.NONCE]: nonce,
       [HEADER.CHALLENGE]: challenge,
-      [HEADER.PROOF]: prove(key, 'form', [options.self, nonce, challenge, body]),
+      [HEADER.PROOF]: prove(keys.signing, 'form', [options.self, nonce, challenge, body]),
     })
   } catch (error) {
     throw new PeerLost(`The outcome of the bootstrap request is unknown: ${(error as Error).message}`, {
       cause: error,
     })
   }
-  if (!sameProof(reply.proof, prove(key, 'formed', [nonce, challenge, reply.status, reply.body]))) {
+  if (
+    !isProven(reply.proof, keys, (key) => prove(key, 'formed', [nonce, challenge, reply.status, reply.body]))
+  ) {
     throw errorOf(address, reply)
   }
   if (reply.status === 200) return
@@ -100,12 +103,12 @@ export async function sendBootstrap(
 
 /** The server side of the hello and bootstrap requests. */
 export class BootstrapEndpoints {
-  readonly #key: Buffer
+  readonly #keys: KeyRing
   readonly #handlers: Pick<TransportHandlers, 'onHello' | 'onBootstrap'>
   readonly #challenges = new Challenges()
 
-  constructor(secret: Buffer | undefined, handlers: Pick<TransportHandlers, 'onHello' | 'onBootstrap'>) {
-    this.#key = clusterKey(secret)
+  constructor(keys: KeyRing, handlers: Pick<TransportHandlers, 'onHello' | 'onBootstrap'>) {
+    this.#keys = keys
     this.#handlers = handlers
   }
 
@@ -115,7 +118,7 @@ export class BootstrapEndpoints {
     const nonce = headerOf(request, HEADER.NONCE)
     if (
       !isNonce(nonce) ||
-      !sameProof(headerOf(request, HEADER.PROOF), prove(this.#key, 'hello', [from, nonce]))
+      !isProven(headerOf(request, HEADER.PROOF), this.#keys, (key) => prove(key, 'hello', [from, nonce]))
     ) {
       throw notAuthenticated()
     }
@@ -123,7 +126,9 @@ export class BootstrapEndpoints {
     const challenge = this.#challenges.issue()
     const body = JSON.stringify(this.#handlers.onHello(from))
     response.setHeader(HEADER.CHALLENGE, challenge)
-    sendJson(response, 200, body, { [HEADER.PROOF]: prove(this.#key, 'welcome', [nonce, challenge, body]) })
+    sendJson(response, 200, body, {
+      [HEADER.PROOF]: prove(this.#keys.signing, 'welcome', [nonce, challenge, body]),
+    })
   }
 
   /** Throws RequestProblem 400, 401, 408, 413. */
@@ -132,8 +137,9 @@ export class BootstrapEndpoints {
     const nonce = headerOf(request, HEADER.NONCE)
     const challenge = headerOf(request, HEADER.CHALLENGE) ?? ''
     const body = await readBody(request)
-    const expected = prove(this.#key, 'form', [from, nonce ?? '', challenge, body.toString('utf8')])
-    if (!isNonce(nonce) || !sameProof(headerOf(request, HEADER.PROOF), expected)) throw notAuthenticated()
+    const proofOf = (key: Buffer) => prove(key, 'form', [from, nonce ?? '', challenge, body.toString('utf8')])
+    if (!isNonce(nonce) || !isProven(headerOf(request, HEADER.PROOF), this.#keys, proofOf))
+      throw notAuthenticated()
     if (!this.#challenges.redeem(challenge)) {
       throw new RequestProblem(401, 'Stale challenge', 'The challenge is unknown, expired or already used.')
     }
@@ -144,7 +150,7 @@ export class BootstrapEndpoints {
     }
     const { status, text } = await this.#take(from, bootstrap)
     sendJson(response, status, text, {
-      [HEADER.PROOF]: prove(this.#key, 'formed', [nonce, challenge, status, text]),
+      [HEADER.PROOF]: prove(this.#keys.signing, 'formed', [nonce, challenge, status, text]),
     })
   }
 
@@ -168,16 +174,16 @@ async function exchangeHello(
   address: PeerAddress,
   options: ClusterBootstrapOptions,
 ): Promise<{ readonly hello: Hello; readonly challenge: string }> {
-  const key = clusterKey(options.secret)
+  const keys = new KeyRing(options.secrets)
   const nonce = freshNonce()
   const reply = await post(address, HELLO_PATH, options.timeoutMs, '', {
     [HEADER.FROM]: String(options.self),
     [HEADER.NONCE]: nonce,
-    [HEADER.PROOF]: prove(key, 'hello', [options.self, nonce]),
+    [HEADER.PROOF]: prove(keys.signing, 'hello', [options.self, nonce]),
   })
   const { challenge } = reply
   if (reply.status !== 200 || !isNonce(challenge)) throw errorOf(address, reply)
-  if (!sameProof(reply.proof, prove(key, 'welcome', [nonce, challenge, reply.body]))) {
+  if (!isProven(reply.proof, keys, (key) => prove(key, 'welcome', [nonce, challenge, reply.body]))) {
     throw new Error(
       `The broker at ${address.host}:${address.port} sent an invalid proof of the cluster secret.`,
     )

@@ -1,6 +1,7 @@
 import type { Heartbeat } from '../detector/heartbeat.ts'
 import type { Message } from '../paxos/messages.ts'
 import { PauseDetector } from '../time/pause-detector.ts'
+import type { ClusterSecrets } from '../types/cluster-secrets.ts'
 import type { Digest } from '../types/digest.ts'
 import type { BrokerId, GroupId } from '../types/ids.ts'
 import { invariant } from '../types/invariant.ts'
@@ -9,8 +10,8 @@ import { BootstrapEndpoints } from './bootstrap-endpoints.ts'
 import { FrameTooLargeError } from './codec/frames.ts'
 import { newCounters, type TransportCounters } from './counters.ts'
 import { InternalListener } from './internal-listener.ts'
+import { KeyRing } from './key-ring.ts'
 import { IncomingLanes } from './lanes/incoming-lanes.ts'
-import { clusterKey } from './lanes/lane-handshake.ts'
 import type { LaneContext } from './lanes/outgoing-lane.ts'
 import { CONNECTIONS_MAX, SECRET_BYTES_MIN, KEEPALIVE_MS } from './limits.ts'
 import { PeerLink } from './peer-link.ts'
@@ -30,8 +31,8 @@ export interface HttpTransportOptions {
   readonly bootId: string
   /** Empty before bootstrap. Lanes reconnect when the id changes. */
   readonly clusterId: () => string
-  /** The cluster's key, at least 32 random bytes. Undefined only when bound to loopback. */
-  readonly secret: Buffer | undefined
+  /** Each has at least 32 random bytes. Empty only when bound to loopback. */
+  readonly secrets: ClusterSecrets
   /** Port 0 selects a free port. */
   readonly bind: { readonly host: string; readonly port: number }
   /** Where peers reach this broker, given the port that it listens on. Announced on each lane that it opens. */
@@ -61,7 +62,8 @@ export class HttpTransport implements Transport {
 
   /** Throws if the secret is too short, or is missing for a non-loopback address. */
   constructor(options: HttpTransportOptions) {
-    const { secret, bind, self, bootId } = options
+    const { secrets, bind, self, bootId } = options
+    const [secret] = secrets.all()
     if (secret !== undefined && secret.length < SECRET_BYTES_MIN) {
       throw new Error(
         `The cluster secret has ${secret.length} bytes; it needs at least ${SECRET_BYTES_MIN} random bytes.`,
@@ -77,7 +79,7 @@ export class HttpTransport implements Transport {
     this.#context = {
       self,
       bootId,
-      key: clusterKey(secret),
+      keys: new KeyRing(secrets),
       counters: this.#counters,
       clusterId: options.clusterId,
       ownAddress: () => options.ownAddress?.(this.port),
@@ -97,7 +99,7 @@ export class HttpTransport implements Transport {
   /** Resolves when the listener accepts connections. Rejects if the address cannot be bound. */
   async start(handlers: TransportHandlers): Promise<void> {
     invariant(this.#listener === undefined && !this.#isStopped, 'A transport is started once.')
-    const { secret, bind, connectionsMax = CONNECTIONS_MAX } = this.#options
+    const { secrets, bind, connectionsMax = CONNECTIONS_MAX } = this.#options
     this.#handlers = handlers
     this.#incoming = new IncomingLanes({
       context: this.#context,
@@ -107,11 +109,11 @@ export class HttpTransport implements Transport {
       onArrived: (peer) => this.#links.get(peer)?.open(),
     })
     this.#listener = new InternalListener({
-      secret,
+      secrets,
       connectionsMax: Math.min(connectionsMax, CONNECTIONS_MAX),
       handlers,
       incoming: this.#incoming,
-      bootstrap: new BootstrapEndpoints(secret, handlers),
+      bootstrap: new BootstrapEndpoints(this.#context.keys, handlers),
       counters: this.#counters,
       log: this.#log,
     })

@@ -1,5 +1,6 @@
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http'
 import { SynodError } from '../errors.ts'
+import type { ClusterSecrets } from '../types/cluster-secrets.ts'
 import { invariant, InvariantError } from '../types/invariant.ts'
 import { FORM_PATH, HELLO_PATH, type BootstrapEndpoints } from './bootstrap-endpoints.ts'
 import type { TransportCounters } from './counters.ts'
@@ -13,7 +14,7 @@ import type { TransportHandlers } from './transport.ts'
 import { handleTypedMessage, isTypedMessagePath } from './typed-messages.ts'
 
 export interface InternalListenerOptions {
-  readonly secret: Buffer | undefined
+  readonly secrets: ClusterSecrets
   /** Connections above this limit are closed immediately. */
   readonly connectionsMax: number
   readonly handlers: TransportHandlers
@@ -98,12 +99,12 @@ export class InternalListener {
     if (request.method !== 'POST') {
       throw new RequestProblem(405, 'Method not allowed', `${path} takes POST, not ${request.method ?? ''}.`)
     }
-    const { incoming, bootstrap, handlers, secret } = this.#options
+    const { incoming, bootstrap, handlers, secrets } = this.#options
     if (isForBrokers) requireVersion(request)
     if (path === LANE_PATH) return incoming.accept(request, response, new URLSearchParams(query).get('lane'))
     if (path === HELLO_PATH) return bootstrap.hello(request, response)
     if (path === FORM_PATH) return bootstrap.form(request, response)
-    const replies = await handleTypedMessage(request, path, secret, handlers)
+    const replies = await handleTypedMessage(request, path, secrets.all(), handlers)
     sendJson(response, 200, `${JSON.stringify(replies)}\n`)
   }
 

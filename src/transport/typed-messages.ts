@@ -27,10 +27,10 @@ export function isTypedMessagePath(path: string): boolean {
 export async function handleTypedMessage(
   request: IncomingMessage,
   path: string,
-  secret: Buffer | undefined,
+  secrets: readonly Buffer[],
   handlers: TransportHandlers,
 ): Promise<{ readonly messages: readonly unknown[] }> {
-  authorize(request, secret)
+  authorize(request, secrets)
   const kinds = KINDS_OF_PATH.get(path) ?? []
   const json = parseJson(await readBody(request))
   if (!isObject(json) || !isObject(json['message'])) {
@@ -56,16 +56,15 @@ export async function handleTypedMessage(
   return { messages: replies.map(messageToJson) }
 }
 
-function authorize(request: IncomingMessage, secret: Buffer | undefined): void {
+function authorize(request: IncomingMessage, secrets: readonly Buffer[]): void {
   if (!isLoopback(request.socket.remoteAddress)) {
     throw new RequestProblem(403, 'Loopback only', 'JSON messages are accepted only from this machine.')
   }
-  if (secret === undefined) return
-  const expected = `Bearer ${secret.toString('hex')}`
+  if (secrets.length === 0) return
   const given = request.headers.authorization ?? ''
   // Hash both values first, so that timing reveals neither the contents nor the length.
   const digest = (text: string): Buffer => createHash('sha256').update(text).digest()
-  if (!timingSafeEqual(digest(given), digest(expected))) {
+  if (!secrets.some((secret) => timingSafeEqual(digest(given), digest(`Bearer ${secret.toString('hex')}`)))) {
     const hint = 'Send the cluster secret in hex: Authorization: Bearer <secret>.'
     throw new RequestProblem(401, 'Not authenticated', 'The bearer token is missing or wrong.', hint)
   }

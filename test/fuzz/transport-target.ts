@@ -1,4 +1,6 @@
 import assert from 'node:assert/strict'
+import { KeyRing } from '../../src/transport/key-ring.ts'
+import { fixedSecrets } from '../../src/types/cluster-secrets.ts'
 import { ByteReader, MalformedBytesError } from '../../src/codec/bytes.ts'
 import { SynodError } from '../../src/errors.ts'
 import type { Message, MessageKind } from '../../src/paxos/messages.ts'
@@ -119,7 +121,7 @@ export const flushTarget: FuzzTarget = {
         const stream = source.mutate(Buffer.concat(sent.map((bytes, place) => sealed(place, bytes))))
         const received: Buffer[] = []
         const reader = new FlushReader({
-          key: KEY,
+          keys: new KeyRing(fixedSecrets(KEY)),
           bytesMax: FLUSH_BYTES_MAX,
           onFlush: (flush) => received.push(Buffer.from(flush)),
         })

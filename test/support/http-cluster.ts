@@ -1,5 +1,6 @@
 import { randomBytes } from 'node:crypto'
 import type { TestContext } from 'node:test'
+import { fixedSecrets, type ClusterSecrets } from '../../src/types/cluster-secrets.ts'
 import { HttpTransport } from '../../src/transport/http-transport.ts'
 import type {
   ClusterBootstrap,
@@ -96,7 +97,7 @@ export async function startBroker(
   t: TestContext,
   id: number,
   options: {
-    readonly secret?: Buffer | undefined
+    readonly secrets?: ClusterSecrets
     readonly port?: number
     readonly clusterId?: () => string
     readonly connectionsMax?: number
@@ -107,7 +108,7 @@ export async function startBroker(
     self: brokerId(id),
     bootId: randomBytes(8).toString('hex'),
     clusterId: options.clusterId ?? (() => 'cluster-a'),
-    secret: 'secret' in options ? options.secret : TEST_SECRET,
+    secrets: options.secrets ?? fixedSecrets(TEST_SECRET),
     bind: { host: '127.0.0.1', port: options.port ?? 0 },
     ...(options.connectionsMax === undefined ? {} : { connectionsMax: options.connectionsMax }),
     log: {

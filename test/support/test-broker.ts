@@ -1,4 +1,5 @@
 import { randomUUID } from 'node:crypto'
+import { fixedSecrets } from '../../src/types/cluster-secrets.ts'
 import { Composition } from '../../src/broker/composition.ts'
 import type { ControlPlane } from '../../src/broker/control-plane.ts'
 import type { Engine } from '../../src/broker/engine.ts'
@@ -104,6 +105,7 @@ export class TestBroker {
       config,
       store,
       transport: this.transport,
+      secrets: fixedSecrets(...config.clusterSecrets),
       bootstrapCalls: {
         askHello: ({ port }) => network.askHello(this.id, brokerId(port - BASE_PORT)),
         sendBootstrap: ({ port }, bootstrap) =>
@@ -197,7 +199,7 @@ export function testConfig(id: number, seeds: readonly number[]): BrokerConfig {
     internal: { host: '127.0.0.1', port: 0 },
     publicUrl: undefined,
     seeds: seeds.map((seed) => ({ id: brokerId(seed), host: 'memory', port: portOf(seed) })),
-    clusterSecret: undefined,
+    clusterSecrets: [],
     groupShards: 16,
     failureDomain: '',
     autoCreateTopics: false,

@@ -5,6 +5,7 @@ import { createServer, request as httpRequest, type IncomingMessage } from 'node
 import type { AddressInfo } from 'node:net'
 import { text } from 'node:stream/consumers'
 import { test } from 'node:test'
+import { fixedSecrets } from '../../src/types/cluster-secrets.ts'
 import { SynodError } from '../../src/errors.ts'
 import { askHello, FORM_PATH, HELLO_PATH, sendBootstrap } from '../../src/transport/bootstrap-endpoints.ts'
 import {
@@ -21,7 +22,7 @@ import { startBroker, TEST_SECRET } from '../support/http-cluster.ts'
 const STORE = 'ab'.repeat(16)
 const HELLO: Hello = { brokerId: brokerId(1), storeId: STORE, clusterId: '', empty: true }
 const BOOTSTRAP: ClusterBootstrap = { clusterId: 'c1', voters: [{ broker: brokerId(1), store: STORE }] }
-const ASKER = { self: brokerId(2), secret: TEST_SECRET, timeoutMs: 2_000 }
+const ASKER = { self: brokerId(2), secrets: fixedSecrets(TEST_SECRET), timeoutMs: 2_000 }
 
 async function post(port: number, path: string, headers: Record<string, string>, body = '') {
   const request = httpRequest({ host: '127.0.0.1', port, path, method: 'POST', headers, agent: false })
@@ -58,9 +59,12 @@ test('a wrong secret is rejected with a clear message', async (t) => {
   const one = await startBroker(t, 1)
   one.handlers.hello = HELLO
   const address = { host: '127.0.0.1', port: one.transport.port }
-  await assert.rejects(askHello(address, { ...ASKER, secret: randomBytes(32) }), /different cluster secret/)
   await assert.rejects(
-    sendBootstrap(address, BOOTSTRAP, { ...ASKER, secret: undefined }),
+    askHello(address, { ...ASKER, secrets: fixedSecrets(randomBytes(32)) }),
+    /different cluster secret/,
+  )
+  await assert.rejects(
+    sendBootstrap(address, BOOTSTRAP, { ...ASKER, secrets: fixedSecrets() }),
     /different cluster secret/,
   )
   assert.deepEqual(one.handlers.bootstraps, [])

@@ -2,6 +2,8 @@ import assert from 'node:assert/strict'
 import { createHash, randomBytes } from 'node:crypto'
 import { test, type TestContext } from 'node:test'
 import fc from 'fast-check'
+import { KeyRing } from '../../src/transport/key-ring.ts'
+import { fixedSecrets } from '../../src/types/cluster-secrets.ts'
 import type { Message } from '../../src/paxos/messages.ts'
 import { flushTag } from '../../src/transport/lanes/flush.ts'
 import { HttpTransport } from '../../src/transport/http-transport.ts'
@@ -179,7 +181,7 @@ test('heartbeats pass while 100 MiB wait for a reader that does not read, and th
 
 test('a broker with another secret is rejected, and nothing of it is delivered', async (t) => {
   const one = await startBroker(t, 1)
-  const stranger = await startBroker(t, 2, { secret: randomBytes(32) })
+  const stranger = await startBroker(t, 2, { secrets: fixedSecrets(randomBytes(32)) })
   introduce(one, stranger)
   await eventually(() => {
     one.transport.sendMessage(TWO, GROUP, NACK)
@@ -318,12 +320,12 @@ test('a malformed frame closes only the lane of its sender', async (t) => {
           address: { host: '127.0.0.1', port: two.transport.port },
           bootId: 'boot',
           clusterId: 'cluster-a',
-          key: TEST_SECRET,
+          keys: new KeyRing(fixedSecrets(TEST_SECRET)),
           onOpen: ({ sink }, { forward }) => {
             for (const [sequence, flush] of [Buffer.alloc(0), frames].entries()) {
               const header = Buffer.alloc(4)
               header.writeUInt32BE(flush.length)
-              sink.write(Buffer.concat([header, flush, flushTag(forward, sequence, [flush])]))
+              sink.write(Buffer.concat([header, flush, flushTag(forward.signing, sequence, [flush])]))
             }
           },
           onFlush: () => undefined,
@@ -409,17 +411,20 @@ test('an unknown broker may connect if it has the secret', async (t) => {
 })
 
 test('brokers on loopback may go without a secret, others and short secrets are rejected at once', async (t) => {
-  await linkedPair(t, { secret: undefined })
+  await linkedPair(t, { secrets: fixedSecrets() })
   const options = {
     self: ONE,
     bootId: 'boot',
     clusterId: () => '',
-    secret: undefined,
+    secrets: fixedSecrets(),
     bind: { host: '0.0.0.0', port: 0 },
     log: { info: () => undefined, warn: () => undefined },
   }
   assert.throws(() => new HttpTransport(options), /needs a cluster secret/)
-  assert.throws(() => new HttpTransport({ ...options, secret: Buffer.alloc(31) }), /has 31 bytes/)
+  assert.throws(
+    () => new HttpTransport({ ...options, secrets: fixedSecrets(Buffer.alloc(31)) }),
+    /has 31 bytes/,
+  )
   assert.ok(new HttpTransport({ ...options, isInsecureAllowed: true }))
 })
 

@@ -1,5 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { KeyRing } from '../../src/transport/key-ring.ts'
+import { fixedSecrets } from '../../src/types/cluster-secrets.ts'
 import { SynodError } from '../../src/errors.ts'
 import { LaneSession } from '../../src/transport/lanes/lane-session.ts'
 import { IncomingRequests } from '../../src/transport/incoming-requests.ts'
@@ -107,14 +109,14 @@ test('the lane closes when small responses overflow the queue of a peer that doe
     address: { host: '127.0.0.1', port: two.transport.port },
     bootId: 'boot',
     clusterId: 'cluster-a',
-    key: TEST_SECRET,
+    keys: new KeyRing(fixedSecrets(TEST_SECRET)),
     onOpen: ({ sink }, { forward }) => {
       sink.socket?.pause()
       const requests = Array.from({ length: count }, (_, id) => Buffer.concat(requestFrame(id).chunks))
       for (const [sequence, flush] of [Buffer.alloc(0), Buffer.concat(requests)].entries()) {
         const header = Buffer.alloc(4)
         header.writeUInt32BE(flush.length)
-        sink.write(Buffer.concat([header, flush, flushTag(forward, sequence, [flush])]))
+        sink.write(Buffer.concat([header, flush, flushTag(forward.signing, sequence, [flush])]))
       }
     },
     onFlush: () => undefined,

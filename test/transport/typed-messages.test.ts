@@ -2,6 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { crc32 } from 'node:zlib'
 import fc from 'fast-check'
+import { fixedSecrets } from '../../src/types/cluster-secrets.ts'
 import { chainOf, FIRST_CHAIN } from '../../src/paxos/entry.ts'
 import { messageFromJson, messageToJson } from '../../src/transport/codec/message-json.ts'
 import { slot } from '../../src/types/ids.ts'
@@ -152,7 +153,7 @@ test('other paths, other methods and broken requests get a response and do no ha
 })
 
 test('a page in a browser is rejected, also where brokers go without a secret', async (t) => {
-  const one = await startBroker(t, 1, { secret: undefined })
+  const one = await startBroker(t, 1, { secrets: fixedSecrets() })
   const message = { ballot: '1.4.2', accepted: '0', lastSlot: 0, commit: 0 }
   const body = { group: 3, from: 2, message }
   const [status] = await post(one.transport.port, 'prepare', body, { origin: 'https://evil.example' })

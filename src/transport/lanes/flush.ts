@@ -3,6 +3,7 @@ import type { OutgoingMessage } from 'node:http'
 import { MalformedBytesError } from '../../codec/bytes.ts'
 import { invariant } from '../../types/invariant.ts'
 import type { LaneCounters } from '../counters.ts'
+import type { KeyRing } from '../key-ring.ts'
 import { FLUSH_BYTES, IN_FLIGHT_BYTES_MAX, STALL_MS_MAX } from '../limits.ts'
 import type { LaneQueue } from './lane-queue.ts'
 
@@ -33,7 +34,7 @@ export function flushTag(key: Buffer, sequence: number, parts: readonly Buffer[]
 
 /** Reassembles flushes from socket chunks, and delivers each one only after verifying its tag. */
 export class FlushReader {
-  readonly #key: Buffer
+  readonly #keys: KeyRing
   readonly #onFlush: (flush: Buffer) => void
   #bytesMax: number
   #sequence = 0
@@ -44,8 +45,8 @@ export class FlushReader {
   #isClosed = false
 
   /** `bytesMax` is checked against the announced length before the flush is buffered. */
-  constructor(options: { key: Buffer; bytesMax: number; onFlush: (flush: Buffer) => void }) {
-    this.#key = options.key
+  constructor(options: { keys: KeyRing; bytesMax: number; onFlush: (flush: Buffer) => void }) {
+    this.#keys = options.keys
     this.#bytesMax = options.bytesMax
     this.#onFlush = options.onFlush
   }
@@ -68,8 +69,9 @@ export class FlushReader {
       if (this.#available < LENGTH_BYTES + length + TAG_BYTES) return
       const whole = this.#take(LENGTH_BYTES + length + TAG_BYTES)
       const frames = whole.subarray(LENGTH_BYTES, LENGTH_BYTES + length)
-      const tag = flushTag(this.#key, this.#sequence++, [frames])
-      if (!timingSafeEqual(tag, whole.subarray(LENGTH_BYTES + length))) {
+      const tag = whole.subarray(LENGTH_BYTES + length)
+      const sequence = this.#sequence++
+      if (!this.#keys.accepted.some((key) => timingSafeEqual(tag, flushTag(key, sequence, [frames])))) {
         throw new ForgedFlushError('A flush has an invalid authentication tag.')
       }
       this.#onFlush(frames)
@@ -142,7 +144,7 @@ const JOIN_BYTES_MAX = 64 * 1024
  */
 export class FlushWriter {
   readonly #sink: OutgoingMessage
-  readonly #key: Buffer
+  readonly #keys: KeyRing
   readonly #queue: LaneQueue
   readonly #counters: LaneCounters
   readonly #onStalled: () => void
@@ -154,14 +156,14 @@ export class FlushWriter {
 
   constructor(options: {
     sink: OutgoingMessage
-    key: Buffer
+    keys: KeyRing
     queue: LaneQueue
     counters: LaneCounters
     /** The socket has accepted no data for too long. The callback must close the lane. */
     onStalled: () => void
   }) {
     this.#sink = options.sink
-    this.#key = options.key
+    this.#keys = options.keys
     this.#queue = options.queue
     this.#counters = options.counters
     this.#onStalled = options.onStalled
@@ -213,11 +215,11 @@ export class FlushWriter {
     const onTaken = (): void => this.#taken(total)
     if (total <= JOIN_BYTES_MAX) {
       const frames = Buffer.concat(chunks, byteLength)
-      const tag = flushTag(this.#key, this.#sequence++, [frames])
+      const tag = flushTag(this.#keys.signing, this.#sequence++, [frames])
       this.#sink.write(Buffer.concat([header, frames, tag], total), onTaken)
       return
     }
-    const tag = flushTag(this.#key, this.#sequence++, chunks)
+    const tag = flushTag(this.#keys.signing, this.#sequence++, chunks)
     this.#sink.cork()
     for (const part of joinSmall([header, ...chunks])) this.#sink.write(part)
     this.#sink.write(tag, onTaken)

@@ -62,14 +62,14 @@ export class IncomingLane {
     const { counters } = options.context
     // Accept only an empty flush until the peer has proven the key.
     this.#reader = new FlushReader({
-      key: options.keys.forward,
+      keys: options.keys.forward,
       bytesMax: 0,
       onFlush: (flush) => this.#onFlush(flush),
     })
     this.#queue = new LaneQueue(QUEUE_BYTES_MAX[lane], () => counters.lanes[lane].dropped++)
     this.#writer = new FlushWriter({
       sink: response,
-      key: options.keys.backward,
+      keys: options.keys.backward,
       queue: this.#queue,
       counters: counters.lanes[lane],
       onStalled: () => this.close(),

@@ -12,7 +12,7 @@ import {
   freshNonce,
   isNonce,
   openingProof,
-  sameProof,
+  isProven,
   sessionKeys,
   SAME_BROKER_ID,
   notAuthenticated,
@@ -63,19 +63,19 @@ export class IncomingLanes {
       'content-type': 'application/octet-stream',
       [HEADER.BOOT]: acceptance.bootId,
       [HEADER.NONCE]: acceptance.nonce,
-      [HEADER.PROOF]: acceptanceProof(context.key, opening, acceptance),
+      [HEADER.PROOF]: acceptanceProof(context.keys.signing, opening, acceptance),
     })
     response.flushHeaders()
     const lane = new IncomingLane({
       opening,
       context,
-      keys: sessionKeys(context.key, opening, acceptance),
+      keys: sessionKeys(context.keys, opening, acceptance),
       request,
       response,
       handlers,
       log,
       onProven: (proven) => {
-        const address = announcedAddress(context.key, opening, request.headers)
+        const address = announcedAddress(context.keys, opening, request.headers)
         if (address !== undefined) handlers.onAddress?.(opening.from, address)
         this.#onProven(proven)
       },
@@ -119,7 +119,7 @@ export class IncomingLanes {
   #openingOf(request: IncomingMessage, laneName: string | null): Opening {
     const { context } = this.#options
     const opening = claimedOpening(request, laneName)
-    if (!sameProof(headerOf(request, HEADER.PROOF), openingProof(context.key, opening))) {
+    if (!isProven(headerOf(request, HEADER.PROOF), context.keys, (key) => openingProof(key, opening))) {
       throw notAuthenticated()
     }
     if (opening.to !== context.self) {

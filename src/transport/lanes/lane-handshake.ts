@@ -3,6 +3,7 @@ import type { IncomingHttpHeaders, IncomingMessage } from 'node:http'
 import type { BrokerId } from '../../types/ids.ts'
 import { invariant } from '../../types/invariant.ts'
 import { RequestProblem, headerOf } from '../http-messages.ts'
+import type { KeyRing } from '../key-ring.ts'
 import type { LaneName } from '../limits.ts'
 import type { PeerAddress } from '../transport.ts'
 
@@ -45,8 +46,8 @@ export interface Acceptance {
 
 export interface SessionKeys {
   /** `forward` authenticates the dialer's flushes, and `backward` the listener's. */
-  readonly forward: Buffer
-  readonly backward: Buffer
+  readonly forward: KeyRing
+  readonly backward: KeyRing
 }
 
 /**
@@ -62,11 +63,11 @@ export function acceptanceProof(key: Buffer, opening: Opening, acceptance: Accep
   return prove(key, 'accept', [...openingFacts(opening), acceptance.bootId, acceptance.nonce])
 }
 
-export function sessionKeys(key: Buffer, opening: Opening, acceptance: Acceptance): SessionKeys {
+export function sessionKeys(keys: KeyRing, opening: Opening, acceptance: Acceptance): SessionKeys {
   const facts = [...openingFacts(opening), acceptance.bootId, acceptance.nonce]
   return {
-    forward: Buffer.from(prove(key, 'forward', facts), 'hex'),
-    backward: Buffer.from(prove(key, 'backward', facts), 'hex'),
+    forward: keys.derive((key) => Buffer.from(prove(key, 'forward', facts), 'hex')),
+    backward: keys.derive((key) => Buffer.from(prove(key, 'backward', facts), 'hex')),
   }
 }
 
@@ -93,8 +94,17 @@ export function prove(key: Buffer, purpose: string, facts: readonly (string | nu
     .digest('hex')
 }
 
+/** Whether any accepted key produces the given proof. */
+export function isProven(
+  given: string | undefined,
+  keys: KeyRing,
+  proofOf: (key: Buffer) => string,
+): boolean {
+  return keys.accepted.some((key) => sameProof(given, proofOf(key)))
+}
+
 /** Compares in constant time. Returns false for a missing or malformed proof. */
-export function sameProof(given: string | undefined, expected: string): boolean {
+function sameProof(given: string | undefined, expected: string): boolean {
   invariant(/^[0-9a-f]{64}$/.test(expected), 'A proof is 64 hex digits.')
   if (given === undefined || !/^[0-9a-f]{64}$/.test(given)) return false
   return timingSafeEqual(Buffer.from(given, 'hex'), Buffer.from(expected, 'hex'))
@@ -106,14 +116,6 @@ export function freshNonce(): string {
 
 export function isNonce(value: string | undefined): value is string {
   return value !== undefined && /^[0-9a-f]{32}$/.test(value)
-}
-
-/**
- * Brokers on loopback may run without a secret. The key is then public, so authentication detects only corrupted bytes
- * and brokers of other clusters.
- */
-export function clusterKey(secret: Buffer | undefined): Buffer {
-  return secret ?? Buffer.from('synod: no secret, loopback only  ', 'latin1')
 }
 
 function openingFacts(opening: Opening): (string | number)[] {
@@ -133,12 +135,12 @@ export function addressHeader(
 
 /** Undefined when the header is missing or its proof is wrong. */
 export function announcedAddress(
-  key: Buffer,
+  keys: KeyRing,
   opening: Opening,
   headers: IncomingHttpHeaders,
 ): PeerAddress | undefined {
   const [host = '', port = '', proof] = String(headers[HEADER.ADDRESS]).split(' ')
-  if (!sameProof(proof, addressProof(key, opening, [host, port]))) return undefined
+  if (!isProven(proof, keys, (key) => addressProof(key, opening, [host, port]))) return undefined
   return { host: decodeURIComponent(host), port: Number(port) }
 }
 

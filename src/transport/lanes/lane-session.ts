@@ -2,6 +2,7 @@ import { request as httpRequest, type ClientRequest, type IncomingMessage } from
 import { MalformedBytesError } from '../../codec/bytes.ts'
 import type { BrokerId } from '../../types/ids.ts'
 import { headerOf } from '../http-messages.ts'
+import type { KeyRing } from '../key-ring.ts'
 import { DIAL_TIMEOUT_MS, FLUSH_BYTES_MAX, type LaneName } from '../limits.ts'
 import { lookupBroker } from '../shared-lookup.ts'
 import type { PeerAddress } from '../transport.ts'
@@ -15,7 +16,7 @@ import {
   freshNonce,
   isNonce,
   openingProof,
-  sameProof,
+  isProven,
   sessionKeys,
   SAME_BROKER_ID,
   type Acceptance,
@@ -50,7 +51,7 @@ export interface SessionOptions {
   readonly ownAddress?: PeerAddress | undefined
   readonly bootId: string
   readonly clusterId: string
-  readonly key: Buffer
+  readonly keys: KeyRing
   /** Both sides have proven the key; frames may be written into `sink`. */
   onOpen(session: LaneSession, keys: SessionKeys): void
   /** Receives the verified frames of the response body. */
@@ -97,8 +98,8 @@ export class LaneSession {
         [HEADER.CLUSTER]: encodeURIComponent(clusterId),
         [HEADER.BOOT]: bootId,
         [HEADER.NONCE]: this.#opening.nonce,
-        [HEADER.PROOF]: openingProof(options.key, this.#opening),
-        ...addressHeader(options.key, this.#opening, options.ownAddress),
+        [HEADER.PROOF]: openingProof(options.keys.signing, this.#opening),
+        ...addressHeader(options.keys.signing, this.#opening, options.ownAddress),
       },
     })
     this.sink.setNoDelay(true)
@@ -130,14 +131,16 @@ export class LaneSession {
     clearTimeout(this.#dialTimer)
     if (response.statusCode !== 200) return this.#onRejection(response)
     const acceptance = acceptanceOf(response)
-    const { key } = this.#options
     const proof = headerOf(response, HEADER.PROOF)
-    if (acceptance === undefined || !sameProof(proof, acceptanceProof(key, this.#opening, acceptance))) {
+    if (
+      acceptance === undefined ||
+      !isProven(proof, this.#options.keys, (key) => acceptanceProof(key, this.#opening, acceptance))
+    ) {
       return this.#end({ kind: 'forged', detail: 'The peer sent an invalid proof of the cluster secret.' })
     }
-    const keys = sessionKeys(key, this.#opening, acceptance)
+    const keys = sessionKeys(this.#options.keys, this.#opening, acceptance)
     const reader = new FlushReader({
-      key: keys.backward,
+      keys: keys.backward,
       bytesMax: FLUSH_BYTES_MAX,
       onFlush: (flush) => this.#options.onFlush(flush),
     })

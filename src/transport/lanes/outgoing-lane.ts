@@ -1,5 +1,6 @@
 import type { BrokerId } from '../../types/ids.ts'
 import type { LaneCounters, TransportCounters } from '../counters.ts'
+import type { KeyRing } from '../key-ring.ts'
 import {
   QUIET_MS_MAX,
   KEEPALIVE_MS,
@@ -20,7 +21,7 @@ import { LaneSession, type SessionEnd } from './lane-session.ts'
 export interface LaneContext {
   readonly self: BrokerId
   readonly bootId: string
-  readonly key: Buffer
+  readonly keys: KeyRing
   readonly counters: TransportCounters
   clusterId(): string
   ownAddress(): PeerAddress | undefined
@@ -111,7 +112,7 @@ export class OutgoingLane {
       ownAddress: context.ownAddress(),
       bootId: context.bootId,
       clusterId: context.clusterId(),
-      key: context.key,
+      keys: context.keys,
       onOpen: (opened, keys) => this.#onOpen(opened, keys.forward),
       onFlush: (flush) => {
         this.#counters.bytesIn += flush.length
@@ -154,13 +155,13 @@ export class OutgoingLane {
     await Promise.all(this.#gone)
   }
 
-  #onOpen(session: LaneSession, key: Buffer): void {
+  #onOpen(session: LaneSession, keys: KeyRing): void {
     this.#state = 'open'
     this.#openedAtMs = performance.now()
     this.#options.context.counters.lanesOpened++
     const writer = new FlushWriter({
       sink: session.sink,
-      key,
+      keys,
       queue: this.#queue,
       counters: this.#counters,
       onStalled: () => this.reset('The peer stopped accepting data.'),

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { createServer, type AddressInfo } from 'node:net'
 import { test } from 'node:test'
+import { fixedSecrets } from '../../../src/types/cluster-secrets.ts'
 import { reachableVoters } from '../../../src/broker/membership/reachable-voters.ts'
 import { askHello } from '../../../src/transport/bootstrap-endpoints.ts'
 import { PeerUnreachable, type Hello, type PeerAddress } from '../../../src/transport/transport.ts'
@@ -59,6 +60,6 @@ for (const [what, answer] of [
     await once(server, 'listening')
     const { port } = server.address() as AddressInfo
     const ask = (address: PeerAddress) =>
-      askHello(address, { self: brokerId(1), secret: undefined, timeoutMs: 200 })
+      askHello(address, { self: brokerId(1), secrets: fixedSecrets(), timeoutMs: 200 })
     await assert.rejects(reachableVoters([at(port)], 'c', ask, 0), { code: 'would-lose-quorum' })
   })

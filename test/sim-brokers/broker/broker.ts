@@ -1,3 +1,4 @@
+import { fixedSecrets } from '../../../src/types/cluster-secrets.ts'
 import { Composition } from '../../../src/broker/composition.ts'
 import type { Ports } from '../../../src/gateway/ports.ts'
 import type { Logger } from '../../../src/observability/logger.ts'
@@ -190,6 +191,7 @@ export class SimulatedBroker {
       config: brokerConfig(this.#context, this.id, this.#seeds()),
       store,
       transport,
+      secrets: fixedSecrets(),
       bootstrapCalls: {
         askHello: (address) => transport.askHello(address),
         sendBootstrap: (address, bootstrap) => transport.sendBootstrap(address, bootstrap),

@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict'
 import { randomBytes } from 'node:crypto'
 import { test } from 'node:test'
+import { KeyRing } from '../../../src/transport/key-ring.ts'
+import { fixedSecrets } from '../../../src/types/cluster-secrets.ts'
 import { MalformedBytesError } from '../../../src/codec/bytes.ts'
 import { encodeFrame, framesOf } from '../../../src/transport/codec/frames.ts'
 import { flushTag, FlushReader, ForgedFlushError } from '../../../src/transport/lanes/flush.ts'
@@ -17,7 +19,11 @@ function flush(sequence: number, frames: Buffer): Buffer {
 
 function readAll(chunks: readonly Buffer[], bytesMax = 1_000_000): Buffer[] {
   const flushes: Buffer[] = []
-  const reader = new FlushReader({ key: KEY, bytesMax, onFlush: (bytes) => flushes.push(bytes) })
+  const reader = new FlushReader({
+    keys: new KeyRing(fixedSecrets(KEY)),
+    bytesMax,
+    onFlush: (bytes) => flushes.push(bytes),
+  })
   for (const chunk of chunks) reader.push(chunk)
   return flushes
 }
@@ -55,7 +61,7 @@ test('a flipped bit anywhere is found, and nothing of its flush is delivered', (
       tampered.writeUInt8(tampered.readUInt8(at) ^ (1 << bit), at)
       const flushes: string[] = []
       const reader = new FlushReader({
-        key: KEY,
+        keys: new KeyRing(fixedSecrets(KEY)),
         bytesMax: 1_000,
         onFlush: (bytes) => flushes.push(bytes.toString()),
       })
@@ -89,7 +95,7 @@ test('a length above the limit is rejected before the bytes come', () => {
 test('a reader that was closed within a flush hands on nothing more', () => {
   const flushes: Buffer[] = []
   const reader = new FlushReader({
-    key: KEY,
+    keys: new KeyRing(fixedSecrets(KEY)),
     bytesMax: 1_000,
     onFlush: (bytes) => {
       flushes.push(bytes)

@@ -1,0 +1,94 @@
+import { createHash } from 'node:crypto'
+import { EventEmitter } from 'node:events'
+import type { BrokerConfig } from '../../config.ts'
+import { readSecrets } from '../../config/values.ts'
+import type { LogFacts, Logger } from '../../observability/logger.ts'
+import { SYSTEM_CLOCK } from '../../time/clock.ts'
+import { Ticker } from '../../time/ticker.ts'
+import { fixedSecrets, type ClusterSecrets } from '../../types/cluster-secrets.ts'
+import { WatchedFiles, type WatchedFilesOptions } from './watched-files.ts'
+
+const RELOAD_MS = 10_000
+
+/** A file with secrets or certificates has changed. The broker has already logged it, with `audit: true`. */
+export interface SecretChange {
+  readonly event: 'cluster-secrets-changed' | 'certificates-changed'
+  /** 'failed': the new files cannot be used, so the broker keeps the previous contents. */
+  readonly outcome: 'done' | 'failed'
+  /** The name of the setting. */
+  readonly target: string
+  /** Fingerprints and dates, or the reason of a failure. Never a secret. */
+  readonly changes: LogFacts
+}
+
+/** The secrets that a broker reads from files. After `start` it follows changes to these files. */
+export class BrokerSecrets extends EventEmitter<{ change: [SecretChange] }> {
+  readonly cluster: ClusterSecrets
+  readonly #logger: Logger
+  readonly #watched: WatchedFiles<unknown>[] = []
+  readonly #ticker: Ticker
+
+  constructor(config: BrokerConfig, logger: Logger) {
+    super()
+    this.#logger = logger
+    this.#ticker = new Ticker(SYSTEM_CLOCK, config.overrides?.reloadMs ?? RELOAD_MS, () => this.#check())
+    const file = config.clusterSecretFile
+    this.cluster = file === undefined ? fixedSecrets(...config.clusterSecrets) : this.#watchSecrets(file)
+  }
+
+  start(): void {
+    this.#ticker.start()
+  }
+
+  stop(): void {
+    this.#ticker.stop()
+  }
+
+  async #check(): Promise<void> {
+    for (const watched of this.#watched) await watched.check()
+  }
+
+  #watchSecrets(file: string): ClusterSecrets {
+    const watched = this.#watch({
+      event: 'cluster-secrets-changed',
+      target: 'clusterSecretFile',
+      noun: 'cluster secrets',
+      files: [file],
+      load: () =>
+        readSecrets({ clusterSecretFile: file }, (problem) => {
+          throw new Error(problem)
+        }),
+      describe: (secrets) => ({ fingerprints: secrets.map(fingerprintOf) }),
+    })
+    return { all: () => watched.current }
+  }
+
+  #watch<T>(
+    subject: Pick<SecretChange, 'event' | 'target'> &
+      Pick<WatchedFilesOptions<T>, 'files' | 'load'> & { noun: string; describe(value: T): LogFacts },
+  ): WatchedFiles<T> {
+    const { event, target, noun, files, load } = subject
+    const watched = new WatchedFiles({
+      files,
+      load,
+      onChange: (value) => {
+        const change = { event, target, outcome: 'done', changes: subject.describe(value) } as const
+        this.#logger.info({ audit: true, ...change }, `The broker reloaded its ${noun}.`)
+        this.emit('change', change)
+      },
+      onError: ({ message: reason }) => {
+        const change = { event, target, outcome: 'failed', changes: { reason } } as const
+        const message = `The changed ${noun} cannot be used, so the broker keeps the previous ones.`
+        this.#logger.error({ audit: true, ...change }, message)
+        this.emit('change', change)
+      },
+    })
+    this.#watched.push(watched)
+    return watched
+  }
+}
+
+/** Identifies a secret without revealing it. */
+export function fingerprintOf(secret: Buffer): string {
+  return createHash('sha256').update('synod/fingerprint').update(secret).digest('hex').slice(0, 8)
+}
