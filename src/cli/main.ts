@@ -1,9 +1,10 @@
 #!/usr/bin/env node
 import { Command, CommanderError } from 'commander'
 import { VERSION } from '../version.ts'
+import { restartAsBrokerProcess } from './broker-process.ts'
 import { CommandError, EXIT, EXIT_CODES_TEXT, messageOf } from './exit-codes.ts'
 import { errorColors, processOutput, type Output } from './output.ts'
-import { ignoreReloadSignals, keepDebuggerClosed } from './signals.ts'
+import { ignoreReloadSignals, keepDebuggerClosed, stopWithNpx } from './signals.ts'
 
 interface CommandModule {
   addCommand(program: Command, output: Output): void
@@ -78,7 +79,9 @@ function explain(error: unknown): number {
 }
 
 async function main(args: readonly string[]): Promise<number> {
+  if (args[0] === 'serve') restartAsBrokerProcess()
   keepDebuggerClosed()
+  stopWithNpx()
   if (SERVERS.includes(args[0])) ignoreReloadSignals()
   try {
     const isHelp = args[0] === 'help'

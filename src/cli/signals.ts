@@ -2,6 +2,8 @@ import { isatty } from 'node:tty'
 
 export const STOP_SIGNALS = ['SIGINT', 'SIGTERM'] as const
 export const SECOND_SIGNAL_AFTER_MS = 500
+/** Short enough that a signal to the whole process group does not count twice. */
+const PARENT_CHECK_MS = SECOND_SIGNAL_AFTER_MS / 5
 
 /** Without a listener, SIGUSR1 makes Node open its debugger, which lets every local user run code in this process. */
 export function keepDebuggerClosed(): void {
@@ -11,6 +13,23 @@ export function keepDebuggerClosed(): void {
 /** Log rotation and service managers send these to mean 'reload'. Synod has nothing to reload, and must not stop. */
 export function ignoreReloadSignals(): void {
   for (const signal of ['SIGHUP', 'SIGUSR2'] as const) process.on(signal, () => {})
+}
+
+/**
+ * npx runs the command in a shell and forwards SIGTERM only to that shell. Debian's shell then exits without passing it
+ * on, so this process treats the loss of its parent as the signal.
+ */
+export function stopWithNpx(): void {
+  const { npm_lifecycle_event: event, npm_lifecycle_script: script } = process.env
+  if (event !== 'npx' || !/^"?synod"?$/.test(script ?? '')) return
+  // Child processes are not started by npx.
+  delete process.env['npm_lifecycle_event']
+  const parent = process.ppid
+  const timer = setInterval(() => {
+    if (process.ppid === parent) return
+    clearInterval(timer)
+    process.kill(process.pid, 'SIGTERM')
+  }, PARENT_CHECK_MS).unref()
 }
 
 /** On a terminal, SIGHUP means that its window was closed. Under nohup there is no terminal. */

@@ -12,6 +12,7 @@ export function asCommandError(error: unknown): CommandError {
   if (error instanceof CommandError) return error
   if (has('invalid-config') || error instanceof IncompatibleVersionError)
     return failed(EXIT.usage, sentence, error)
+  if (has('unsupported-platform')) return failed(EXIT.usage, sentence, error)
   const listening = chain.find((each) => 'syscall' in each && LISTEN_CALLS.includes(String(each.syscall)))
   if (listening !== undefined) return failed(EXIT.unavailable, listenSentence(listening), error)
   const isStoreError = chain.some(

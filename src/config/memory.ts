@@ -4,6 +4,8 @@ const MIB = 2 ** 20
 export const MEMORY_BYTES_MIN = 128 * MIB
 /** Twice the largest batch, so that smaller batches cannot starve it. */
 const STORING_BYTES_MIN = 8 * MIB
+/** The largest batch. */
+const TAIL_CACHE_BYTES_MIN = 4 * MIB
 
 /** The limit of each cache, queue and buffer, in bytes. */
 export interface MemoryShares {
@@ -31,7 +33,7 @@ export interface MemoryShares {
  */
 export function memoryShares(bytes: number): MemoryShares {
   return {
-    tailCacheBytes: bytes / 32,
+    tailCacheBytes: Math.max(bytes / 128, TAIL_CACHE_BYTES_MIN),
     readAheadBytes: bytes / 64,
     appendQueueBytesMax: bytes / 16,
     bodyBytesMax: bytes / 16,

@@ -3,6 +3,7 @@ import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
 import { closeSync, mkdirSync, openSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { brokerProcess } from '../../src/cli/broker-process.ts'
 import { freePorts } from '../../src/cli/dev/ports.ts'
 import { invariant } from '../../src/types/invariant.ts'
 import { MAIN } from '../support/dev-cluster.ts'
@@ -94,7 +95,13 @@ export class ChaosCluster {
       return {
         id,
         url: `http://127.0.0.1:${port(id, 0)}`,
-        args: ['--disable-proto=delete', MAIN, 'serve', '--ready-json', ...Object.entries(settings).flat()],
+        args: [
+          ...brokerProcess([], {}).execArgv,
+          MAIN,
+          'serve',
+          '--ready-json',
+          ...Object.entries(settings).flat(),
+        ],
         logFile: join(folder, `broker-${id}.log`),
         disk:
           diskShim === undefined
@@ -140,7 +147,7 @@ export class ChaosCluster {
     const log = openSync(broker.logFile, 'a')
     const child = spawn(process.execPath, broker.args, {
       env: {
-        UV_THREADPOOL_SIZE: '8',
+        ...brokerProcess([], {}).env,
         ...Object.fromEntries(others),
         ...broker.disk?.environment,
         SYNOD_CLUSTER_SECRET: this.#secret,

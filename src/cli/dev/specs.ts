@@ -2,6 +2,7 @@ import { mkdirSync } from 'node:fs'
 import { hostname } from 'node:os'
 import { join } from 'node:path'
 import { isLoopback } from '../../types/loopback.ts'
+import { brokerProcess } from '../broker-process.ts'
 import { localUrl } from '../http.ts'
 import type { DevClusterFile } from './cluster-file.ts'
 import type { BrokerSpec } from './supervisor.ts'
@@ -24,6 +25,7 @@ export function brokerSpecs(
   { host, memory, allowedOrigins, anyOriginTopics }: BrokerOptions,
 ): BrokerSpec[] {
   const seeds = cluster.brokers.map(({ id, internalPort }) => `${id}=127.0.0.1:${internalPort}`).join(',')
+  const { execArgv, env } = brokerProcess([], brokerEnvironment(cluster.clusterSecret))
   return cluster.brokers.map(({ id, publicPort, internalPort }) => {
     const dataFolder = join(folder, `broker-${id}`)
     mkdirSync(dataFolder, { recursive: true })
@@ -44,8 +46,8 @@ export function brokerSpecs(
     return {
       id: String(id),
       command: process.execPath,
-      args: ['--disable-proto=delete', MAIN, 'serve', ...flags, ...Object.entries(settings).flat()],
-      env: brokerEnvironment(cluster.clusterSecret),
+      args: [...execArgv, MAIN, 'serve', ...flags, ...Object.entries(settings).flat()],
+      env,
       logFile: join(folder, `broker-${id}.log`),
     }
   })
@@ -54,7 +56,7 @@ export function brokerSpecs(
 /** Drops inherited SYNOD_ settings, which are meant for a single broker. Keeps the secret out of the process list. */
 function brokerEnvironment(clusterSecret: string): Record<string, string | undefined> {
   const others = Object.entries(process.env).filter(([name]) => !name.startsWith('SYNOD_'))
-  return { UV_THREADPOOL_SIZE: '8', ...Object.fromEntries(others), SYNOD_CLUSTER_SECRET: clusterSecret }
+  return { ...Object.fromEntries(others), SYNOD_CLUSTER_SECRET: clusterSecret }
 }
 
 function publicName(host: string): string {

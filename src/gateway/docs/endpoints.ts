@@ -1,3 +1,4 @@
+import { existsSync, readFileSync } from 'node:fs'
 import { z } from '@hono/zod-openapi'
 
 import { CLUSTER_ENDPOINTS } from '../admin/cluster.ts'
@@ -64,8 +65,7 @@ export const ENDPOINTS: readonly Endpoint[] = [
         ...problems(),
       },
     },
-    handle: (c) =>
-      c.body((yaml ??= toYaml(openapiDocument(ENDPOINTS))), 200, { 'Content-Type': 'application/yaml' }),
+    handle: (c) => c.body((yaml ??= openapiYaml()), 200, { 'Content-Type': 'application/yaml' }),
   }),
   honoEndpoint({
     route: {
@@ -84,3 +84,9 @@ export const ENDPOINTS: readonly Endpoint[] = [
   }),
   ...pageEndpoints(() => openapiDocument(ENDPOINTS)),
 ]
+
+/** Generating the YAML blocks the broker for a quarter of a second, so the bundle has a copy of the checked-in file. */
+function openapiYaml(): string {
+  const copy = new URL('openapi.yaml', import.meta.url)
+  return existsSync(copy) ? readFileSync(copy, 'utf8') : toYaml(openapiDocument(ENDPOINTS))
+}

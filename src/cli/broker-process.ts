@@ -1,0 +1,42 @@
+/** Options of Node that a broker runs with. Node and the C library read them only when the process starts. */
+const FLAGS = [
+  // Stops prototype pollution through `__proto__`.
+  '--disable-proto=delete',
+  // By default, V8's young generation grows to 32 MiB or more under load.
+  '--max-semi-space-size=4',
+]
+const VARIABLES = {
+  // Syncs of the journal must not wait behind reads.
+  UV_THREADPOOL_SIZE: '8',
+  // By default, glibc gives each thread its own arena and keeps the freed memory of each.
+  MALLOC_ARENA_MAX: '2',
+}
+
+type Environment = Readonly<Record<string, string | undefined>>
+
+/** The flags and the environment for a broker's process. Values that the user has chosen take precedence. */
+export function brokerProcess(
+  execArgv: readonly string[],
+  env: Environment,
+): { readonly execArgv: readonly string[]; readonly env: Environment } {
+  const given = [...execArgv, env['NODE_OPTIONS'] ?? ''].join(' ').replaceAll('_', '-')
+  const missing = FLAGS.filter((flag) => !given.includes(flag.split('=')[0]!))
+  return { execArgv: [...missing, ...execArgv], env: { ...VARIABLES, ...env } }
+}
+
+/** `execve` exists since Node 22.15. */
+type Replaceable = { execve?: (file: string, args: readonly string[], env: Environment) => never }
+
+/**
+ * Starts this program again with a broker's options, unless it has them. The new program replaces this one and keeps its
+ * pid, so service managers and signals still reach the broker. Where Node cannot do that, the broker runs as it is.
+ */
+export function restartAsBrokerProcess(): void {
+  const { execArgv, env } = brokerProcess(process.execArgv, process.env)
+  const isComplete =
+    execArgv.length === process.execArgv.length && Object.keys(VARIABLES).every((name) => name in process.env)
+  // The channel to a parent that used `fork` would not survive.
+  if (isComplete || process.platform === 'win32' || process.channel !== undefined) return
+  const args = [process.execPath, ...execArgv, ...process.argv.slice(1)]
+  ;(process as Replaceable).execve?.(process.execPath, args, env)
+}

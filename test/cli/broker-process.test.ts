@@ -1,0 +1,18 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { brokerProcess } from '../../src/cli/broker-process.ts'
+
+test('a second pass adds nothing, so a broker restarts itself only once', () => {
+  const first = brokerProcess(['--cpu-prof'], { HOME: '/home/ada' })
+  assert.deepEqual(first.execArgv, ['--disable-proto=delete', '--max-semi-space-size=4', '--cpu-prof'])
+  assert.deepEqual(first.env, { HOME: '/home/ada', UV_THREADPOOL_SIZE: '8', MALLOC_ARENA_MAX: '2' })
+  assert.deepEqual(brokerProcess(first.execArgv, first.env), first)
+})
+
+test("the user's own values take precedence", () => {
+  const env = { NODE_OPTIONS: '--max_semi_space_size=64', MALLOC_ARENA_MAX: '8' }
+  assert.deepEqual(brokerProcess(['--disable-proto=throw'], env), {
+    execArgv: ['--disable-proto=throw'],
+    env: { ...env, UV_THREADPOOL_SIZE: '8' },
+  })
+})
