@@ -43,7 +43,7 @@ export function groupService(parts: Parts): GroupService {
   const { log, clock, shardTopic } = parts
   const topics = new ConsumedTopics(parts.metadata, () => parts.controller.catchUp())
   const ends = new LogEnds({ topics, sources: new RangeSources(parts), log, clock })
-  const host = { ...parts, self: parts.router.calls.self, topics, ends, reader: new RecordReader(log, clock) }
+  const host = { ...parts, self: parts.router.calls.self, topics, ends, reader: new RecordReader(log) }
   const coordinators = new Coordinators(shardTopic, parts.registry, host)
   const shards = new ShardRouter({ ...parts, topics, coordinators })
   const createShards = sharedRun(() => parts.directory.internal(shardTopic))

@@ -1,5 +1,4 @@
 import { isLeaderless, SynodError } from '../../errors.ts'
-import { sleep, type Timers } from '../../time/clock.ts'
 import type { GroupId } from '../../types/ids.ts'
 import type { Log } from '../../types/log.ts'
 import type { CommittedBatch } from '../../types/record.ts'
@@ -8,8 +7,6 @@ import type { Topic } from '../../types/topic.ts'
 const PAGE = { recordsMax: 1_000, bytesMax: 256 * 1024 }
 const PAGES_MAX = 64
 const CACHED_BYTES_MAX = 16 * 1024 * 1024
-/** A committed batch that is not in the tail cache becomes readable only after the disk's pending writes. */
-const READ_DELAYS_MS = [0, 5, 20, 75, 300, 600]
 
 interface Page {
   readonly group: GroupId
@@ -23,14 +20,12 @@ interface Page {
  */
 export class RecordReader {
   readonly #log: Pick<Log, 'read'>
-  readonly #clock: Timers
   /** Oldest first. */
   readonly #pages: Page[] = []
   readonly #loading = new Map<GroupId, Promise<unknown>>()
   #bytes = 0
 
-  constructor(log: Pick<Log, 'read'>, clock: Timers) {
-    this.#clock = clock
+  constructor(log: Pick<Log, 'read'>) {
     this.#log = log
   }
 
@@ -59,14 +54,11 @@ export class RecordReader {
   async #read(topic: Topic, partition: number, fromOffset: number, limits: typeof PAGE) {
     const freshness = { consistency: 'local', afterOffset: fromOffset } as const
     const request = { topic, partition, fromOffset, ...limits, freshness, waitMs: 0, signal: undefined }
-    for (const delayMs of READ_DELAYS_MS) {
-      if (delayMs > 0) await sleep(this.#clock, delayMs)
-      const { batches } = await this.#log.read(request).catch((error: unknown) => {
-        // The worker did not ask for this offset, so the missing leader explains more than 'replica-behind' does.
-        throw error instanceof SynodError && isLeaderless(error.cause) ? error.cause : error
-      })
-      if (batches.length > 0 && batches[0]!.baseOffset <= fromOffset) return batches
-    }
+    const { batches } = await this.#log.read(request).catch((error: unknown) => {
+      // The worker did not ask for this offset, so the missing leader explains more than 'replica-behind' does.
+      throw error instanceof SynodError && isLeaderless(error.cause) ? error.cause : error
+    })
+    if (batches.length > 0 && batches[0]!.baseOffset <= fromOffset) return batches
     const detail = `Record ${partition}@${fromOffset} cannot be read at the moment.`
     throw new SynodError('replica-behind', detail, { retryAfterMs: 1_000 })
   }

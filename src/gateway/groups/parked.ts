@@ -161,7 +161,7 @@ function recordReader(log: Log, topic: Topic): (id: RecordId) => Promise<StoredR
       last = { partition, records: batches[0]?.records ?? [] }
       const record = find()
       if (record !== undefined) return record
-      // A committed batch can be unreadable until the index has it. Reporting it as trimmed would invite a dismissal.
+      // Reporting the record as trimmed would invite a dismissal.
       const detail = `Record ${partition}@${offset} cannot be read at the moment.`
       throw new SynodError('replica-behind', detail, { retryAfterMs: 1_000 })
     } catch (error) {

@@ -13,6 +13,7 @@ import type { RecordTime } from './checkpoint-ages.ts'
 import { AllInSyncAcks } from './all-in-sync-acks.ts'
 import { coalesceBatches } from '../records/coalesce.ts'
 import { offsetTrimmed, outOfRange } from '../errors.ts'
+import { onceIndexed } from './index-lag.ts'
 import { OwnLag } from './own-lag.ts'
 import { committedBatch, peekBatch, setAppendedAt } from '../records/record-batch.ts'
 import { outcomeOf, type AppendOutcome } from '../records/append-outcome.ts'
@@ -156,9 +157,15 @@ export class Partition implements HostedGroup {
     const nowMs = time.nowMs()
     const timeOf = ({ baseOffset, appendedAtMs }: OffsetMark) =>
       this.#machine.timeSteps.correctedMs(baseOffset, appendedAtMs, nowMs)
-    const mark = await this.#retryIfTrimmed(() => host.store.findTime(this.group, timeMs, timeOf))
-    if (mark === undefined) return this.highWatermark
-    return Math.max(this.logStart, Math.min(mark.baseOffset, this.highWatermark))
+    const find = () => this.#retryIfTrimmed(() => host.store.findTime(this.group, timeMs, timeOf))
+    const end = this.highWatermark
+    let mark = await find()
+    if (mark === undefined && end > this.logStart) {
+      // The newest batches may match, but may not be in the index yet.
+      await this.#onceIndexed(end - 1, () => host.store.readMarks(this.group, end - 1, 1))
+      mark = await find()
+    }
+    return Math.max(this.logStart, Math.min(mark?.baseOffset ?? end, this.highWatermark))
   }
 
   /**
@@ -245,7 +252,16 @@ export class Partition implements HostedGroup {
     const cached = this.#cache.from(from, limits.recordsMax, limits.bytesMax)
     if (cached !== undefined) return cached
     const position = { group: this.group, offset: from }
-    return this.#shared.ahead.read(position, limits, (more) => this.#readFromDisk(from, more))
+    const read = (more: ReadLimits) => this.#onceIndexed(from, () => this.#readFromDisk(from, more))
+    return this.#shared.ahead.read(position, limits, read)
+  }
+
+  #onceIndexed<Item>(offset: number, read: () => Promise<readonly Item[]>): Promise<readonly Item[]> {
+    return onceIndexed(this.#shared.host.loop.clock, () => {
+      if (this.#stopError !== undefined) throw this.#stopError
+      this.#checkNotTrimmed(offset)
+      return read()
+    })
   }
 
   /** Reads from disk. May exceed the limits a little. */

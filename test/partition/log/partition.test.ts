@@ -30,6 +30,19 @@ test('a read from the disk stops at its bounds and gives one batch at least', as
   assert.deepEqual(await read({ fromOffset: 3, recordsMax: 2 }), ['b', 'c', 'c'])
 })
 
+test('a committed batch that is neither cached nor indexed is never reported as missing', async (t) => {
+  const { cluster, topic } = await withTopic(t, { ...oneBroker({ tailCacheBytes: 0 }), size: 3 })
+  const leader = cluster.leaderOf(topic)
+  const partition = partitionOn(cluster, leader, topic)
+  cluster.disk(leader).journal.pause()
+  await cluster.finish(cluster.append(leader, topic, 'a'))
+  await cluster.refused(partition.read(readAll(topic)), 'replica-behind')
+  const reads = Promise.all([cluster.read(leader, topic), partition.offsetAt(0)])
+  await cluster.pass(50)
+  cluster.disk(leader).journal.resume()
+  assert.deepEqual(await cluster.finish(reads), [['a'], 0])
+})
+
 test('slots that added no records are passed over by readers', async (t) => {
   const { cluster, topic } = await withTopic(t, oneBroker({ tailCacheBytes: 0 }))
   await cluster.finish(cluster.append(1, topic, 'a'))
