@@ -2345,6 +2345,9 @@ components:
         nextPageToken:
           type: string
           description: The `pageToken` for the next page. Omitted on the last page.
+        incomplete:
+          type: boolean
+          description: "`true` if groups may be missing from this page, because the brokers that store them are unavailable."
       required:
         - items
     GroupSummary:
@@ -2671,6 +2674,12 @@ components:
             description: The partition number, starting at 0.
             format: int64
           description: Empty for a standby member.
+        leased:
+          type: integer
+          minimum: 0
+          maximum: 9007199254740991
+          description: Records that the member had received but not acknowledged, `heardMs` ago.
+          format: int64
         heardMs:
           type: integer
           minimum: 0
@@ -2680,6 +2689,7 @@ components:
       required:
         - member
         - partitions
+        - leased
         - heardMs
     GroupPartition:
       type: object
@@ -2728,7 +2738,7 @@ components:
           type: integer
           minimum: 0
           maximum: 9007199254740991
-          description: Records that workers hold.
+          description: Records that queue workers or HTTP workers hold. Members report theirs in `members`.
           format: int64
         waiting:
           type: integer

@@ -11,6 +11,7 @@ import { groupNotFound, hasCode, overloaded } from './coordinator/errors.ts'
 import type { CoordinatorHost, GroupKey } from './coordinator/leadership.ts'
 import { describeGroup } from './coordinator/status.ts'
 import { recordTrims } from './coordinator/topic-sync.ts'
+import { cycleCheck } from './dead-letter-cycles.ts'
 import { GroupCreator } from './group-creator.ts'
 import type { AlterCommand, DeleteCommand, UnparkCommand } from './machine/commands.ts'
 import { groupInfo, parkedRecords } from './machine/queries.ts'
@@ -61,6 +62,7 @@ export class Administration {
   readonly #host: CoordinatorHost
   readonly #createShards: () => Promise<unknown>
   readonly #creator: GroupCreator
+  readonly #checkCycle: ReturnType<typeof cycleCheck>
   readonly #calls: ReturnType<typeof defineCalls>
 
   constructor(shards: ShardRouter, host: CoordinatorHost, createShards: () => Promise<unknown>) {
@@ -68,6 +70,7 @@ export class Administration {
     this.#host = host
     this.#createShards = createShards
     this.#creator = new GroupCreator(shards)
+    this.#checkCycle = cycleCheck(shards)
     this.#calls = defineCalls(shards)
   }
 
@@ -96,6 +99,7 @@ export class Administration {
   /** The command always names a revision, so that a delayed copy cannot overwrite a later change. */
   async alter(ref: GroupRef, change: GroupChange, ifRevision: number | undefined): Promise<AlteredGroup> {
     await this.#host.ends.check(ref.topic, change.seek ?? [])
+    await this.#checkCycle(ref.topic, change.config?.deadLetterTopic)
     for (let attempt = 0; attempt < ALTER_ATTEMPTS_MAX; attempt++) {
       const { id, revision } = await this.#mustFind(ref)
       const target = { group: id, request: this.#host.newId(), ifRevision: ifRevision ?? revision }
@@ -127,6 +131,7 @@ export class Administration {
     const problem = groupConfigProblem(mode, groupSettings.merge(defaultGroupConfig(mode), config))
     if (problem !== undefined) throw configError(problem)
     await this.#host.ends.check(ref.topic, starts)
+    await this.#checkCycle(ref.topic, config.deadLetterTopic)
     await this.#createShards()
     const { topicId, name, partitions } = groupKey(ref)
     const request = this.#host.newId()

@@ -169,9 +169,11 @@ export class Deliveries {
     const content = await readLease(reader, { topic, shard: shard.group, group }, lease, options)
     const { records, read, error } = content
     const failure = error?.code === 'offset-trimmed' ? undefined : error
-    // A repetition of the request at another broker may have read and delivered these records.
-    if (failure !== undefined && options.idempotencyKey !== undefined) throw failure
-    if (records.length < lease.attempts.length) await this.#releaseRest(ref, group.id, lease, content)
+    // A repetition of the request at another broker may have read and delivered the records that failed here.
+    const unlessRepeated = (failure !== undefined && options.idempotencyKey !== undefined) || undefined
+    const base = { kind: 'settle', group: group.id, delivery: lease.delivery, unlessRepeated } as const
+    if (records.length < lease.attempts.length)
+      await this.#releaseRest(ref, { ...base, runs: lease.runs }, content)
     if (failure !== undefined && records.length === 0) throw failure
     // The two brokers' clocks can drift apart during a long wait.
     const leaseMs = Math.min(group.leaseMs, Math.floor(lease.endsMs - clock.nowMs()))
@@ -181,12 +183,10 @@ export class Deliveries {
   }
 
   /** If this fails, the lease of the records expires. The token does not cover them, so they cannot be acknowledged. */
-  async #releaseRest(ref: GroupRef, group: number, { delivery, runs }: Granted, content: LeaseContent) {
-    const { cut, unreadable } = content
-    const base = { kind: 'settle', group, delivery } as const
+  async #releaseRest(ref: GroupRef, base: SettleCommand, { cut, unreadable }: LeaseContent) {
     const rest = { as: 'released', delayMs: UNREADABLE_DELAY_MS } as const
     await Promise.all([
-      cut.length > 0 ? this.#send(ref, { ...base, runs, release: cut }) : undefined,
+      cut.length > 0 ? this.#send(ref, { ...base, release: cut }) : undefined,
       unreadable.length > 0 ? this.#send(ref, { ...base, runs: unreadable, rest }) : undefined,
     ]).catch(ignoreExpected)
   }

@@ -1,5 +1,6 @@
+import { isTransient } from '../errors.ts'
 import type { GroupQuery } from '../types/consumer-groups.ts'
-import type { GroupSummary } from '../types/group-status.ts'
+import type { GroupPage, GroupSummary } from '../types/group-status.ts'
 import type { Leadership } from './coordinator/leadership.ts'
 import { summarizeGroups } from './coordinator/status.ts'
 import type { ShardRouter } from './shard-router.ts'
@@ -8,29 +9,36 @@ type NameQuery = Omit<GroupQuery, 'topic'> & { readonly topicId: string | undefi
 type Named = Pick<GroupSummary, 'topic' | 'name'>
 
 /** Lists the groups of all shards. It merges their names first, so that only the groups on the page are measured. */
-export function groupLister(shards: ShardRouter): (query: GroupQuery) => Promise<GroupSummary[]> {
+export function groupLister(shards: ShardRouter): (query: GroupQuery) => Promise<GroupPage> {
   const names = shards.define('groups.names', 'read-only', ({ leadership }, query: NameQuery) =>
     firstNames(leadership, query),
   )
   const summaries = shards.define('groups.summaries', 'read-only', ({ leadership }, ids: number[]) =>
     summarizeGroups(leadership, ids),
   )
-  const list = async (query: GroupQuery): Promise<GroupSummary[]> => {
+  const list = async (query: GroupQuery): Promise<GroupPage> => {
     const { topic, ...rest } = query
     const all = await shards.all()
+    let failures = 0
+    const skip = (error: unknown): never[] => {
+      if (!isTransient(error, 'read') || ++failures === all.length) throw error
+      return []
+    }
     const byShard = await Promise.all(
-      all.map((shard) => shards.limited(shard, names, { ...rest, topicId: topic?.id })),
+      all.map((shard) => shards.limited(shard, names, { ...rest, topicId: topic?.id }).catch(skip)),
     )
     const page = byShard.flat().sort(byName).slice(0, query.limit)
     const onPage = new Set(page)
     const measuring = all.map(async (shard, index) => {
       const ids = byShard[index]!.filter((group) => onPage.has(group)).map(({ id }) => id)
-      return ids.length === 0 ? [] : shards.limited(shard, summaries, ids)
+      return ids.length === 0 ? [] : shards.limited(shard, summaries, ids).catch(skip)
     })
-    const found = (await Promise.all(measuring)).flat().sort(byName)
-    if (found.length === page.length) return found
-    // Groups were deleted between the two steps. The caller would take a short page for the last one.
-    return [...found, ...(await list({ ...query, after: page.at(-1), limit: query.limit - found.length }))]
+    const groups = (await Promise.all(measuring)).flat().sort(byName)
+    const isIncomplete = failures > 0
+    if (groups.length === page.length) return { groups, isIncomplete }
+    // Groups have disappeared between the two steps. The caller would take a short page for the last one.
+    const more = await list({ ...query, after: page.at(-1), limit: query.limit - groups.length })
+    return { groups: [...groups, ...more.groups], isIncomplete: isIncomplete || more.isIncomplete }
   }
   return list
 }

@@ -3,7 +3,7 @@ import type {
   GroupInfo,
   GroupPosition,
   GroupStatus,
-  GroupSummary,
+  GroupPage,
   ParkedRecord,
   RecordId,
 } from './group-status.ts'
@@ -37,8 +37,8 @@ export interface ConsumerGroups {
   ): Promise<{ readonly group: GroupInfo; readonly created: boolean }>
   find(group: GroupRef): Promise<GroupInfo | undefined>
   describe(group: GroupRef): Promise<GroupStatus>
-  /** Sorted by topic name, then by group name. */
-  list(query: GroupQuery): Promise<readonly GroupSummary[]>
+  /** Sorted by topic name, then by group name. It fails only if no shard responds. */
+  list(query: GroupQuery): Promise<GroupPage>
   /** Errors: 'etag-mismatch', 'invalid-config'. */
   alter(group: GroupRef, change: GroupChange, ifRevision: number | undefined): Promise<AlteredGroup>
   /** Error: 'etag-mismatch'. */
@@ -173,6 +173,8 @@ export interface Assignment extends Claim, GroupPosition {
 export interface MemberListener {
   /** The time since the client last gave a sign of life. The broker stops renewing at half a lease. */
   silentMs(): number
+  /** The records that the client has received and not acknowledged yet. */
+  leasedCount(): number
   /** With an unchanged fence, this cancels `revoking`. A new fence always follows `revoked`. */
   assigned(assignments: readonly Assignment[]): void
   /** The member must finish its records and release the partitions within `inMs`. */

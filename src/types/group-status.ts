@@ -39,6 +39,12 @@ export interface GroupSummary {
   readonly usedAtMs: number
 }
 
+export interface GroupPage {
+  readonly groups: readonly GroupSummary[]
+  /** Some shards did not respond, so their groups are missing. */
+  readonly isIncomplete: boolean
+}
+
 export interface GroupStatus extends Omit<GroupInfo, 'positions'>, Omit<GroupSummary, 'members'> {
   /** The id of the broker that leads the shard of this group. */
   readonly coordinator: number
@@ -55,6 +61,8 @@ export interface GroupStatus extends Omit<GroupInfo, 'positions'>, Omit<GroupSum
 export interface MemberStatus {
   readonly member: string
   readonly partitions: readonly number[]
+  /** Records that the member had received but not acknowledged when it was last heard. */
+  readonly leased: number
   /** The time since the coordinator last heard from the member. */
   readonly heardMs: number
 }

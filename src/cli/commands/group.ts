@@ -123,10 +123,21 @@ async function list(
 ): Promise<void> {
   const path = `${topic === undefined ? 'v1' : topicPath(topic)}/groups`
   const groups: GroupSummaryJson[] = []
-  for await (const item of listItems(url, path, { prefix })) groups.push(JSON.parse(item) as GroupSummaryJson)
+  let isIncomplete = false
+  for await (const item of listItems(url, path, { prefix }, () => (isIncomplete = true)))
+    groups.push(JSON.parse(item) as GroupSummaryJson)
   if (json === true) output.line(JSON.stringify({ groups }))
   else if (groups.length > 0) output.line(listText(groups))
-  else output.note(`No groups found. To create one: synod group create ${topic ?? 'TOPIC'} NAME`)
+  else if (!isIncomplete)
+    output.note(`No groups found. To create one: synod group create ${topic ?? 'TOPIC'} NAME`)
+  if (isIncomplete)
+    throw new CommandError(
+      EXIT.tryAgain,
+      'Groups may be missing from this list, because the brokers that store them are unavailable.',
+      {
+        hint: 'synod status shows which brokers are down.',
+      },
+    )
 }
 
 async function show(run: Run): Promise<void> {

@@ -39,11 +39,13 @@ export async function* listItems(
   url: string,
   path: string,
   parameters: Record<string, string> = {},
+  onIncomplete?: () => void,
 ): AsyncGenerator<string> {
   const query = new URLSearchParams(parameters)
   for (;;) {
     const response = await call(url, `${path}?${query.toString()}`)
-    const { text, nextPageToken } = await readPage(url, response)
+    const { text, nextPageToken, incomplete } = await readPage(url, response)
+    if (incomplete === true) onIncomplete?.()
     yield* itemSources(memberSources(text).get('items') ?? '[]')
     if (nextPageToken === undefined) return
     query.set('pageToken', nextPageToken)
@@ -53,7 +55,8 @@ export async function* listItems(
 async function readPage(url: string, response: Response) {
   try {
     const text = await response.text()
-    return { text, nextPageToken: (JSON.parse(text) as { nextPageToken?: string }).nextPageToken }
+    const { nextPageToken, incomplete } = JSON.parse(text) as { nextPageToken?: string; incomplete?: boolean }
+    return { text, nextPageToken, incomplete }
   } catch (error) {
     throw new NoResponseError(url, error)
   }

@@ -24,15 +24,16 @@ export function listText(groups: readonly GroupSummaryJson[]): string {
 }
 
 export function statusText(group: GroupStatusJson): string {
-  const members = group.members.map(({ member, partitions, heardMs }) => [
+  const members = group.members.map(({ member, partitions, leased, heardMs }) => [
     member,
     partitions.length === 0 ? 'none (standby)' : partitions.join(','),
+    numberText(leased),
     `${durationText(heardMs)} ago`,
   ])
   const sections = [
     `${outColors.bold(group.name)}  topic ${group.topic}  ${modeText(group)}  ${lagText(group)}\n${configText(group)}`,
     partitionTable(group),
-    members.length === 0 ? '' : table(['member', 'partitions', 'last heard'], members),
+    members.length === 0 ? '' : table(['member', 'partitions', 'leased', 'last heard'], members),
     [...warnings(group)].map(outColors.yellow).join('\n'),
   ]
   return sections.filter((section) => section !== '').join('\n\n')

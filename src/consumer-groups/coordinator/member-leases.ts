@@ -12,6 +12,8 @@ interface Lease {
   readonly instance: string
   /** In the coordinator's `ranMs`. */
   heardAtMs: number
+  /** As of the last heartbeat. */
+  leased: number
   isProven: boolean
   /** Final, because a proposal that timed out can still be chosen. */
   isExpiring: boolean
@@ -46,10 +48,11 @@ export class MemberLeases {
   hear(beats: readonly Omit<MemberBeat, 'seen'>[]): void {
     const ranMs = this.#leadership.time.ranMs()
     const proven = new Set<number>()
-    for (const { group, member, instance, client } of beats) {
+    for (const { group, member, instance, client, leased } of beats) {
       const lease = this.#find(group, member)
       if (lease?.instance !== instance || lease.isExpiring || client === 'silent') continue
       lease.heardAtMs = ranMs
+      lease.leased = leased
       if (client !== 'proven' || lease.isProven) continue
       lease.isProven = true
       proven.add(group)
@@ -61,6 +64,10 @@ export class MemberLeases {
   heardMs(group: number, member: string): number {
     const ranMs = this.#leadership.time.ranMs()
     return Math.floor(ranMs - (this.#find(group, member)?.heardAtMs ?? ranMs))
+  }
+
+  leasedCount(group: number, member: string): number {
+    return this.#find(group, member)?.leased ?? 0
   }
 
   stateOf(id: MemberId): MemberState {
@@ -94,7 +101,7 @@ export class MemberLeases {
     for (const name of byMember.keys()) if (!group.members.has(name)) byMember.delete(name)
     for (const { name, instance } of group.members.values())
       if (byMember.get(name)?.instance !== instance)
-        byMember.set(name, { instance, heardAtMs, isProven: false, isExpiring: false })
+        byMember.set(name, { instance, heardAtMs, leased: 0, isProven: false, isExpiring: false })
     if (leases.leaseMs === group.config.leaseMs) return
     // The last heartbeat of a live member can be older than a shortened lease.
     for (const lease of byMember.values()) lease.heardAtMs = heardAtMs

@@ -23,6 +23,8 @@ export interface MemberBeat extends MemberId {
   readonly seen: number
   /** A silent client only learns of changes. A proven one has given a sign of life well after it joined. */
   readonly client: 'silent' | 'new' | 'proven'
+  /** See `MemberListener.leasedCount`. It is only displayed. */
+  readonly leased: number
 }
 
 export interface Heartbeat {

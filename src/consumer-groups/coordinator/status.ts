@@ -26,6 +26,7 @@ export async function describeGroup(coordinator: Coordinator, key: GroupKey): Pr
   const blockedBy = leadership.machine.blockedBy(group)
   const members = memberPartitions(group).map((member) => ({
     ...member,
+    leased: coordinator.members.leases.leasedCount(id, member.member),
     heardMs: coordinator.members.leases.heardMs(id, member.member),
   }))
   const { summary, partitions } = await measure(leadership, group, topic)

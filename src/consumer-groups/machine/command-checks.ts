@@ -101,6 +101,7 @@ const SHAPES: { [C in Command as C['kind']]: Record<Exclude<keyof C, 'kind' | 'g
     release: optional(runs(NAMED_RECORDS_MAX)),
     rest: optional(object({ ...FAILURE, as: oneOf('done', 'failed', 'released', 'abandoned') })),
     extend: flag,
+    unlessRepeated: flag,
   },
   unpark: { request, replay: recordsOrAll, dismiss: recordsOrAll },
   join: { member, instance: request },

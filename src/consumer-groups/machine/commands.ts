@@ -76,6 +76,8 @@ export interface SettleCommand extends ToGroup<'settle'>, Pick<Settlement, 'rest
   readonly ack?: readonly Run[] | undefined
   readonly nack?: readonly (RecordId & Failure)[] | undefined
   readonly release?: readonly Run[] | undefined
+  /** The command has no effect if the lease was requested twice, because the other call may have delivered the records. */
+  readonly unlessRepeated?: boolean | undefined
 }
 
 export interface UnparkCommand extends ToGroup<'unpark'> {

@@ -41,7 +41,7 @@ export function memberView(
 }
 
 /** The oldest member comes first. */
-export function memberPartitions(group: Group): Omit<MemberStatus, 'heardMs'>[] {
+export function memberPartitions(group: Group): Omit<MemberStatus, 'leased' | 'heardMs'>[] {
   return [...group.members.values()]
     .sort((a, b) => a.id - b.id)
     .map((member) => ({

@@ -34,7 +34,7 @@ const FIELDS = {
   member: ['id', 'name', 'instance', 'former'] satisfies (keyof Member)[],
   partition: ['next', 'start', 'seekFence', 'fence', 'cause', 'leaseEnd', 'attempts', 'expiries', 'owner',
     'releaseBy', 'formerHolder', 'reason', 'retryAt', 'seekTo', 'isolateBelow'] satisfies (keyof Partition)[],
-  delivery: ['id', 'request', 'runs', 'isIsolated', 'expiresAt'] satisfies (keyof Delivery)[],
+  delivery: ['id', 'request', 'runs', 'isIsolated', 'expiresAt', 'wasRepeated'] satisfies (keyof Delivery)[],
   record: ['state', 'delivery', 'isReturned', 'attempts', 'expiries', 'time', 'key',
     'reason'] satisfies (keyof OpenRecord)[],
 }

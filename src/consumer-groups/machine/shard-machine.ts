@@ -11,6 +11,7 @@ import {
   type LogRange,
   type ResultOf,
   type Run,
+  type SettleCommand,
 } from './commands.ts'
 import { decodeEntry } from './entry-codec.ts'
 import { GroupAdmin } from './group-admin.ts'
@@ -169,12 +170,12 @@ export class ShardMachine implements StateMachine<AppliedEntry> {
   }
 
   #executeIn(group: Group, command: GroupCommand): ResultOf {
-    const { admin, membership, deliveries } = this.#parts
+    const { admin, membership } = this.#parts
     switch (command.kind) {
       case 'lease':
         return this.#lease(group, command)
       case 'settle':
-        return deliveries[group.mode].settle(group, command)
+        return this.#settle(group, command)
       case 'join':
         return membership.join(group, command)
       case 'leave':
@@ -196,10 +197,25 @@ export class ShardMachine implements StateMachine<AppliedEntry> {
     }
   }
 
+  #settle(group: Group, command: SettleCommand): ResultOf<'settle'> {
+    const { state, deliveries } = this.#parts
+    if (command.unlessRepeated === true) {
+      // An expired delivery no longer shows whether it was repeated.
+      const delivery = state.deliveryOf(group, command.delivery)
+      if (delivery === undefined || delivery.wasRepeated)
+        return { settled: 0, lost: [], expiresAt: undefined }
+    }
+    return deliveries[group.mode].settle(group, command)
+  }
+
   #lease(group: Group, command: LeaseCommand): ResultOf<'lease'> {
     const { state, admin, leases } = this.#parts
     const known = group.deliveries.get(command.request)
-    if (known !== undefined) return this.#describe(known, true)
+    if (known !== undefined) {
+      known.wasRepeated = true
+      state.save(known)
+      return this.#describe(known, true)
+    }
     admin.followLogs(group, command.logs)
     const limit = Math.min(command.limit, GROUP_LIMITS.recordsPerDelivery)
     const delivery = group.paused ? undefined : leases[group.mode].lease(group, { ...command, limit })

@@ -95,6 +95,8 @@ export interface Delivery {
   readonly runs: readonly Run[]
   readonly isIsolated: boolean
   expiresAt: number
+  /** Its lease command came again, so more than one call may have handed it to the client. */
+  wasRepeated?: true | undefined
 }
 
 /** Each has a row of its own. */

@@ -98,7 +98,8 @@ export class LocalMember implements GroupMember, Beating {
   }
 
   beat(): MemberBeat {
-    return { ...this.#id, seen: digestOf(this.#latest.state), client: this.#client() }
+    const leased = this.#listener?.leasedCount() ?? 0
+    return { ...this.#id, seen: digestOf(this.#latest.state), client: this.#client(), leased }
   }
 
   /** A reply confirms a lease that began with its request. So two intervals pass between a request and the next confirmation. */
@@ -194,7 +195,7 @@ export class LocalMember implements GroupMember, Beating {
 
 function reportOf({ id, sentAtMs, reply }: Admission): Report {
   return {
-    beat: { ...id, client: 'new' },
+    beat: { ...id, client: 'new', leased: 0 },
     sentAtMs,
     state: reply.states[0]!,
     slot: reply.slot,

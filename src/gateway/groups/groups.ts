@@ -106,7 +106,7 @@ export const GROUP_ENDPOINTS: readonly Endpoint[] = [
       const ref = await groupRef(c.env)
       // An existing group ignores `from`, whose records may have been trimmed by now.
       const starts = (await groups.find(ref))?.positions ?? (await resolvePositions(log, ref.topic, from))
-      const spec = { mode, starts, config: await checkedConfig(c.env, ref.topic, config) }
+      const spec = { mode, starts, config: await checkedConfig(c.env, config) }
       const { group, created } = await groups.create(ref, spec)
       c.header('ETag', etagOf(ref, group))
       const body = groupInfoJson(ref.topic, group)
@@ -160,7 +160,7 @@ export const GROUP_ENDPOINTS: readonly Endpoint[] = [
     handle: async (c) => {
       const { config, paused } = c.req.valid('json')
       const { ref, ifRevision } = await groupToChange(c.env, c.req.header('if-match'))
-      const change = { paused, config: await checkedConfig(c.env, ref.topic, config) }
+      const change = { paused, config: await checkedConfig(c.env, config) }
       const { group } = await c.env.ports.groups.alter(ref, change, ifRevision)
       c.header('ETag', etagOf(ref, group))
       return c.json(groupInfoJson(ref.topic, group), 200)
@@ -213,23 +213,22 @@ async function list({ ports }: RequestContext, topic: Topic | undefined, query: 
   const { prefix = '', limit = LIST_LIMIT.default, pageToken } = query
   const key = pageToken === undefined ? undefined : decodePageToken(pageToken, PAGE_KEY).split('/')
   const after = key && { topic: key[0]!, name: key[1]! }
-  const found = await ports.groups.list({ topic, prefix, after, limit: limit + 1 })
+  const { groups: found, isIncomplete } = await ports.groups.list({ topic, prefix, after, limit: limit + 1 })
   const nextPageToken = pageTokenAfter(found, limit, (group) => `${group.topic}/${group.name}`)
-  return { items: found.slice(0, limit).map(groupSummaryJson), nextPageToken }
+  return {
+    items: found.slice(0, limit).map(groupSummaryJson),
+    nextPageToken,
+    incomplete: isIncomplete || undefined,
+  }
 }
 
-/** A shard knows nothing about other topics, so the gateway checks `deadLetterTopic`. Errors: 'invalid-config'. */
+/** A shard knows nothing about other topics, so the gateway checks that `deadLetterTopic` exists. Errors: 'invalid-config'. */
 async function checkedConfig(
   { ports, host }: RequestContext,
-  topic: Topic,
   config: ChangeOf<GroupConfig> = {},
 ): Promise<Partial<GroupConfig>> {
   const field = 'deadLetterTopic'
   const name = config[field]
-  if (name === topic.name) {
-    const detail = `${field} is the group’s own topic, so failed records would return forever.`
-    throw configError({ field, detail, hint: 'Choose another topic.' })
-  }
   if (typeof name === 'string' && (await ports.topics.find(name)) === undefined) {
     const { hint = '' } = topicNotFound(ports.topics, name, host)
     throw configError({ field, detail: `${field} is '${name}', but there is no such topic.`, hint })

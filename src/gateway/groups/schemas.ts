@@ -60,12 +60,22 @@ export const groupSummarySchema = z
   })
   .openapi('GroupSummary')
 
-export const groupListSchema = listSchema(groupSummarySchema).openapi('GroupList')
+export const groupListSchema = listSchema(groupSummarySchema)
+  .extend({
+    incomplete: z
+      .boolean()
+      .optional()
+      .describe(
+        '`true` if groups may be missing from this page, because the brokers that store them are unavailable.',
+      ),
+  })
+  .openapi('GroupList')
 
 const memberSchema = z
   .object({
     member: memberNameSchema,
     partitions: z.array(partitionNumber).describe('Empty for a standby member.'),
+    leased: count('Records that the member had received but not acknowledged, `heardMs` ago.'),
     heardMs: count('The time since the member’s lease was last renewed.'),
   })
   .openapi('GroupMember')
@@ -91,7 +101,7 @@ const groupPartitionSchema = z
         description: 'The record at `nextOffset` keeps failing and holds up an ordered partition.',
       })
       .optional(),
-    leased: count('Records that workers hold.'),
+    leased: count('Records that queue workers or HTTP workers hold. Members report theirs in `members`.'),
     waiting: count('Records that wait for a retry, or for an earlier record with the same key.'),
     parked: progressShape.parked,
   })

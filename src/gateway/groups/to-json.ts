@@ -22,9 +22,10 @@ export function groupStatusJson(group: GroupStatus): z.infer<typeof groupStatusS
     open: group.open,
     lost: group.lost,
     blockedBy: group.blockedBy,
-    members: group.members.map(({ member, partitions, heardMs }) => ({
+    members: group.members.map(({ member, partitions, leased, heardMs }) => ({
       member,
       partitions: [...partitions],
+      leased,
       heardMs: Math.round(heardMs),
     })),
     partitions: group.partitions.map(({ oldestAtMs, ...partition }) => ({

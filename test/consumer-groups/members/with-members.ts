@@ -22,6 +22,7 @@ export class Client implements MemberListener {
   member!: GroupMember
   config: unknown
   silentMs = (): number => 0
+  leasedCount = (): number => 0
 
   /** `others` must never hold a partition at the same time as this client. */
   constructor(others: () => readonly Client[] = () => []) {

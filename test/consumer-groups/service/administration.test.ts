@@ -10,7 +10,7 @@ test('only a valid creation creates the internal topic', async (t) => {
   const cluster = await TestCluster.start(t)
   const ref = { topic: await cluster.topic(), name: 'mailer' }
   const { groups } = cluster.services(1)
-  assert.deepEqual(await cluster.finish(groups.list(ALL_GROUPS)), [])
+  assert.deepEqual(await cluster.finish(groups.list(ALL_GROUPS)), { groups: [], isIncomplete: false })
   assert.equal(await cluster.finish(groups.find(ref)), undefined)
   await cluster.refused(groups.describe(ref), 'group-not-found')
   await cluster.refused(groups.delete(ref, undefined), 'group-not-found')
@@ -38,7 +38,7 @@ test('concurrent creations at all brokers stop at the limit of the topic, and th
   assert.equal((await cluster.finish(groups().create(ref, PLAIN_SPEC))).created, false)
   await cluster.finish(groups().create({ topic: await cluster.topic('payments'), name: 'a' }, PLAIN_SPEC))
   const names = async (query: object) =>
-    (await cluster.finish(groups().list({ ...ALL_GROUPS, ...query }))).map(({ name }) => name)
+    (await cluster.finish(groups().list({ ...ALL_GROUPS, ...query }))).groups.map(({ name }) => name)
   assert.deepEqual(await names({ prefix: 'g2', limit: 3 }), ['g2', 'g20', 'g200'])
   assert.deepEqual(await names({ after: { topic: 'orders', name: 'h' } }), ['mailer', 'a'])
   assert.deepEqual(await names({ topic, prefix: 'a' }), [])
@@ -108,4 +108,22 @@ test('a dead letter stays parked until its copy is stored, and a successor does 
     'synod-attempts': '1',
     'synod-reason': 'No such user.',
   })
+})
+
+test('dead-letter topics cannot form a cycle', async (t) => {
+  const { cluster, ref, groups } = await groupScene(t)
+  const retry = { topic: await cluster.topic('retries'), name: 'again' }
+  const last = { topic: await cluster.topic('dead'), name: 'last' }
+  const sendingTo = (deadLetterTopic: string | null) => ({ ...PLAIN_SPEC, config: { deadLetterTopic } })
+  const alter = (group: typeof ref, to: string | null) =>
+    groups().alter(group, { config: sendingTo(to).config }, undefined)
+  await cluster.finish(alter(ref, 'retries'))
+  await cluster.finish(groups().create(retry, sendingTo('dead')))
+  await assert.rejects(cluster.finish(groups().create(last, sendingTo('orders'))), {
+    code: 'invalid-config',
+    message: /'mailer' of 'orders' sends its dead letters to 'retries', and group 'again'/,
+  })
+  await cluster.refused(alter(retry, 'orders'), 'invalid-config')
+  await cluster.finish(alter(ref, 'dead'))
+  await cluster.finish(alter(retry, 'orders'))
 })

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { PeerLost } from '../../../src/transport/transport.ts'
 import { brokerId, CONTROLLER_GROUP } from '../../../src/types/ids.ts'
-import { all, groupScene, valuesOf, watchRequests } from './scene.ts'
+import { all, ALL_GROUPS, groupScene, PLAIN_SPEC, valuesOf, watchRequests } from './scene.ts'
 
 for (const fault of ['kill', 'stop', 'isolate'] as const) {
   test(`leases and waiting fetches survive the coordinator (${fault})`, async (t) => {
@@ -87,21 +87,51 @@ test('a coordinator that is cut off reports no stale state', async (t) => {
   await cluster.refused(groups(coordinator()).find(ref), 'no-quorum')
 })
 
-test('unreadable records neither use up attempts nor hold up other partitions', async (t) => {
-  const scene = await groupScene(t, { partitions: 3, replicationFactor: 1 })
-  const { cluster, third, produce, fetch } = scene
-  const down = scene.topic.partitions.findIndex(({ replicas }) => replicas[0] === third)
-  await produce('a', down)
-  await scene.settle(all(await fetch({}, third), 'failed', { delayMs: 0 }))
-  await produce('b', (down + 1) % 3)
+for (const idempotencyKey of [undefined, 'k'])
+  test(`unreadable records neither use up attempts nor hold up other partitions (key: ${idempotencyKey})`, async (t) => {
+    const scene = await groupScene(t, { partitions: 3, replicationFactor: 1 })
+    const { cluster, third, produce, fetch } = scene
+    const down = scene.topic.partitions.findIndex(({ replicas }) => replicas[0] === third)
+    await produce('a', down)
+    await scene.settle(all(await fetch({}, third), 'failed', { delayMs: 0 }))
+    await produce('b', (down + 1) % 3)
+    await cluster.kill(third)
+    await cluster.refused(scene.startFetch({ limit: 1, idempotencyKey }), 'no-quorum')
+    const other = await fetch({ limit: 1 })
+    assert.equal(valuesOf(other), 'b')
+    assert.equal((await scene.describe()).partitions[down]!.lag, undefined)
+    await cluster.open(third)
+    const again = await fetch({ waitMs: 10_000, settle: [all(other, 'done')] })
+    assert.deepEqual([valuesOf(again), again.records[0]!.attempt], ['a', 2])
+  })
+
+test('a repeated fetch that cannot read its records does not take them from the first call', async (t) => {
+  const scene = await groupScene(t, { partitions: 3, replicationFactor: 1, group: { leaseMs: 60_000 } })
+  const { cluster, third } = scene
+  await scene.produce(
+    'a',
+    scene.topic.partitions.findIndex(({ replicas }) => replicas[0] === third),
+  )
+  const held = await scene.fetch({ idempotencyKey: 'k' }, third)
   await cluster.kill(third)
-  await cluster.refused(scene.startFetch({ limit: 1 }), 'no-quorum')
-  const other = await fetch({ limit: 1 })
-  assert.equal(valuesOf(other), 'b')
-  assert.equal((await scene.describe()).partitions[down]!.lag, undefined)
-  await cluster.open(third)
-  const again = await fetch({ waitMs: 10_000, settle: [all(other, 'done')] })
-  assert.deepEqual([valuesOf(again), again.records[0]!.attempt], ['a', 2])
+  await cluster.refused(scene.startFetch({ idempotencyKey: 'k' }), 'no-quorum')
+  assert.deepEqual(await scene.settle(all(held, 'done')), { settled: 1, lost: [], leaseMs: undefined })
+})
+
+test('the list of groups omits a shard without a majority, and says so', async (t) => {
+  const { cluster, topic, groups, shard } = await groupScene(t)
+  const names = ['a', 'b', 'c', 'd', 'e', 'f', 'g', 'h']
+  for (const name of names) await cluster.finish(groups().create({ topic, name }, PLAIN_SPEC))
+  assert.equal((await cluster.finish(groups().list(ALL_GROUPS))).isIncomplete, false)
+  const lost = shard()
+  const others = names.filter((name) => lost.machine.find(topic.id, name) === undefined)
+  cluster.network.loses = (_from, _to, group) => group === lost.replica.group
+  await cluster.pass(5_000)
+  const page = await cluster.finish(groups().list(ALL_GROUPS))
+  assert.deepEqual([page.groups.map(({ name }) => name), page.isIncomplete], [others, true])
+  cluster.network.loses = (_from, _to, group) => group !== CONTROLLER_GROUP
+  await cluster.pass(5_000)
+  await cluster.refused(groups().list(ALL_GROUPS), 'no-quorum')
 })
 
 test('a coordinator with stale metadata keeps the groups of a topic that it does not know', async (t) => {

@@ -101,6 +101,15 @@ export class OrderedConsumer implements Consumer, MemberListener {
     return this.#context.silentMs()
   }
 
+  leasedCount(): number {
+    let count = 0
+    for (const { sentOffset, ackedOffset, gap } of this.#owned.values()) {
+      const skipped = gap === undefined ? 0 : gap.logStart - gap.fromOffset
+      count += Math.max(0, sentOffset - ackedOffset - skipped)
+    }
+    return count
+  }
+
   assigned(assignments: readonly Assignment[]): void {
     for (const assignment of assignments) {
       if (this.#find(assignment) !== undefined) continue

@@ -34,7 +34,7 @@ interface Status {
   readonly lag: number
   readonly lost: number
   readonly open: number
-  readonly members: readonly { readonly partitions: readonly number[] }[]
+  readonly members: readonly { readonly partitions: readonly number[]; readonly leased: number }[]
   readonly partitions: readonly { readonly nextOffset: number; readonly leased: number }[]
 }
 

@@ -35,6 +35,14 @@ describe('an ordered group in a session', { concurrency: 4 }, () => {
     await scene.untilPositions([2])
   })
 
+  test('the status shows how many records a member holds', async (t) => {
+    const scene = await open(t, { records: 9, config: { leaseMs: 5_000 } })
+    const client = await scene.join({ credit: 5 })
+    await client.received(5)
+    await client.ack(at(2))
+    await scene.until(({ members }) => pluck(members, 'leased'), [3])
+  })
+
   test('partitions with a backlog take turns after each small grant', async (t) => {
     const scene = await open(t, { partitions: 3, records: 500 })
     const client = await scene.join({ credit: 0 })

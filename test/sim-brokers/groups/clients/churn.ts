@@ -5,7 +5,7 @@ import type { Caller } from './caller.ts'
 
 const EXPECTED = ['group-not-found', 'group-config-differs', 'topic-deleted'] as const
 const ignore = (): void => {}
-const LISTENER: MemberListener = { silentMs: () => 0, assigned: ignore, revoking: ignore, revoked: ignore, configured: ignore, ended: ignore }
+const LISTENER: MemberListener = { silentMs: () => 0, leasedCount: () => 0, assigned: ignore, revoking: ignore, revoked: ignore, configured: ignore, ended: ignore }
 
 /**
  * Creates, uses and deletes groups concurrently, also on topics that are being deleted, and never settles a record. The

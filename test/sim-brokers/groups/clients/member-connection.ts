@@ -65,6 +65,10 @@ export class MemberConnection implements MemberListener {
     for (const owned of this.owned.values()) this.drop(owned)
   }
 
+  leasedCount(): number {
+    return 0
+  }
+
   silentMs(): number {
     return this.#caller.nowMs - (this.silentSinceMs ?? this.#caller.nowMs)
   }
