@@ -407,7 +407,7 @@ components:
         nextOffset:
           type: integer
           minimum: 0
-          maximum: 9007199254740991
+          maximum: 999999999999999
           description: The offset at which the group continues.
           format: int64
         fence:
@@ -860,7 +860,7 @@ components:
         nextOffset:
           type: integer
           minimum: 0
-          maximum: 9007199254740991
+          maximum: 999999999999999
           description: The offset at which the group continues.
           format: int64
         fence:

@@ -410,7 +410,7 @@ components:
         nextOffset:
           type: integer
           minimum: 0
-          maximum: 9007199254740991
+          maximum: 999999999999999
           description: The offset at which the group continues.
           format: int64
         fence:
@@ -1191,7 +1191,7 @@ components:
         nextOffset:
           type: integer
           minimum: 0
-          maximum: 9007199254740991
+          maximum: 999999999999999
           description: The offset at which the group continues.
           format: int64
         fence:
@@ -2502,7 +2502,7 @@ components:
         nextOffset:
           type: integer
           minimum: 0
-          maximum: 9007199254740991
+          maximum: 999999999999999
           description: The offset at which the group continues.
           format: int64
       required:
@@ -2703,7 +2703,7 @@ components:
         nextOffset:
           type: integer
           minimum: 0
-          maximum: 9007199254740991
+          maximum: 999999999999999
           description: The offset at which the group continues.
           format: int64
         highWatermark:
@@ -3843,6 +3843,7 @@ paths:
           in: query
         - schema:
             type: string
+            pattern: ^[\x21-\x7e]{1,255}$
             description: "Makes retries of this request safe for 10 minutes (the topic’s `dedupWindowMs`), unless partitions are added in between. The key of an ingest does not expire by time: each partition remembers its last 10,000 producers and ingest keys."
           required: false
           description: "Makes retries of this request safe for 10 minutes (the topic’s `dedupWindowMs`), unless partitions are added in between. The key of an ingest does not expire by time: each partition remembers its last 10,000 producers and ingest keys."
@@ -4294,6 +4295,7 @@ paths:
           in: query
         - schema:
             type: string
+            pattern: ^[\x21-\x7e]{1,255}$
             description: "Makes retries of this request safe for 10 minutes (the topic’s `dedupWindowMs`), unless partitions are added in between. The key of an ingest does not expire by time: each partition remembers its last 10,000 producers and ingest keys."
           required: false
           description: "Makes retries of this request safe for 10 minutes (the topic’s `dedupWindowMs`), unless partitions are added in between. The key of an ingest does not expire by time: each partition remembers its last 10,000 producers and ingest keys."
@@ -4561,6 +4563,7 @@ paths:
           in: query
         - schema:
             type: string
+            pattern: ^[\x21-\x7e]{1,255}$
             description: "Makes retries of this request safe for 10 minutes (the topic’s `dedupWindowMs`), unless partitions are added in between. The key of an ingest does not expire by time: each partition remembers its last 10,000 producers and ingest keys."
           required: false
           description: "Makes retries of this request safe for 10 minutes (the topic’s `dedupWindowMs`), unless partitions are added in between. The key of an ingest does not expire by time: each partition remembers its last 10,000 producers and ingest keys."
@@ -6340,6 +6343,7 @@ paths:
           in: query
         - schema:
             type: string
+            pattern: ^[\x21-\x7e]{1,255}$
             description: A retry with the same key gets the same records while they are leased. Without a key, the records of a lost response return when their lease expires. Use a new key for each fetch.
           required: false
           description: A retry with the same key gets the same records while they are leased. Without a key, the records of a lost response return when their lease expires. Use a new key for each fetch.
@@ -6640,6 +6644,7 @@ paths:
           in: query
         - schema:
             type: string
+            pattern: ^[\x21-\x7e]{1,255}$
             description: A retry with the same key gets the same records while they are leased. Without a key, the records of a lost response return when their lease expires. Use a new key for each fetch.
           required: false
           description: A retry with the same key gets the same records while they are leased. Without a key, the records of a lost response return when their lease expires. Use a new key for each fetch.

@@ -18,7 +18,7 @@ interface Link {
 export function cycleCheck(
   shards: ShardRouter,
 ): (topic: Topic, target: string | null | undefined) => Promise<void> {
-  const links = shards.define('groups.dead-letter-links', 'read-only', ({ leadership }, _: null) =>
+  const links = shards.define<null, Link[]>('groups.dead-letter-links', 'read-only', ({ leadership }) =>
     linksOf(leadership),
   )
   return async (topic, target) => {

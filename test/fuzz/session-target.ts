@@ -11,7 +11,7 @@ import { ByteSource } from './byte-source.ts'
 import { looseJson, mutateJson } from './json-source.ts'
 import { asTestContext, type FuzzTarget } from './target.ts'
 
-const PROTOCOLS = ['synod.v1.json', 'synod.v1.bin'] as const
+export const PROTOCOLS = ['synod.v1.json', 'synod.v1.bin'] as const
 const SIDS = ['a', 'b', 'c']
 const TOPICS = ['t', 't', 'u', 'nowhere']
 const FROMS = [
@@ -91,10 +91,13 @@ function drawProduce(source: ByteSource, id: string, isBinary: boolean): DrawnFr
   return { frame: { type: 'produce', id, topic: random.pick(TOPICS), records, ...producer }, values }
 }
 
-/** A message that is either valid or has mutated JSON, bytes or header length. */
-function drawMessage(source: ByteSource, isBinary: boolean): Buffer | string {
+/** The frame as a message that is either valid or has mutated JSON, bytes or header length. */
+export function spoiled(
+  source: ByteSource,
+  { frame, values }: DrawnFrame,
+  isBinary: boolean,
+): Buffer | string {
   const { random } = source
-  const { frame, values } = drawFrame(source, isBinary)
   const meant = random.chance(0.1) ? mutateJson(frame, random, 1) : frame
   const header = random.chance(0.2) ? looseJson(meant, random) : JSON.stringify(meant)
   if (!isBinary) return random.chance(0.05) ? source.mutate(Buffer.from(header)).toString('latin1') : header
@@ -128,7 +131,7 @@ function assertRules({ frames, faults }: SessionClient): void {
 }
 
 /** Resolves when the broker has processed all frames so far, or has closed the session. */
-async function answered({ socket, closed }: SessionClient, isBinary: boolean): Promise<void> {
+export async function answered({ socket, closed }: SessionClient, isBinary: boolean): Promise<void> {
   const ping = { type: 'ping', id: 'all so far' }
   const pong = new Promise<void>((resolve) => {
     const look = (data: Buffer): void => {
@@ -150,15 +153,19 @@ async function speak(server: SubscribeServer, source: ByteSource): Promise<void>
   const isBinary = protocol === 'synod.v1.bin'
   const count = 1 + source.random.integer(12)
   for (let turn = 0; turn < count; turn++) {
-    const message = drawMessage(source, isBinary)
+    const message = spoiled(source, drawFrame(source, isBinary), isBinary)
     socket.send(message, { binary: source.random.chance(0.99) === isBinary })
     if (source.random.chance(0.4)) await answered(client, isBinary)
   }
   if (source.random.chance(0.8)) await answered(client, isBinary)
-  if (source.random.chance(0.2)) socket.terminate()
-  else socket.close()
-  const code = await client.closed
+  await hangUp(client, source.random)
   assertRules(client)
+}
+
+export async function hangUp({ socket, closed }: SessionClient, random: Random): Promise<void> {
+  if (random.chance(0.2)) socket.terminate()
+  else socket.close()
+  const code = await closed
   assert.ok(code === 1006 || CLOSE_CODES.includes(code), `The session was closed with ${code}.`)
 }
 

@@ -1,3 +1,4 @@
+import { groupTarget } from './group-target.ts'
 import { produceTarget, rawHttpTarget } from './http-target.ts'
 import type { FuzzTarget } from './target.ts'
 import { wildMessageTarget } from './wild-message-target.ts'
@@ -18,4 +19,5 @@ export const TARGETS: readonly FuzzTarget[] = [
   rawHttpTarget,
   webSocketTarget,
   sessionTarget,
+  groupTarget,
 ]

@@ -2,7 +2,7 @@ import { z } from '@hono/zod-openapi'
 
 import { GROUP_LIMITS, GROUP_MODES } from '../../types/group-settings.ts'
 import { TOPIC_NAME } from '../../types/topic.ts'
-import { DELAY_MS_MAX, MEMBER_NAME, RECORD_ID } from '../records/group-fields.ts'
+import { DELAY_MS_MAX, MEMBER_NAME, OFFSET_MAX, RECORD_ID } from '../records/group-fields.ts'
 import { bounded, count, partitionNumber } from './schemas.ts'
 
 // The parts of consumer groups that both HTTP and WebSocket use.
@@ -47,7 +47,7 @@ export const failureShape = {
 
 export const positionShape = {
   partition: partitionNumber,
-  nextOffset: count('The offset at which the group continues.'),
+  nextOffset: count('The offset at which the group continues.', { max: OFFSET_MAX }),
 }
 
 export const attemptSchema = count('Counts the attempts to process this record, starting at 1.', { min: 1 })

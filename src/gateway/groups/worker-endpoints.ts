@@ -21,6 +21,7 @@ import {
   valueHeaderShape,
 } from '../api/responses.ts'
 import { count, recordSchema } from '../api/schemas.ts'
+import { IDEMPOTENCY_KEY } from '../records/append.ts'
 import { PAGE_BYTES } from '../records/page-bounds.ts'
 import { FETCH_RECORDS, fetchNext, fetchRecords, LOST_IN_HEADER_MAX } from './fetch.ts'
 import { CREATE_CODES, GROUP_CODES, GROUP_PATH, groupParams } from './group-ref.ts'
@@ -58,6 +59,7 @@ const fetchQuery = nextQuery.extend({
 const idempotencyKey = z.object({
   'idempotency-key': z
     .string()
+    .regex(IDEMPOTENCY_KEY)
     .optional()
     .describe(
       'A retry with the same key gets the same records while they are leased. Without a key, the records of a ' +

@@ -13,6 +13,7 @@ import {
   textResponse,
 } from '../api/responses.ts'
 import { batchReceiptSchema, batchSchema, receiptSchema } from '../api/schemas.ts'
+import { IDEMPOTENCY_KEY } from '../records/append.ts'
 import { handleIngest } from './ingest/ingest.ts'
 import { produceBatch, produceRecord } from './produce.ts'
 
@@ -29,6 +30,7 @@ const integerHeader = (description: string) =>
 const idempotencyHeaders = z.object({
   'idempotency-key': z
     .string()
+    .regex(IDEMPOTENCY_KEY)
     .optional()
     .describe(
       'Makes retries of this request safe for 10 minutes (the topic’s `dedupWindowMs`), unless partitions are ' +

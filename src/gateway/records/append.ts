@@ -184,7 +184,7 @@ export function producedHeaders(
   return headers
 }
 
-const KEY = /^[\x21-\x7e]{1,255}$/
+export const IDEMPOTENCY_KEY = /^[\x21-\x7e]{1,255}$/
 const PRODUCER_ID = /^[\x21-\x7e]{1,64}$/
 const PRODUCER_HEADERS = ['producer-id', 'producer-epoch', 'producer-seq'] as const
 
@@ -241,7 +241,7 @@ export function ingestProducer(key: string): Idempotency {
 /** Errors: 'invalid-parameter'. */
 export function idempotencyKeyOf(request: IncomingMessage): string | undefined {
   const key = single(request, 'idempotency-key')
-  if (key === undefined || KEY.test(key)) return key
+  if (key === undefined || IDEMPOTENCY_KEY.test(key)) return key
   throw invalid(
     `'${key.slice(0, 80)}' is not a valid Idempotency-Key.`,
     'Use 1 to 255 visible ASCII characters, such as a UUID.',

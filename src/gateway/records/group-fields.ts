@@ -8,6 +8,8 @@ import { recordJson } from './record-json.ts'
 export const MEMBER_NAME = new RegExp(`^[A-Za-z0-9_][A-Za-z0-9._-]{0,${GROUP_LIMITS.memberBytes - 1}}$`)
 /** Fifteen digits are always a safe integer. */
 export const RECORD_ID = /^(\d{1,5})@(\d{1,15})$/
+/** The highest offset that `RECORD_ID` can name. */
+export const OFFSET_MAX = 10 ** 15 - 1
 const RECORD_ID_HINT = 'Name a record as partition@offset, such as "0@17".'
 /** The longest delay that a worker can request for a failed record: 12 hours. */
 export const DELAY_MS_MAX = 43_200_000

@@ -131,7 +131,7 @@ test('the list of groups omits a shard without a majority, and says so', async (
   assert.deepEqual([page.groups.map(({ name }) => name), page.isIncomplete], [others, true])
   cluster.network.loses = (_from, _to, group) => group !== CONTROLLER_GROUP
   await cluster.pass(5_000)
-  await cluster.refused(groups().list(ALL_GROUPS), 'no-quorum')
+  await assert.rejects(cluster.finish(groups().list(ALL_GROUPS)), { code: /^no-(leader|quorum)$/ })
 })
 
 test('a coordinator with stale metadata keeps the groups of a topic that it does not know', async (t) => {

@@ -1,6 +1,7 @@
-"""How a body of lines is written: schemathesis knows no NDJSON."""
+"""Teaches schemathesis NDJSON, and the few rules of the API that a schema cannot express."""
 
 import json
+import re
 
 import schemathesis
 
@@ -12,3 +13,54 @@ def lines_of_json(ctx, value):
         return value
     text = value if isinstance(value, str) else json.dumps(value) + "\n"
     return text.encode("utf-8", errors="surrogatepass")
+
+
+# A request that fits the schema is rightly rejected with one of these details.
+RIGHT_REJECTIONS = re.compile(
+    "|".join(
+        [
+            # Only a broker can issue page tokens and deliveries.
+            "is not a page token",
+            "is not a delivery of group",
+            # A schema cannot compare two fields.
+            "is named twice",
+            "name the same delivery",
+            # These bodies need one of several fields. Generated clients cannot handle `oneOf` there.
+            "needs either lists of records or 'all'",
+            "does not say what happened to the delivery",
+        ]
+    )
+)
+
+
+@schemathesis.hook
+def filter_failure(ctx, failure, case, response):
+    """Returns False for a response that is right although a check objects to it."""
+    kind = type(failure).__name__
+    if kind == "AcceptedNegativeData":
+        # The document says that an optional field that is null counts as omitted.
+        return not is_valid_without_nulls(case, failure)
+    if response.status_code < 400 or not response.content.startswith(b"{"):
+        return True
+    problem = response.json()
+    if kind == "RejectedPositiveData":
+        # Whether a start position is valid depends on the topic's partitions, the calendar and a cursor's checksum.
+        return problem.get("code") != "invalid-offset" and not RIGHT_REJECTIONS.search(problem.get("detail", ""))
+    # The transfer of the previous case may still be running. The document lists this 503.
+    return not (kind == "ServerError" and case.path.endswith("/leader") and problem.get("code") == "overloaded")
+
+
+def is_valid_without_nulls(case, failure):
+    if "in body" not in failure.message or not isinstance(case.body, dict):
+        return False
+    body = without_nulls(case.body)
+    media = next(each for each in case.operation.body if each.media_type == case.media_type)
+    return body != case.body and media.is_valid(body)
+
+
+def without_nulls(value):
+    if isinstance(value, list):
+        return [without_nulls(item) for item in value]
+    if isinstance(value, dict):
+        return {name: without_nulls(item) for name, item in value.items() if item is not None}
+    return value

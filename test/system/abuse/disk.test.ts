@@ -2,8 +2,10 @@ import assert from 'node:assert/strict'
 import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
+import { GroupScene } from '../../gateway/ws/groups/group-scene.ts'
 import { launchDev } from '../../support/dev-cluster.ts'
 import { eventually, within } from '../../support/eventually.ts'
+import { pluck } from '../../support/lists.ts'
 import { launchBroker } from '../../support/served-broker.ts'
 import { mountSmallDisk } from './small-disk.ts'
 import { tempDir } from '../../support/temp-dir.ts'
@@ -71,6 +73,64 @@ test('Exits with a clear message on a full disk, and keeps all acknowledged reco
     assert.equal((await produce(second.url, 'orders', 'again')).status, 201)
     assert.equal((await second.stop()).code, 0)
     t.diagnostic(`${acknowledged.size} acknowledged, ${stored.length} stored`)
+  } finally {
+    disk.remove()
+  }
+})
+
+test('Workers continue on a nearly full disk, and a full disk loses no ack or record of their group', async (t) => {
+  const disk = mountSmallDisk(DISK_MIB)
+  if (typeof disk === 'string') return t.skip(disk)
+  try {
+    const first = await launchBroker(disk.folder)
+    t.after(() => first.stop())
+    const scene = await GroupScene.create(first.url, {
+      mode: 'queue',
+      records: 1_000,
+      config: { leaseMs: 5_000 },
+    })
+    const acknowledged = new Set<number>()
+    /** The records of the last ack, which may be stored without a response. */
+    let inDoubt: number[] = []
+    const workOnce = async (limit: number): Promise<void> => {
+      const { delivery, records } = await scene.call('POST', `/groups/g/fetch?limit=${limit}&wait=10s`)
+      const offsets = pluck(records as { offset: number }[], 'offset')
+      assert.deepEqual(
+        offsets.filter((offset) => acknowledged.has(offset)),
+        [],
+        'An acknowledged record came again.',
+      )
+      inDoubt = offsets
+      await scene.call('POST', '/groups/g/settle', { delivery, rest: 'done' })
+      for (const offset of offsets) acknowledged.add(offset)
+    }
+    disk.fill(300 * MIB)
+    await within(10_000, async () =>
+      assert.equal(
+        (await call(first.url, `/v1/topics/${scene.topic}/batches`, json('POST', { records: [{}] }))).status,
+        507,
+      ),
+    )
+    await workOnce(10)
+    assert.equal(acknowledged.size, 10)
+
+    disk.fill(0)
+    await assert.rejects(async () => {
+      for (;;) await workOnce(1)
+    })
+    assert.equal((await first.ended).code, 73)
+    const lastAck = inDoubt
+    disk.relieve()
+    const second = await launchBroker(disk.folder)
+    t.after(() => second.stop())
+    scene.url = second.url
+    while ((await scene.status()).lag > 0) await workOnce(1_000)
+    const stored = pluck(await readAll(second.url, scene.topic, 1), 'offset')
+    assert.deepEqual(
+      stored.filter((offset) => !acknowledged.has(offset) && !lastAck.includes(offset)),
+      [],
+    )
+    assert.equal((await second.stop()).code, 0)
   } finally {
     disk.remove()
   }

@@ -63,6 +63,33 @@ function startSynod(t: TestContext, url: string, cwd: string, line: string) {
   }
 }
 
+/** The first worker is killed in the middle of record 2, together with its command. A second one finishes the topic. */
+async function killWorker(t: TestContext, url: string, mode: string): Promise<void> {
+  const topic = `crash-${mode}`
+  const offsets = ['0', '1', '2', '3', '4']
+  const script = `[ $SYNOD_OFFSET = 2 ] && [ ! -e pid ] && echo $$ > pid && { ${GATED}; }; echo $SYNOD_OFFSET >> sent`
+  const scene = await openScene(
+    t,
+    url,
+    topic,
+    offsets.map(() => '{}'),
+    script,
+  )
+  await call(url, `/v1/topics/${topic}/groups/mailer`, json('PUT', { mode, config: { leaseMs: 5_000 } }))
+  const first = scene.synod(`work ${topic} --group mailer -- ./send-mail`)
+  await first.prints(/began 2/)
+  await within(PATIENCE_MS, async () => assert.equal((await scene.group()).body['lag'], 3))
+  first.child.kill('SIGKILL')
+  await once(first.child, 'exit')
+  process.kill(Number(scene.read('pid')), 'SIGKILL')
+  assert.equal(scene.read('sent'), '0\n1\n')
+
+  scene.synod(`work ${topic} --group mailer -- ./send-mail`)
+  await within(PATIENCE_MS, async () => assert.equal((await scene.group()).body['lag'], 0))
+  const sent = scene.read('sent').trim().split('\n')
+  assert.deepEqual(mode === 'queue' ? sent.sort() : sent, offsets)
+}
+
 const CASES: Readonly<Record<string, (t: TestContext, url: string) => Promise<void>>> = {
   async 'work passes the exact value and the variables to its command'(t, url) {
     const records = [`{"key":"ada","value":${LONG_NUMBER}}`, '{"key":"\\u0000","base64":"AP8="}', '{}']
@@ -165,6 +192,9 @@ const CASES: Readonly<Record<string, (t: TestContext, url: string) => Promise<vo
     assert.equal(await worker.code, 130)
     assert.equal((await scene.group('POST', '/next')).headers.get('synod-attempt'), '1')
   },
+
+  'kill -9 of a worker of an ordered group loses no record': (t, url) => killWorker(t, url, 'ordered'),
+  'kill -9 of a worker of a queue loses no record': (t, url) => killWorker(t, url, 'queue'),
 
   async 'a command that cannot start uses no attempt'(t, url) {
     const scene = await openScene(t, url, 'typo', ['{}'])
