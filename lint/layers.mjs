@@ -4,6 +4,7 @@ const PAXOS_TYPES = ['entry', 'ballot', 'state', 'messages', 'effects'].map((nam
 // Each step of the gateway may import the steps before it.
 const GATEWAY_BASE = [
   ...BASE,
+  'access',
   'observability',
   'gateway/ports.ts',
   'gateway/options.ts',
@@ -11,7 +12,14 @@ const GATEWAY_BASE = [
 ]
 const GATEWAY_RECORDS = [...GATEWAY_BASE, 'gateway/server', 'gateway/records']
 const GATEWAY_SHARED = [...GATEWAY_RECORDS, 'gateway/follow', 'gateway/api']
-const GATEWAY_ENDPOINTS = ['gateway/produce', 'gateway/read', 'gateway/admin', 'gateway/groups', 'gateway/ws']
+const GATEWAY_ENDPOINTS = [
+  'gateway/produce',
+  'gateway/read',
+  'gateway/admin',
+  'gateway/groups',
+  'gateway/access',
+  'gateway/ws',
+]
 const HOST = [...BASE, 'observability', 'paxos', 'storage', 'partition/errors.ts']
 
 /**
@@ -28,6 +36,8 @@ export const LAYERS = {
   config: BASE,
   'config.ts': [...BASE, 'config'],
 
+  access: BASE,
+
   paxos: ['types'],
   detector: ['types', 'paxos/link-view.ts', 'paxos/may-vote.ts'],
 
@@ -41,7 +51,7 @@ export const LAYERS = {
   'partition/hosting': [...HOST, 'detector', 'partition/replica'],
   'partition/routing': [...HOST, 'transport', 'partition/hosting'],
   'partition/records': [...HOST, 'partition/replica'],
-  controller: [...BASE, 'observability', 'partition'],
+  controller: [...BASE, 'observability', 'access', 'partition'],
 
   'consumer-groups/machine': [
     'types',
@@ -59,9 +69,9 @@ export const LAYERS = {
     'consumer-groups/consumed',
     'partitioner.ts',
   ],
-  'consumer-groups': [...BASE, 'observability', 'partition', 'controller'],
+  'consumer-groups': [...BASE, 'access', 'observability', 'partition', 'controller'],
 
-  'gateway/ports.ts': BASE,
+  'gateway/ports.ts': [...BASE, 'access'],
   'gateway/options.ts': ['observability'],
   'gateway/problem.ts': BASE,
   'gateway/server': GATEWAY_BASE,
@@ -70,9 +80,9 @@ export const LAYERS = {
   'gateway/api': GATEWAY_RECORDS,
   ...Object.fromEntries(GATEWAY_ENDPOINTS.map((folder) => [folder, GATEWAY_SHARED])),
   'gateway/docs': [...GATEWAY_SHARED, ...GATEWAY_ENDPOINTS, 'version.ts'],
-  gateway: [...BASE, 'observability'],
+  gateway: [...BASE, 'access', 'observability'],
 
-  cli: ['types', 'partitioner.ts', 'version.ts'],
+  cli: ['types', 'access', 'partitioner.ts', 'version.ts'],
   'cli/worker': ['types', 'cli', '../clients/typescript/src/client.ts'],
   'cli/commands/serve.ts': ['types', 'cli', 'index.ts', 'config.ts', 'config'],
   'cli/commands/unsafe-recover.ts': ['types', 'cli', 'index.ts', 'config.ts', 'config'],

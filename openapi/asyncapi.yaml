@@ -735,6 +735,9 @@ components:
         - invalid-parameter
         - invalid-offset
         - invalid-cursor
+        - unauthenticated
+        - token-expired
+        - forbidden
         - origin-not-allowed
         - producer-fenced
         - topic-not-found

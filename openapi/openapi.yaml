@@ -11,7 +11,9 @@ info:
 servers:
   - url: /
     description: The broker that serves this document
-security: []
+security:
+  - bearer: []
+  - {}
 tags:
   - name: topics
     description: Topics and their partitions
@@ -23,9 +25,16 @@ tags:
     description: The cluster and its brokers
   - name: operations
     description: Long-running changes to replica placement
+  - name: access
+    description: Keys, tokens, and the identity of the caller
   - name: management
     description: Probes, metrics and this document
 components:
+  securitySchemes:
+    bearer:
+      type: http
+      scheme: bearer
+      description: A key or a token. A cluster without keys that only its own machine can reach needs neither.
   schemas:
     SubscribeFrame:
       type: object
@@ -1054,6 +1063,9 @@ components:
         - invalid-parameter
         - invalid-offset
         - invalid-cursor
+        - unauthenticated
+        - token-expired
+        - forbidden
         - origin-not-allowed
         - producer-fenced
         - topic-not-found
@@ -3263,6 +3275,357 @@ components:
           description: Newest first.
       required:
         - items
+    Caller:
+      type: object
+      properties:
+        principal:
+          type: string
+          description: Identifies the caller in the audit log.
+          example: key:KijqdREQEUr1
+        name:
+          type: string
+          description: The name of the key, followed by the subject of a token.
+        isOpen:
+          type: boolean
+          description: The cluster has no keys and asks for none.
+        grants:
+          type: array
+          items:
+            type: string
+            pattern: ^(?:observe|operate|admin|(?:read|produce|manage|join):(?:[\w.-]{1,249}\*?|\*))$
+          maxItems: 100
+          description: What the caller may do.
+          example:
+            - read:orders-*
+        limits:
+          $ref: "#/components/schemas/Limits"
+        expiresAt:
+          type: string
+          format: date-time
+          description: When the credentials expire.
+          example: 2026-01-31T12:00:00.000Z
+      required:
+        - principal
+        - name
+        - isOpen
+        - grants
+        - limits
+    Limits:
+      type: object
+      properties:
+        requestsPerSecond:
+          type: integer
+          minimum: 1
+          maximum: 9007199254740991
+          description: Requests per second, at each broker.
+          format: int64
+        produceBytesPerSecond:
+          type: integer
+          minimum: 1
+          maximum: 9007199254740991
+          description: Produced bytes per second, at each broker.
+          format: int64
+        readBytesPerSecond:
+          type: integer
+          minimum: 1
+          maximum: 9007199254740991
+          description: Read bytes per second, at each broker.
+          format: int64
+        streams:
+          type: integer
+          minimum: 1
+          maximum: 9007199254740991
+          description: Open WebSockets, streams and ingests, at each broker.
+          format: int64
+        partitions:
+          type: integer
+          minimum: 1
+          maximum: 9007199254740991
+          description: Partitions of all topics that the principal has created.
+          format: int64
+      additionalProperties: false
+      description: An omitted limit means unlimited.
+    Token:
+      type: object
+      properties:
+        token:
+          type: string
+          description: "Send it as `Authorization: Bearer …`."
+        expiresAt:
+          type: string
+          format: date-time
+          description: When the token expires.
+          example: 2026-01-31T12:00:00.000Z
+      required:
+        - token
+        - expiresAt
+    TokenSpec:
+      type: object
+      properties:
+        grants:
+          type: array
+          items:
+            type: string
+            pattern: ^(?:observe|operate|admin|(?:read|produce|manage|join):(?:[\w.-]{1,249}\*?|\*))$
+          maxItems: 100
+          description: "A subset of the key’s grants. Default: all of them."
+          example:
+            - read:orders-*
+        subject:
+          type: string
+          pattern: ^[!-~]{1,128}$
+          description: "Names the token’s user in the audit log: up to 128 ASCII characters without spaces."
+        expiresInMs:
+          type: integer
+          minimum: 1000
+          maximum: 86400000
+          description: "The lifetime. Default: one hour."
+          format: int64
+      additionalProperties: false
+    CreatedKey:
+      type: object
+      properties:
+        id:
+          type: string
+          pattern: ^(?:[0-9A-Za-z]{12}|anonymous)$
+          description: The 12 characters after `synod_key_`, or `anonymous` for callers without credentials.
+          example: KijqdREQEUr1
+        name:
+          type: string
+          pattern: ^[A-Za-z0-9][\w.@-]{0,63}$
+          description: A label for people. It need not be unique.
+        grants:
+          type: array
+          items:
+            type: string
+            pattern: ^(?:observe|operate|admin|(?:read|produce|manage|join):(?:[\w.-]{1,249}\*?|\*))$
+          maxItems: 100
+          description: What the key allows.
+          example:
+            - read:orders-*
+        limits:
+          $ref: "#/components/schemas/Limits"
+        createdAt:
+          type: string
+          format: date-time
+          description: When the key was created.
+          example: 2026-01-31T12:00:00.000Z
+        expiresAt:
+          type: string
+          format: date-time
+          description: When the key expires.
+          example: 2026-01-31T12:00:00.000Z
+        brokersBehind:
+          type: array
+          items:
+            type: string
+            description: The id of a broker.
+            example: "1"
+          description: The change holds at all brokers except these, which are down or did not confirm it in time.
+        key:
+          type: string
+          description: The secret. It is shown only this once.
+      required:
+        - id
+        - name
+        - grants
+        - limits
+        - brokersBehind
+        - key
+    KeySpec:
+      type: object
+      properties:
+        name:
+          type: string
+          pattern: ^[A-Za-z0-9][\w.@-]{0,63}$
+          description: A label for people. It need not be unique.
+        grants:
+          type: array
+          items:
+            type: string
+            pattern: ^(?:observe|operate|admin|(?:read|produce|manage|join):(?:[\w.-]{1,249}\*?|\*))$
+          maxItems: 100
+          description: What the key allows.
+          example:
+            - read:orders-*
+        limits:
+          $ref: "#/components/schemas/Limits"
+        expiresAt:
+          type: string
+          format: date-time
+          description: "When the key expires. Default: never."
+          example: 2026-01-31T12:00:00.000Z
+      required:
+        - name
+        - grants
+      additionalProperties: false
+    KeyList:
+      type: object
+      properties:
+        items:
+          type: array
+          items:
+            $ref: "#/components/schemas/Key"
+        nextPageToken:
+          type: string
+          description: The `pageToken` for the next page. Omitted on the last page.
+      required:
+        - items
+    Key:
+      type: object
+      properties:
+        id:
+          type: string
+          pattern: ^(?:[0-9A-Za-z]{12}|anonymous)$
+          description: The 12 characters after `synod_key_`, or `anonymous` for callers without credentials.
+          example: KijqdREQEUr1
+        name:
+          type: string
+          pattern: ^[A-Za-z0-9][\w.@-]{0,63}$
+          description: A label for people. It need not be unique.
+        grants:
+          type: array
+          items:
+            type: string
+            pattern: ^(?:observe|operate|admin|(?:read|produce|manage|join):(?:[\w.-]{1,249}\*?|\*))$
+          maxItems: 100
+          description: What the key allows.
+          example:
+            - read:orders-*
+        limits:
+          $ref: "#/components/schemas/Limits"
+        createdAt:
+          type: string
+          format: date-time
+          description: When the key was created.
+          example: 2026-01-31T12:00:00.000Z
+        expiresAt:
+          type: string
+          format: date-time
+          description: When the key expires.
+          example: 2026-01-31T12:00:00.000Z
+      required:
+        - id
+        - name
+        - grants
+        - limits
+    ChangedKey:
+      type: object
+      properties:
+        id:
+          type: string
+          pattern: ^(?:[0-9A-Za-z]{12}|anonymous)$
+          description: The 12 characters after `synod_key_`, or `anonymous` for callers without credentials.
+          example: KijqdREQEUr1
+        name:
+          type: string
+          pattern: ^[A-Za-z0-9][\w.@-]{0,63}$
+          description: A label for people. It need not be unique.
+        grants:
+          type: array
+          items:
+            type: string
+            pattern: ^(?:observe|operate|admin|(?:read|produce|manage|join):(?:[\w.-]{1,249}\*?|\*))$
+          maxItems: 100
+          description: What the key allows.
+          example:
+            - read:orders-*
+        limits:
+          $ref: "#/components/schemas/Limits"
+        createdAt:
+          type: string
+          format: date-time
+          description: When the key was created.
+          example: 2026-01-31T12:00:00.000Z
+        expiresAt:
+          type: string
+          format: date-time
+          description: When the key expires.
+          example: 2026-01-31T12:00:00.000Z
+        brokersBehind:
+          type: array
+          items:
+            type: string
+            description: The id of a broker.
+            example: "1"
+          description: The change holds at all brokers except these, which are down or did not confirm it in time.
+      required:
+        - id
+        - name
+        - grants
+        - limits
+        - brokersBehind
+    KeyChange:
+      type: object
+      properties:
+        name:
+          type: string
+          pattern: ^[A-Za-z0-9][\w.@-]{0,63}$
+          description: A label for people. It need not be unique.
+        grants:
+          type: array
+          items:
+            type: string
+            pattern: ^(?:observe|operate|admin|(?:read|produce|manage|join):(?:[\w.-]{1,249}\*?|\*))$
+          maxItems: 100
+          description: Replaces all grants.
+          example:
+            - read:orders-*
+        limits:
+          $ref: "#/components/schemas/LimitsChange"
+        expiresAt:
+          type:
+            - string
+            - "null"
+          format: date-time
+          description: When the key expires. `null` means never.
+          example: 2026-01-31T12:00:00.000Z
+      additionalProperties: false
+    LimitsChange:
+      type: object
+      properties:
+        requestsPerSecond:
+          type:
+            - integer
+            - "null"
+          minimum: 1
+          maximum: 9007199254740991
+          description: Requests per second, at each broker.
+          format: int64
+        produceBytesPerSecond:
+          type:
+            - integer
+            - "null"
+          minimum: 1
+          maximum: 9007199254740991
+          description: Produced bytes per second, at each broker.
+          format: int64
+        readBytesPerSecond:
+          type:
+            - integer
+            - "null"
+          minimum: 1
+          maximum: 9007199254740991
+          description: Read bytes per second, at each broker.
+          format: int64
+        streams:
+          type:
+            - integer
+            - "null"
+          minimum: 1
+          maximum: 9007199254740991
+          description: Open WebSockets, streams and ingests, at each broker.
+          format: int64
+        partitions:
+          type:
+            - integer
+            - "null"
+          minimum: 1
+          maximum: 9007199254740991
+          description: Partitions of all topics that the principal has created.
+          format: int64
+      additionalProperties: false
+      description: Omitted limits are unchanged. `null` removes a limit.
   parameters: {}
 paths:
   /v1/topics:
@@ -3271,7 +3634,7 @@ paths:
       tags:
         - topics
       summary: List topics, sorted by name
-      description: Does not include the live state of the partitions.
+      description: Lists only the topics that the caller may see, without the live state of their partitions. Needs credentials, but no particular grant.
       parameters:
         - schema:
             type: string
@@ -3326,8 +3689,14 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/Problem"
+        "401":
+          description: "`unauthenticated`, `token-expired`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
         "403":
-          description: "`origin-not-allowed`"
+          description: "`origin-not-allowed`, `forbidden`"
           content:
             application/problem+json:
               schema:
@@ -3344,7 +3713,7 @@ paths:
       tags:
         - topics
       summary: Create a topic
-      description: Does nothing if the topic exists and matches the body. Omitted fields are not compared.
+      description: Does nothing if the topic exists and matches the body. Omitted fields are not compared. Needs `manage:{topic}`.
       parameters:
         - schema:
             type: string
@@ -3422,8 +3791,14 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/Problem"
+        "401":
+          description: "`unauthenticated`, `token-expired`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
         "403":
-          description: "`origin-not-allowed`"
+          description: "`origin-not-allowed`, `forbidden`"
           content:
             application/problem+json:
               schema:
@@ -3475,7 +3850,7 @@ paths:
       tags:
         - topics
       summary: Show a topic with the live state of its partitions
-      description: The partition leaders report the live state; values that do not arrive in time are omitted. The topic and its settings come from this broker’s metadata, unless `linearizable` is set.
+      description: The partition leaders report the live state; values that do not arrive in time are omitted. The topic and its settings come from this broker’s metadata, unless `linearizable` is set. Needs `read:{topic}`, or `produce:{topic}`, or `manage:{topic}`, or `observe`.
       parameters:
         - schema:
             type: string
@@ -3529,8 +3904,14 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/Problem"
+        "401":
+          description: "`unauthenticated`, `token-expired`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
         "403":
-          description: "`origin-not-allowed`"
+          description: "`origin-not-allowed`, `forbidden`"
           content:
             application/problem+json:
               schema:
@@ -3564,7 +3945,7 @@ paths:
       tags:
         - topics
       summary: Change a topic’s settings or add partitions
-      description: "A JSON merge patch: omitted fields are unchanged. `null` is a value for settings that allow it."
+      description: "A JSON merge patch: omitted fields are unchanged. `null` is a value for settings that allow it. Needs `manage:{topic}`."
       parameters:
         - schema:
             type: string
@@ -3624,8 +4005,14 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/Problem"
+        "401":
+          description: "`unauthenticated`, `token-expired`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
         "403":
-          description: "`origin-not-allowed`"
+          description: "`origin-not-allowed`, `forbidden`"
           content:
             application/problem+json:
               schema:
@@ -3695,7 +4082,7 @@ paths:
       tags:
         - topics
       summary: Delete a topic and its records
-      description: This cannot be undone. A later topic with the same name is a different topic.
+      description: This cannot be undone. A later topic with the same name is a different topic. Needs `manage:{topic}`.
       parameters:
         - schema:
             type: string
@@ -3736,8 +4123,14 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/Problem"
+        "401":
+          description: "`unauthenticated`, `token-expired`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
         "403":
-          description: "`origin-not-allowed`"
+          description: "`origin-not-allowed`, `forbidden`"
           content:
             application/problem+json:
               schema:
@@ -3784,7 +4177,7 @@ paths:
       tags:
         - records
       summary: "Append one record: the body is the value"
-      description: Accepts any bytes and stores the content type with the record. A body with a JSON content type must be valid JSON. A JSON object or array without a content type is also stored as JSON. Request headers named `Record-Header-<name>` become record headers. The broker responds once a majority has the record on disk.
+      description: Accepts any bytes and stores the content type with the record. A body with a JSON content type must be valid JSON. A JSON object or array without a content type is also stored as JSON. Request headers named `Record-Header-<name>` become record headers. The broker responds once a majority has the record on disk. Needs `produce:{topic}`.
       parameters:
         - schema:
             type: string
@@ -3998,8 +4391,14 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/Problem"
+        "401":
+          description: "`unauthenticated`, `token-expired`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
         "403":
-          description: "`origin-not-allowed`, `producer-fenced`"
+          description: "`origin-not-allowed`, `producer-fenced`, `forbidden`"
           content:
             application/problem+json:
               schema:
@@ -4075,7 +4474,7 @@ paths:
       tags:
         - records
       summary: Read a page of records from all partitions
-      description: Pages visit the partitions round-robin. Records of different partitions have no defined order. Pass the returned cursor to get the next page.
+      description: Pages visit the partitions round-robin. Records of different partitions have no defined order. Pass the returned cursor to get the next page. Needs `read:{topic}`.
       parameters:
         - schema:
             type: string
@@ -4212,8 +4611,14 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/Problem"
+        "401":
+          description: "`unauthenticated`, `token-expired`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
         "403":
-          description: "`origin-not-allowed`"
+          description: "`origin-not-allowed`, `forbidden`"
           content:
             application/problem+json:
               schema:
@@ -4260,7 +4665,7 @@ paths:
       tags:
         - records
       summary: Append up to 1,000 records
-      description: The records for each partition are stored atomically. If only some partitions succeed, the response is the problem `partial-append`, whose `results` hold a receipt or a problem for each record.
+      description: The records for each partition are stored atomically. If only some partitions succeed, the response is the problem `partial-append`, whose `results` hold a receipt or a problem for each record. Needs `produce:{topic}`.
       parameters:
         - schema:
             type: string
@@ -4439,8 +4844,14 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/Problem"
+        "401":
+          description: "`unauthenticated`, `token-expired`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
         "403":
-          description: "`origin-not-allowed`, `producer-fenced`"
+          description: "`origin-not-allowed`, `producer-fenced`, `forbidden`"
           content:
             application/problem+json:
               schema:
@@ -4517,7 +4928,7 @@ paths:
       tags:
         - records
       summary: Append a stream of records, one per line
-      description: 'Each request line is a record, as in a batch. Blank lines are skipped. The response has one receipt per record, in order, sent once a majority has the record on disk. The last line is `{"end":true,"accepted":n}` or `{"problem":{…}}`. A problem includes `accepted` (the number of receipts) and `line` (the first line without a receipt), and the broker then aborts the connection. A problem before the first receipt is a normal error response. Read the receipts while you send, or the broker stops reading. Producer-Seq and Expected-Offset increase with each line and require all lines to go to one partition. With an Idempotency-Key you can retry from the first line: stored lines return their receipts, new lines are stored, and a changed line ends the ingest with `idempotency-key-reused`.'
+      description: 'Each request line is a record, as in a batch. Blank lines are skipped. The response has one receipt per record, in order, sent once a majority has the record on disk. The last line is `{"end":true,"accepted":n}` or `{"problem":{…}}`. A problem includes `accepted` (the number of receipts) and `line` (the first line without a receipt), and the broker then aborts the connection. A problem before the first receipt is a normal error response. Read the receipts while you send, or the broker stops reading. Producer-Seq and Expected-Offset increase with each line and require all lines to go to one partition. With an Idempotency-Key you can retry from the first line: stored lines return their receipts, new lines are stored, and a changed line ends the ingest with `idempotency-key-reused`. Needs `produce:{topic}`.'
       parameters:
         - schema:
             type: string
@@ -4660,8 +5071,14 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/Problem"
+        "401":
+          description: "`unauthenticated`, `token-expired`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
         "403":
-          description: "`origin-not-allowed`, `producer-fenced`"
+          description: "`origin-not-allowed`, `producer-fenced`, `forbidden`"
           content:
             application/problem+json:
               schema:
@@ -4738,7 +5155,7 @@ paths:
       tags:
         - records
       summary: Read a page of records
-      description: "Returns only committed records. A start position that was trimmed or does not exist yet is an error: the broker never starts somewhere else."
+      description: "Returns only committed records. A start position that was trimmed or does not exist yet is an error: the broker never starts somewhere else. Needs `read:{topic}`."
       parameters:
         - schema:
             type: string
@@ -4929,8 +5346,14 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/Problem"
+        "401":
+          description: "`unauthenticated`, `token-expired`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
         "403":
-          description: "`origin-not-allowed`"
+          description: "`origin-not-allowed`, `forbidden`"
           content:
             application/problem+json:
               schema:
@@ -4977,7 +5400,7 @@ paths:
       tags:
         - records
       summary: Read the value of one record as it was produced
-      description: The response has the producer’s content type. Record headers are returned as `Record-Header-<name>`.
+      description: The response has the producer’s content type. Record headers are returned as `Record-Header-<name>`. Needs `read:{topic}`.
       parameters:
         - schema:
             type: string
@@ -5176,8 +5599,14 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/Problem"
+        "401":
+          description: "`unauthenticated`, `token-expired`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
         "403":
-          description: "`origin-not-allowed`"
+          description: "`origin-not-allowed`, `forbidden`"
           content:
             application/problem+json:
               schema:
@@ -5224,7 +5653,7 @@ paths:
       tags:
         - records
       summary: Read records as they arrive, one JSON object per line
-      description: 'Each line is a `Record`. Skip blank lines: the broker sends one after every 15 idle seconds. If the stream fails after it has started, the broker sends `{"problem": …}` and aborts the connection.'
+      description: 'Each line is a `Record`. Skip blank lines: the broker sends one after every 15 idle seconds. If the stream fails after it has started, the broker sends `{"problem": …}` and aborts the connection. Needs `read:{topic}`.'
       parameters:
         - schema:
             type: string
@@ -5343,8 +5772,14 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/Problem"
+        "401":
+          description: "`unauthenticated`, `token-expired`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
         "403":
-          description: "`origin-not-allowed`"
+          description: "`origin-not-allowed`, `forbidden`"
           content:
             application/problem+json:
               schema:
@@ -5391,7 +5826,7 @@ paths:
       tags:
         - records
       summary: Read records as they arrive, as server-sent events
-      description: For EventSource. Each event is a `Record`, and its id is the cursor after that record, so a browser that reconnects neither skips nor repeats records. The broker sends a comment after every 15 idle seconds. If the records at the cursor are gone, a `reset` event gives the `reason` (and after a trim, the number `lost`), and the stream continues at the earliest record. A failure ends the stream with a `problem` event. If `Accept` includes `text/event-stream`, a transient failure or a missing topic is always reported that way, with status 200, because any other status stops an EventSource permanently.
+      description: For EventSource. Each event is a `Record`, and its id is the cursor after that record, so a browser that reconnects neither skips nor repeats records. The broker sends a comment after every 15 idle seconds. If the records at the cursor are gone, a `reset` event gives the `reason` (and after a trim, the number `lost`), and the stream continues at the earliest record. A failure ends the stream with a `problem` event. If `Accept` includes `text/event-stream`, a transient failure or a missing topic is always reported that way, with status 200, because any other status stops an EventSource permanently. Needs `read:{topic}`.
       parameters:
         - schema:
             type: string
@@ -5514,8 +5949,14 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/Problem"
+        "401":
+          description: "`unauthenticated`, `token-expired`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
         "403":
-          description: "`origin-not-allowed`"
+          description: "`origin-not-allowed`, `forbidden`"
           content:
             application/problem+json:
               schema:
@@ -5562,7 +6003,7 @@ paths:
       tags:
         - records
       summary: "Subscribe over WebSocket: each text frame is one record as JSON"
-      description: A plain GET returns 426. The broker sends only as fast as the subscriber reads, and disconnects a subscriber that reads nothing for two minutes. If the subscription fails, its last frame is a problem.
+      description: A plain GET returns 426. The broker sends only as fast as the subscriber reads, and disconnects a subscriber that reads nothing for two minutes. If the subscription fails, its last frame is a problem. Needs `read:{topic}`.
       parameters:
         - schema:
             type: string
@@ -5706,8 +6147,14 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/Problem"
+        "401":
+          description: "`unauthenticated`, `token-expired`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
         "403":
-          description: "`origin-not-allowed`"
+          description: "`origin-not-allowed`, `forbidden`"
           content:
             application/problem+json:
               schema:
@@ -5776,8 +6223,14 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/Problem"
+        "401":
+          description: "`unauthenticated`, `token-expired`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
         "403":
-          description: "`origin-not-allowed`"
+          description: "`origin-not-allowed`, `forbidden`"
           content:
             application/problem+json:
               schema:
@@ -5806,7 +6259,7 @@ paths:
       tags:
         - topics
       summary: Show the offset range of a partition, and resolve a position
-      description: Both ends can change at any time. A replica responds with the offsets that it knows are committed, unless `linearizable` is set.
+      description: Both ends can change at any time. A replica responds with the offsets that it knows are committed, unless `linearizable` is set. Needs `read:{topic}`.
       parameters:
         - schema:
             type: string
@@ -5906,8 +6359,14 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/Problem"
+        "401":
+          description: "`unauthenticated`, `token-expired`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
         "403":
-          description: "`origin-not-allowed`"
+          description: "`origin-not-allowed`, `forbidden`"
           content:
             application/problem+json:
               schema:
@@ -5948,7 +6407,7 @@ paths:
       tags:
         - topics
       summary: Show the live Paxos state of a partition
-      description: Returns the leader’s view, or the responding broker’s view if the leader is unreachable.
+      description: Returns the leader’s view, or the responding broker’s view if the leader is unreachable. Needs `observe`.
       parameters:
         - schema:
             type: string
@@ -5996,8 +6455,14 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/Problem"
+        "401":
+          description: "`unauthenticated`, `token-expired`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
         "403":
-          description: "`origin-not-allowed`"
+          description: "`origin-not-allowed`, `forbidden`"
           content:
             application/problem+json:
               schema:
@@ -6032,7 +6497,7 @@ paths:
       tags:
         - topics
       summary: Transfer the leadership of a partition
-      description: Responds once the transfer has started. The transfer takes milliseconds, and requests wait for it instead of failing. Does nothing if the target already leads. Returns 503 if the target is out of sync or shutting down.
+      description: Responds once the transfer has started. The transfer takes milliseconds, and requests wait for it instead of failing. Does nothing if the target already leads. Returns 503 if the target is out of sync or shutting down. Needs `operate`.
       parameters:
         - schema:
             type: string
@@ -6088,8 +6553,14 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/Problem"
+        "401":
+          description: "`unauthenticated`, `token-expired`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
         "403":
-          description: "`origin-not-allowed`"
+          description: "`origin-not-allowed`, `forbidden`"
           content:
             application/problem+json:
               schema:
@@ -6148,7 +6619,7 @@ paths:
       tags:
         - topics
       summary: Delete the oldest records of a partition
-      description: Makes the records below the offset unreadable on all brokers. The remaining records keep their offsets. The offset is rounded down to the start of a batch. Disk space is reclaimed in the background, up to the last checkpoint below the offset; each trim adds a checkpoint at the end of the log.
+      description: Makes the records below the offset unreadable on all brokers. The remaining records keep their offsets. The offset is rounded down to the start of a batch. Disk space is reclaimed in the background, up to the last checkpoint below the offset; each trim adds a checkpoint at the end of the log. Needs `manage:{topic}`.
       parameters:
         - schema:
             type: string
@@ -6204,8 +6675,14 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/Problem"
+        "401":
+          description: "`unauthenticated`, `token-expired`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
         "403":
-          description: "`origin-not-allowed`"
+          description: "`origin-not-allowed`, `forbidden`"
           content:
             application/problem+json:
               schema:
@@ -6264,7 +6741,7 @@ paths:
       tags:
         - groups
       summary: Settle the previous record and lease the next one
-      description: "A worker needs only this call: process the body, then call again with `Synod-Delivery` as `done` or `failed`. A record that is not settled within its lease is delivered again. The first call creates the group, unless `autoCreateGroups` is off."
+      description: "A worker needs only this call: process the body, then call again with `Synod-Delivery` as `done` or `failed`. A record that is not settled within its lease is delivered again. The first call creates the group, unless `autoCreateGroups` is off. Needs `read:{topic}` and `join:{group}`."
       parameters:
         - schema:
             type: string
@@ -6489,8 +6966,14 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/Problem"
+        "401":
+          description: "`unauthenticated`, `token-expired`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
         "403":
-          description: "`origin-not-allowed`"
+          description: "`origin-not-allowed`, `forbidden`"
           content:
             application/problem+json:
               schema:
@@ -6543,7 +7026,7 @@ paths:
       tags:
         - groups
       summary: Settle the previous delivery and lease several records
-      description: Like `next`, with the records as JSON. Returns as soon as any record is available. In an ordered group, all records come from one partition, which no other worker gets until they are settled.
+      description: Like `next`, with the records as JSON. Returns as soon as any record is available. In an ordered group, all records come from one partition, which no other worker gets until they are settled. Needs `read:{topic}` and `join:{group}`.
       parameters:
         - schema:
             type: string
@@ -6708,8 +7191,14 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/Problem"
+        "401":
+          description: "`unauthenticated`, `token-expired`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
         "403":
-          description: "`origin-not-allowed`"
+          description: "`origin-not-allowed`, `forbidden`"
           content:
             application/problem+json:
               schema:
@@ -6762,7 +7251,7 @@ paths:
       tags:
         - groups
       summary: Report the outcome of leased records, or extend their lease
-      description: "`done` still counts after the lease has expired, unless another worker has received the record. In an ordered group, it counts only up to the first record that is not done. The body is limited to 64 KiB."
+      description: "`done` still counts after the lease has expired, unless another worker has received the record. In an ordered group, it counts only up to the first record that is not done. The body is limited to 64 KiB. Needs `read:{topic}` and `join:{group}`."
       parameters:
         - schema:
             type: string
@@ -6817,8 +7306,14 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/Problem"
+        "401":
+          description: "`unauthenticated`, `token-expired`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
         "403":
-          description: "`origin-not-allowed`"
+          description: "`origin-not-allowed`, `forbidden`"
           content:
             application/problem+json:
               schema:
@@ -6871,7 +7366,7 @@ paths:
       tags:
         - groups
       summary: List the consumer groups of all topics
-      description: Sorted by topic, then by name. `prefix` applies to the name of the group.
+      description: Lists the groups that the caller may see, sorted by topic, then by name. `prefix` applies to the name of the group. Needs credentials, but no particular grant.
       parameters:
         - schema:
             type: string
@@ -6926,8 +7421,14 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/Problem"
+        "401":
+          description: "`unauthenticated`, `token-expired`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
         "403":
-          description: "`origin-not-allowed`"
+          description: "`origin-not-allowed`, `forbidden`"
           content:
             application/problem+json:
               schema:
@@ -6956,7 +7457,7 @@ paths:
       tags:
         - groups
       summary: List the consumer groups of a topic
-      description: Sorted by name.
+      description: Lists the groups that the caller may see, sorted by name. Needs `read:{topic}`, or `produce:{topic}`, or `manage:{topic}`, or `observe`.
       parameters:
         - schema:
             type: string
@@ -7020,8 +7521,14 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/Problem"
+        "401":
+          description: "`unauthenticated`, `token-expired`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
         "403":
-          description: "`origin-not-allowed`"
+          description: "`origin-not-allowed`, `forbidden`"
           content:
             application/problem+json:
               schema:
@@ -7062,7 +7569,7 @@ paths:
       tags:
         - groups
       summary: Create a consumer group
-      description: The default mode is `ordered`. Does nothing if the group exists and matches the body. Omitted fields and `from` are not compared.
+      description: The default mode is `ordered`. Does nothing if the group exists and matches the body. Omitted fields and `from` are not compared. Needs `read:{topic}` and `join:{group}`, or `manage:{topic}`.
       parameters:
         - schema:
             type: string
@@ -7150,8 +7657,14 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/Problem"
+        "401":
+          description: "`unauthenticated`, `token-expired`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
         "403":
-          description: "`origin-not-allowed`"
+          description: "`origin-not-allowed`, `forbidden`"
           content:
             application/problem+json:
               schema:
@@ -7221,7 +7734,7 @@ paths:
       tags:
         - groups
       summary: Show a consumer group with its lag, members and partitions
-      description: If a group makes no progress, look at `paused`, `blockedBy`, and `stuck` in its partitions.
+      description: If a group makes no progress, look at `paused`, `blockedBy`, and `stuck` in its partitions. Needs `read:{topic}` and `join:{group}`, or `manage:{topic}`, or `observe`.
       parameters:
         - schema:
             type: string
@@ -7273,8 +7786,14 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/Problem"
+        "401":
+          description: "`unauthenticated`, `token-expired`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
         "403":
-          description: "`origin-not-allowed`"
+          description: "`origin-not-allowed`, `forbidden`"
           content:
             application/problem+json:
               schema:
@@ -7314,7 +7833,7 @@ paths:
       tags:
         - groups
       summary: Pause or resume a consumer group, or change its settings
-      description: "A JSON merge patch: omitted fields are unchanged. `null` is a value for settings that allow it."
+      description: "A JSON merge patch: omitted fields are unchanged. `null` is a value for settings that allow it. Needs `manage:{topic}`."
       parameters:
         - schema:
             type: string
@@ -7382,8 +7901,14 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/Problem"
+        "401":
+          description: "`unauthenticated`, `token-expired`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
         "403":
-          description: "`origin-not-allowed`"
+          description: "`origin-not-allowed`, `forbidden`"
           content:
             application/problem+json:
               schema:
@@ -7447,7 +7972,7 @@ paths:
       tags:
         - groups
       summary: Delete a consumer group and its positions
-      description: "The topic keeps its records. Running workers get `group-not-found`. Stop them first: a worker that starts over creates the group again, unless `autoCreateGroups` is off."
+      description: "The topic keeps its records. Running workers get `group-not-found`. Stop them first: a worker that starts over creates the group again, unless `autoCreateGroups` is off. Needs `manage:{topic}`."
       parameters:
         - schema:
             type: string
@@ -7496,8 +8021,14 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/Problem"
+        "401":
+          description: "`unauthenticated`, `token-expired`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
         "403":
-          description: "`origin-not-allowed`"
+          description: "`origin-not-allowed`, `forbidden`"
           content:
             application/problem+json:
               schema:
@@ -7544,7 +8075,7 @@ paths:
       tags:
         - groups
       summary: Remove a member from an ordered group
-      description: Its partitions go to the other members. A member that is still running can join again.
+      description: Its partitions go to the other members. A member that is still running can join again. Needs `manage:{topic}`.
       parameters:
         - schema:
             type: string
@@ -7595,8 +8126,14 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/Problem"
+        "401":
+          description: "`unauthenticated`, `token-expired`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
         "403":
-          description: "`origin-not-allowed`"
+          description: "`origin-not-allowed`, `forbidden`"
           content:
             application/problem+json:
               schema:
@@ -7637,7 +8174,7 @@ paths:
       tags:
         - groups
       summary: Move a consumer group to another position
-      description: Skips records, or delivers them again. Workers can keep running. All records from the new position on start again at attempt 1. Parked records before it stay parked. Retries before it continue, unless the seek moves forward.
+      description: Skips records, or delivers them again. Workers can keep running. All records from the new position on start again at attempt 1. Parked records before it stay parked. Retries before it continue, unless the seek moves forward. Needs `manage:{topic}`.
       parameters:
         - schema:
             type: string
@@ -7705,8 +8242,14 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/Problem"
+        "401":
+          description: "`unauthenticated`, `token-expired`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
         "403":
-          description: "`origin-not-allowed`"
+          description: "`origin-not-allowed`, `forbidden`"
           content:
             application/problem+json:
               schema:
@@ -7771,7 +8314,7 @@ paths:
       tags:
         - groups
       summary: List the records that have used up their attempts
-      description: Sorted by partition, then by offset. A page ends early when its records reach 1 MiB.
+      description: Sorted by partition, then by offset. A page ends early when its records reach 1 MiB. Needs `read:{topic}` and `join:{group}`, or `read:{topic}` and `manage:{topic}`.
       parameters:
         - schema:
             type: string
@@ -7836,8 +8379,14 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/Problem"
+        "401":
+          description: "`unauthenticated`, `token-expired`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
         "403":
-          description: "`origin-not-allowed`"
+          description: "`origin-not-allowed`, `forbidden`"
           content:
             application/problem+json:
               schema:
@@ -7877,7 +8426,7 @@ paths:
       tags:
         - groups
       summary: Replay or dismiss parked records
-      description: "Ignores records that are not parked. Only a queue can replay records: in an ordered group they would arrive out of order."
+      description: "Ignores records that are not parked. Only a queue can replay records: in an ordered group they would arrive out of order. Needs `manage:{topic}`."
       parameters:
         - schema:
             type: string
@@ -7932,8 +8481,14 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/Problem"
+        "401":
+          description: "`unauthenticated`, `token-expired`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
         "403":
-          description: "`origin-not-allowed`"
+          description: "`origin-not-allowed`, `forbidden`"
           content:
             application/problem+json:
               schema:
@@ -7986,7 +8541,7 @@ paths:
       tags:
         - cluster
       summary: Show the cluster and its controller
-      description: Returns the view of the responding broker.
+      description: Returns the view of the responding broker. Needs credentials, but no particular grant.
       responses:
         "200":
           description: The cluster.
@@ -8013,8 +8568,14 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/Problem"
+        "401":
+          description: "`unauthenticated`, `token-expired`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
         "403":
-          description: "`origin-not-allowed`"
+          description: "`origin-not-allowed`, `forbidden`"
           content:
             application/problem+json:
               schema:
@@ -8031,7 +8592,7 @@ paths:
       tags:
         - cluster
       summary: List the brokers
-      description: Lists all members, sorted by id. Removed brokers are not included.
+      description: Lists all members, sorted by id. Removed brokers are not included. Needs credentials, but no particular grant.
       responses:
         "200":
           description: The brokers.
@@ -8058,8 +8619,14 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/Problem"
+        "401":
+          description: "`unauthenticated`, `token-expired`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
         "403":
-          description: "`origin-not-allowed`"
+          description: "`origin-not-allowed`, `forbidden`"
           content:
             application/problem+json:
               schema:
@@ -8076,7 +8643,7 @@ paths:
       tags:
         - cluster
       summary: Show a broker
-      description: Returns one entry of the broker list.
+      description: Returns one entry of the broker list. Needs credentials, but no particular grant.
       parameters:
         - schema:
             type: string
@@ -8113,8 +8680,14 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/Problem"
+        "401":
+          description: "`unauthenticated`, `token-expired`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
         "403":
-          description: "`origin-not-allowed`"
+          description: "`origin-not-allowed`, `forbidden`"
           content:
             application/problem+json:
               schema:
@@ -8136,7 +8709,7 @@ paths:
       tags:
         - operations
       summary: Remove a broker from the cluster
-      description: "Moves all replicas to other brokers; then the broker shuts down. A permanently lost broker needs `force`: its partitions recover from their other replicas, which requires a live majority of each. If no spare broker exists, they keep fewer replicas."
+      description: "Moves all replicas to other brokers; then the broker shuts down. A permanently lost broker needs `force`: its partitions recover from their other replicas, which requires a live majority of each. If no spare broker exists, they keep fewer replicas. Needs `operate`."
       parameters:
         - schema:
             type: string
@@ -8190,8 +8763,14 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/Problem"
+        "401":
+          description: "`unauthenticated`, `token-expired`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
         "403":
-          description: "`origin-not-allowed`"
+          description: "`origin-not-allowed`, `forbidden`"
           content:
             application/problem+json:
               schema:
@@ -8239,6 +8818,7 @@ paths:
       description: The liveness probe. A slow or isolated broker still counts as alive.
       tags:
         - management
+      security: []
       responses:
         "200":
           description: The check passed.
@@ -8303,6 +8883,7 @@ paths:
       description: The readiness probe. It passes if the broker has recovered, has reached a controller, and is not shutting down. It still passes without a majority, because reads continue.
       tags:
         - management
+      security: []
       responses:
         "200":
           description: The check passed.
@@ -8367,6 +8948,7 @@ paths:
       description: The startup probe. It fails while the broker recovers its data from disk, which can take a while.
       tags:
         - management
+      security: []
       responses:
         "200":
           description: The check passed.
@@ -8430,7 +9012,7 @@ paths:
       tags:
         - management
       summary: Show metrics in the Prometheus text format
-      description: Returns the counters, gauges and histograms of this broker only.
+      description: Returns the counters, gauges and histograms of this broker only. Needs `observe`.
       responses:
         "200":
           description: The metrics.
@@ -8457,8 +9039,14 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/Problem"
+        "401":
+          description: "`unauthenticated`, `token-expired`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
         "403":
-          description: "`origin-not-allowed`"
+          description: "`origin-not-allowed`, `forbidden`"
           content:
             application/problem+json:
               schema:
@@ -8475,7 +9063,7 @@ paths:
       tags:
         - operations
       summary: Move a partition to other brokers
-      description: The new replicas first copy the partition as learners. Then they all become voters in one step, and the old replicas delete their data. Reads and writes continue meanwhile. Listing the same brokers in a different order only changes the preferred leader.
+      description: The new replicas first copy the partition as learners. Then they all become voters in one step, and the old replicas delete their data. Reads and writes continue meanwhile. Listing the same brokers in a different order only changes the preferred leader. Needs `operate`.
       parameters:
         - schema:
             type: string
@@ -8540,8 +9128,14 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/Problem"
+        "401":
+          description: "`unauthenticated`, `token-expired`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
         "403":
-          description: "`origin-not-allowed`"
+          description: "`origin-not-allowed`, `forbidden`"
           content:
             application/problem+json:
               schema:
@@ -8606,7 +9200,7 @@ paths:
       tags:
         - operations
       summary: Move all replicas off a broker
-      description: The broker remains a member but receives no new replicas. You can then shut it down permanently or return it to service. The request is rejected if the other brokers cannot take its replicas.
+      description: The broker remains a member but receives no new replicas. You can then shut it down permanently or return it to service. The request is rejected if the other brokers cannot take its replicas. Needs `operate`.
       parameters:
         - schema:
             type: string
@@ -8650,8 +9244,14 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/Problem"
+        "401":
+          description: "`unauthenticated`, `token-expired`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
         "403":
-          description: "`origin-not-allowed`"
+          description: "`origin-not-allowed`, `forbidden`"
           content:
             application/problem+json:
               schema:
@@ -8697,7 +9297,7 @@ paths:
       tags:
         - operations
       summary: Return a drained broker to service
-      description: Allows new replicas on the broker again. Does nothing if the broker is not drained.
+      description: Allows new replicas on the broker again. Does nothing if the broker is not drained. Needs `operate`.
       parameters:
         - schema:
             type: string
@@ -8730,8 +9330,14 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/Problem"
+        "401":
+          description: "`unauthenticated`, `token-expired`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
         "403":
-          description: "`origin-not-allowed`"
+          description: "`origin-not-allowed`, `forbidden`"
           content:
             application/problem+json:
               schema:
@@ -8772,7 +9378,7 @@ paths:
       tags:
         - cluster
       summary: Finish an upgrade
-      description: Raises the feature level to the highest one that all brokers support. Brokers cannot be downgraded afterwards.
+      description: Raises the feature level to the highest one that all brokers support. Brokers cannot be downgraded afterwards. Needs `operate`.
       responses:
         "204":
           description: The cluster uses that level.
@@ -8795,8 +9401,14 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/Problem"
+        "401":
+          description: "`unauthenticated`, `token-expired`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
         "403":
-          description: "`origin-not-allowed`"
+          description: "`origin-not-allowed`, `forbidden`"
           content:
             application/problem+json:
               schema:
@@ -8831,7 +9443,7 @@ paths:
       tags:
         - operations
       summary: List running and recent operations
-      description: Operations are long-running changes. Lists those that the responding broker knows, newest first.
+      description: Operations are long-running changes. Lists those that the responding broker knows, newest first. Needs `observe`.
       parameters:
         - schema:
             type: integer
@@ -8870,8 +9482,14 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/Problem"
+        "401":
+          description: "`unauthenticated`, `token-expired`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
         "403":
-          description: "`origin-not-allowed`"
+          description: "`origin-not-allowed`, `forbidden`"
           content:
             application/problem+json:
               schema:
@@ -8888,7 +9506,7 @@ paths:
       tags:
         - operations
       summary: Show the progress of an operation
-      description: The cluster keeps the last 1,000 finished operations.
+      description: The cluster keeps the last 1,000 finished operations. Needs `observe`.
       parameters:
         - schema:
             type: string
@@ -8925,8 +9543,14 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/Problem"
+        "401":
+          description: "`unauthenticated`, `token-expired`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
         "403":
-          description: "`origin-not-allowed`"
+          description: "`origin-not-allowed`, `forbidden`"
           content:
             application/problem+json:
               schema:
@@ -8961,7 +9585,7 @@ paths:
       tags:
         - operations
       summary: Cancel an operation
-      description: Replicas that have already moved stay where they are. A move whose new replicas are about to vote is reverted, and counts as cancelled once the previous replicas vote again. A broker that was being drained or removed can receive replicas again.
+      description: Replicas that have already moved stay where they are. A move whose new replicas are about to vote is reverted, and counts as cancelled once the previous replicas vote again. A broker that was being drained or removed can receive replicas again. Needs `operate`.
       parameters:
         - schema:
             type: string
@@ -8998,8 +9622,14 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/Problem"
+        "401":
+          description: "`unauthenticated`, `token-expired`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
         "403":
-          description: "`origin-not-allowed`"
+          description: "`origin-not-allowed`, `forbidden`"
           content:
             application/problem+json:
               schema:
@@ -9034,6 +9664,622 @@ paths:
             application/problem+json:
               schema:
                 $ref: "#/components/schemas/Problem"
+  /v1/whoami:
+    get:
+      operationId: whoAmI
+      tags:
+        - access
+      summary: Show the caller and its grants
+      description: A request without credentials shows what anonymous callers may do.
+      responses:
+        "200":
+          description: The caller.
+          headers:
+            Request-Id:
+              schema:
+                type: string
+                description: Identifies this request in the broker’s log.
+              required: true
+              description: Identifies this request in the broker’s log.
+            Synod-Broker:
+              schema:
+                type: string
+                description: The responding broker.
+              required: true
+              description: The responding broker.
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/Caller"
+        "400":
+          description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "401":
+          description: "`unauthenticated`, `token-expired`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "403":
+          description: "`origin-not-allowed`, `forbidden`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "503":
+          description: "`no-leader`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        default:
+          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `draining`, `internal`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+  /v1/tokens:
+    post:
+      operationId: createToken
+      tags:
+        - access
+      summary: Create a short-lived token for a browser or an end user
+      description: Only a key can create tokens. A token never allows more than its key does at the time of use, so revoking the key also revokes its tokens. Tokens are signed and not stored, so creating one is cheap. Needs credentials, but no particular grant.
+      requestBody:
+        required: false
+        content:
+          application/json:
+            example:
+              grants:
+                - read:stock-eu
+              subject: ada
+            schema:
+              $ref: "#/components/schemas/TokenSpec"
+      responses:
+        "201":
+          description: The token.
+          headers:
+            Request-Id:
+              schema:
+                type: string
+                description: Identifies this request in the broker’s log.
+              required: true
+              description: Identifies this request in the broker’s log.
+            Synod-Broker:
+              schema:
+                type: string
+                description: The responding broker.
+              required: true
+              description: The responding broker.
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/Token"
+        "400":
+          description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`, `malformed-json`, `unknown-field`, `invalid-field`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "401":
+          description: "`unauthenticated`, `token-expired`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "403":
+          description: "`origin-not-allowed`, `forbidden`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "413":
+          description: "`batch-too-large`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "415":
+          description: "`unsupported-media-type`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "422":
+          description: "`invalid-config`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        default:
+          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `draining`, `internal`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+  /v1/keys:
+    post:
+      operationId: createKey
+      tags:
+        - access
+      summary: Create a key
+      description: Once the first key exists, every request needs credentials. The cluster stores only a hash of the secret. Needs `admin`.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            example:
+              name: shop
+              grants:
+                - produce:orders
+                - read:stock-*
+            schema:
+              $ref: "#/components/schemas/KeySpec"
+      responses:
+        "201":
+          description: Created.
+          headers:
+            Request-Id:
+              schema:
+                type: string
+                description: Identifies this request in the broker’s log.
+              required: true
+              description: Identifies this request in the broker’s log.
+            Synod-Broker:
+              schema:
+                type: string
+                description: The responding broker.
+              required: true
+              description: The responding broker.
+            ETag:
+              schema:
+                type: string
+                description: Identifies this revision of the key, for If-Match.
+              required: true
+              description: Identifies this revision of the key, for If-Match.
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/CreatedKey"
+        "400":
+          description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`, `malformed-json`, `unknown-field`, `invalid-field`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "401":
+          description: "`unauthenticated`, `token-expired`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "403":
+          description: "`origin-not-allowed`, `forbidden`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "409":
+          description: "`upgrade-unfinished`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "413":
+          description: "`batch-too-large`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "415":
+          description: "`unsupported-media-type`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "422":
+          description: "`invalid-config`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "503":
+          description: "`no-leader`, `no-quorum`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "504":
+          description: "`outcome-unknown`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        default:
+          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `draining`, `internal`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+    get:
+      operationId: listKeys
+      tags:
+        - access
+      summary: List the keys, without their secrets
+      description: The entry `anonymous` comes first. The keys follow, sorted by id. Needs `admin`.
+      parameters:
+        - schema:
+            type: integer
+            format: int64
+            minimum: 1
+            maximum: 1000
+            default: 100
+            description: The maximum number of items.
+          required: false
+          description: The maximum number of items.
+          name: limit
+          in: query
+        - schema:
+            type: string
+            maxLength: 700
+            description: The `nextPageToken` of the previous page.
+          required: false
+          description: The `nextPageToken` of the previous page.
+          name: pageToken
+          in: query
+      responses:
+        "200":
+          description: A page of keys.
+          headers:
+            Request-Id:
+              schema:
+                type: string
+                description: Identifies this request in the broker’s log.
+              required: true
+              description: Identifies this request in the broker’s log.
+            Synod-Broker:
+              schema:
+                type: string
+                description: The responding broker.
+              required: true
+              description: The responding broker.
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/KeyList"
+        "400":
+          description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`, `invalid-cursor`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "401":
+          description: "`unauthenticated`, `token-expired`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "403":
+          description: "`origin-not-allowed`, `forbidden`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        default:
+          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `draining`, `internal`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+  /v1/keys/{key}:
+    get:
+      operationId: getKey
+      tags:
+        - access
+      summary: Show a key, without its secret
+      description: Returns the view of the responding broker. Needs `admin`.
+      parameters:
+        - schema:
+            type: string
+            pattern: ^(?:[0-9A-Za-z]{12}|anonymous)$
+            description: The 12 characters after `synod_key_`, or `anonymous` for callers without credentials.
+            example: KijqdREQEUr1
+          required: true
+          description: The 12 characters after `synod_key_`, or `anonymous` for callers without credentials.
+          name: key
+          in: path
+      responses:
+        "200":
+          description: The key.
+          headers:
+            Request-Id:
+              schema:
+                type: string
+                description: Identifies this request in the broker’s log.
+              required: true
+              description: Identifies this request in the broker’s log.
+            Synod-Broker:
+              schema:
+                type: string
+                description: The responding broker.
+              required: true
+              description: The responding broker.
+            ETag:
+              schema:
+                type: string
+                description: Identifies this revision of the key, for If-Match.
+              required: true
+              description: Identifies this revision of the key, for If-Match.
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/Key"
+        "400":
+          description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "401":
+          description: "`unauthenticated`, `token-expired`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "403":
+          description: "`origin-not-allowed`, `forbidden`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "404":
+          description: "`not-found`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        default:
+          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `draining`, `internal`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+    patch:
+      operationId: alterKey
+      tags:
+        - access
+      summary: Change the grants, limits, name or expiry of a key
+      description: "A JSON merge patch: omitted fields are unchanged. The change also applies to the key’s tokens and open connections. Give `anonymous` read or produce grants to make topics public. Needs `admin`."
+      parameters:
+        - schema:
+            type: string
+            pattern: ^(?:[0-9A-Za-z]{12}|anonymous)$
+            description: The 12 characters after `synod_key_`, or `anonymous` for callers without credentials.
+            example: KijqdREQEUr1
+          required: true
+          description: The 12 characters after `synod_key_`, or `anonymous` for callers without credentials.
+          name: key
+          in: path
+        - schema:
+            type: string
+            description: Apply the request only if the key still has this ETag.
+          required: false
+          description: Apply the request only if the key still has this ETag.
+          name: if-match
+          in: header
+      requestBody:
+        required: true
+        content:
+          application/merge-patch+json:
+            example:
+              grants:
+                - produce:orders
+            schema:
+              $ref: "#/components/schemas/KeyChange"
+      responses:
+        "200":
+          description: Changed.
+          headers:
+            Request-Id:
+              schema:
+                type: string
+                description: Identifies this request in the broker’s log.
+              required: true
+              description: Identifies this request in the broker’s log.
+            Synod-Broker:
+              schema:
+                type: string
+                description: The responding broker.
+              required: true
+              description: The responding broker.
+            ETag:
+              schema:
+                type: string
+                description: Identifies this revision of the key, for If-Match.
+              required: true
+              description: Identifies this revision of the key, for If-Match.
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/ChangedKey"
+        "400":
+          description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`, `malformed-json`, `unknown-field`, `invalid-field`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "401":
+          description: "`unauthenticated`, `token-expired`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "403":
+          description: "`origin-not-allowed`, `forbidden`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "404":
+          description: "`not-found`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "409":
+          description: "`upgrade-unfinished`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "412":
+          description: "`etag-mismatch`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "413":
+          description: "`batch-too-large`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "415":
+          description: "`unsupported-media-type`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "422":
+          description: "`invalid-config`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "503":
+          description: "`no-leader`, `no-quorum`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "504":
+          description: "`outcome-unknown`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        default:
+          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `draining`, `internal`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+    delete:
+      operationId: revokeKey
+      tags:
+        - access
+      summary: Revoke a key and its tokens
+      description: Responds when all live brokers reject the key and have ended its open connections. This cannot be undone. Needs `admin`.
+      parameters:
+        - schema:
+            type: string
+            pattern: ^(?:[0-9A-Za-z]{12}|anonymous)$
+            description: The 12 characters after `synod_key_`, or `anonymous` for callers without credentials.
+            example: KijqdREQEUr1
+          required: true
+          description: The 12 characters after `synod_key_`, or `anonymous` for callers without credentials.
+          name: key
+          in: path
+        - schema:
+            type: string
+            description: Apply the request only if the key still has this ETag.
+          required: false
+          description: Apply the request only if the key still has this ETag.
+          name: if-match
+          in: header
+      responses:
+        "200":
+          description: Revoked.
+          headers:
+            Request-Id:
+              schema:
+                type: string
+                description: Identifies this request in the broker’s log.
+              required: true
+              description: Identifies this request in the broker’s log.
+            Synod-Broker:
+              schema:
+                type: string
+                description: The responding broker.
+              required: true
+              description: The responding broker.
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/ChangedKey"
+        "400":
+          description: "`malformed-request`, `unknown-parameter`, `invalid-parameter`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "401":
+          description: "`unauthenticated`, `token-expired`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "403":
+          description: "`origin-not-allowed`, `forbidden`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "404":
+          description: "`not-found`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "409":
+          description: "`upgrade-unfinished`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "412":
+          description: "`etag-mismatch`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "422":
+          description: "`invalid-config`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "503":
+          description: "`no-leader`, `no-quorum`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        "504":
+          description: "`outcome-unknown`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
+        default:
+          description: "Any other problem: `request-timeout`, `headers-too-large`, `overloaded`, `draining`, `internal`"
+          content:
+            application/problem+json:
+              schema:
+                $ref: "#/components/schemas/Problem"
   /openapi.json:
     get:
       operationId: getOpenapiJson
@@ -9041,6 +10287,7 @@ paths:
         - management
       summary: Show this document as JSON
       description: For tools that read JSON.
+      security: []
       responses:
         "200":
           description: The document.
@@ -9087,6 +10334,7 @@ paths:
         - management
       summary: Show this document as YAML
       description: For tools and people that read YAML.
+      security: []
       responses:
         "200":
           description: The document.
@@ -9132,6 +10380,7 @@ paths:
         - management
       summary: Show the AsyncAPI document of WebSocket sessions
       description: Describes the frames of `/v1/ws`.
+      security: []
       responses:
         "200":
           description: The document.

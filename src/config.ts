@@ -120,9 +120,9 @@ function check(settings: Settings): BrokerConfig {
   if (isWild(settings.public.host) && settings.publicUrl === undefined) {
     report(`With public.host ${settings.public.host} clients cannot know the address: set publicUrl.`)
   }
-  if (!isLoopback(settings.public.host) && !settings.insecure) {
+  if (!isLoopback(settings.public.host) && secrets.length === 0 && !settings.insecure) {
     report(
-      `public.host ${settings.public.host} is open to other machines and there is no access control yet: set insecure to allow it.`,
+      `public.host ${settings.public.host} is open to other machines, so the broker needs a key, and only the cluster secret can create the first one: set clusterSecretFile.`,
     )
   }
   if (!isLoopback(settings.internal.host) && secrets.length === 0 && !settings.insecureInternal) {

@@ -182,11 +182,11 @@ describe('values', () => {
 })
 
 describe('settings that must fit together', () => {
-  test('refuses a public address off this machine without insecure', () => {
+  test('refuses a public address off this machine without a secret for the first key', () => {
     const flags = { brokerId: '1', 'public.host': '10.0.0.1' }
     assert.match(
       problems({ flags })[0] ?? '',
-      /^public.host 10.0.0.1 is open to other machines .* set insecure/,
+      /^public.host 10.0.0.1 is open to other machines.* set clusterSecretFile/,
     )
     assert.equal(load({ flags: { ...flags, insecure: true } }).config.public.host, '10.0.0.1')
   })

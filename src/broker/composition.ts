@@ -168,6 +168,7 @@ export class Composition {
     await this.#registration.register()
     if (this.#isStopped || this.#isRemoved) return
     this.#isReady = true
+    control.services.access.caughtUp()
     this.damage.start()
     this.#monitors.clock.start()
     hosting.reconcileOrphans()

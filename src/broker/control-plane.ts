@@ -86,7 +86,11 @@ export class ControlPlane {
       case 'topic-deleted':
         this.services.groups.topicsChanged()
         return hosting.deleted(event.topic.name, event.groups)
+      case 'access-changed':
+        return this.services.access.changed()
       case 'broker-changed':
+        // A member that other machines can reach closes a cluster without keys.
+        this.services.access.changed()
         this.#formerPeers.delete(event.broker.id)
         this.#leaving.delete(event.broker.id)
         hosting.storeChanged(event.broker.id)

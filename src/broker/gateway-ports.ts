@@ -47,17 +47,20 @@ export function gatewayPorts(options: {
     topics: {
       find: async (name, options) => services().directory.find(name, options),
       list: (query) => services().directory.list(query),
-      suggest: (name) => options.services()?.directory.suggest(name),
-      create: async (name, spec) => {
+      suggest: (...call) => options.services()?.directory.suggest(...call),
+      create: async (...call) => {
         checkWritable()
-        return services().directory.create(name, spec)
+        return services().directory.create(...call)
       },
-      alter: async (name, change, ifRevision) => services().directory.alter(name, change, ifRevision),
-      delete: async (name, ifRevision) => services().directory.delete(name, ifRevision),
+      alter: async (...call) => services().directory.alter(...call),
+      delete: async (...call) => services().directory.delete(...call),
       describe: async (topic) => describe(topic, await services().inspector.topic(topic)),
       moveLeader: async (topic, partition, to) => services().admin.moveLeader(topic, partition, to),
       trim: async (...request) => services().clientLog.trim(...request),
       paxos: async (topic, partition) => services().inspector.partition(topic, partition),
+    },
+    get access() {
+      return services().access
     },
     operations: operationsPort(services),
     groups: groupsPort(() => {
@@ -100,13 +103,12 @@ function operationsPort(services: () => Services): Ports['operations'] {
   return {
     list: (limit) => services().operations.list(limit),
     find: async (id) => services().operations.find(id),
-    moveReplicas: async (topic, partition, target) =>
-      services().operations.moveReplicas(topic, partition, target),
-    drain: async (broker) => services().operations.drain(broker),
-    remove: async (broker, isForced) => services().operations.remove(broker, isForced),
-    activate: async (broker) => services().operations.activate(broker),
-    finishUpgrade: async () => services().operations.finishUpgrade(),
-    cancel: async (id) => services().operations.cancel(id),
+    moveReplicas: async (...call) => services().operations.moveReplicas(...call),
+    drain: async (...call) => services().operations.drain(...call),
+    remove: async (...call) => services().operations.remove(...call),
+    activate: async (...call) => services().operations.activate(...call),
+    finishUpgrade: async (...call) => services().operations.finishUpgrade(...call),
+    cancel: async (...call) => services().operations.cancel(...call),
   }
 }
 

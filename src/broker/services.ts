@@ -1,4 +1,5 @@
 import { groupService } from '../consumer-groups/service.ts'
+import { AccessService } from '../controller/access/access-service.ts'
 import { ClusterStatus } from '../controller/cluster-status.ts'
 import { ControllerCalls } from '../controller/controller-calls.ts'
 import { Controller } from '../controller/controller.ts'
@@ -11,6 +12,7 @@ import { PartitionLog } from '../partition/log/partition-log.ts'
 import { GroupAdmin } from '../partition/routing/group-admin.ts'
 import { Inspector } from '../partition/routing/inspect.ts'
 import { storeId, type BrokerId } from '../types/ids.ts'
+import { isLoopback, isLoopbackUrl } from '../types/loopback.ts'
 import type { Engine } from './engine.ts'
 import type { Monitors } from './monitors/monitors.ts'
 
@@ -43,6 +45,18 @@ export function buildServices(engine: Engine, group: MetadataGroup, { disk, full
     clientLog: new OwnWritesLog(log),
     calls,
     directory,
+    access: new AccessService({
+      group,
+      controller: calls,
+      calls: router.calls,
+      clock: engine.clock,
+      wallMs: () => engine.time.nowMs(),
+      clusterSecrets: () => engine.secrets.all(),
+      isAlive: (broker) => heartbeats.isAlive(broker),
+      isLocal:
+        isLoopback(config.public.host) && (config.publicUrl === undefined || isLoopbackUrl(config.publicUrl)),
+      isInsecure: config.insecure,
+    }),
     groups: groupService({ ...engine, wallMs: () => engine.time.nowMs(), log, directory, controller: calls }),
     operations: new Operations(group, calls, health),
     admin: new GroupAdmin(engine),

@@ -135,7 +135,7 @@ export const SCHEMA = z.strictObject({
   insecure: z
     .boolean()
     .default(false)
-    .describe('Allow a non-loopback public address, although there is no access control yet.'),
+    .describe('Let other machines use this broker without credentials, as long as the cluster has no key.'),
   insecureInternal: z
     .boolean()
     .default(false)

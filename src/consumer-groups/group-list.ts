@@ -1,3 +1,4 @@
+import { permits } from '../access/requirements.ts'
 import { isTransient } from '../errors.ts'
 import type { GroupQuery } from '../types/consumer-groups.ts'
 import type { GroupPage, GroupSummary } from '../types/group-status.ts'
@@ -43,7 +44,7 @@ export function groupLister(shards: ShardRouter): (query: GroupQuery) => Promise
   return list
 }
 
-async function firstNames(leadership: Leadership, { topicId, prefix, after, limit }: NameQuery) {
+async function firstNames(leadership: Leadership, { topicId, prefix, after, limit, grants }: NameQuery) {
   const { machine, host } = leadership
   await leadership.confirm()
   // This brings the metadata up to date if it lacks one of the topics.
@@ -52,6 +53,7 @@ async function firstNames(leadership: Leadership, { topicId, prefix, after, limi
   for (const { id, name, topicId: own } of machine.groups(topicId)) {
     const topic = host.topics.byId(own)?.name
     if (topic === undefined || !name.startsWith(prefix)) continue
+    if (!permits(grants, 'see-group', { topic, group: name })) continue
     if (after === undefined || byName({ topic, name }, after) > 0) matching.push({ id, topic, name })
   }
   return matching.sort(byName).slice(0, limit)

@@ -43,6 +43,11 @@ export class ControllerCalls {
     return this.#learned(await this.#ask(request))
   }
 
+  /** Like `change`, but does not wait for this broker to apply it. */
+  commit(request: ControllerRequest): Promise<ControllerAnswer> {
+    return this.#ask(request)
+  }
+
   /**
    * Registers this broker's addresses. A broker that was removed while it was down receives no heartbeats and cannot
    * find the controller, so it falls back to asking each voter. `isUnheard` goes straight to that fallback.
@@ -114,8 +119,15 @@ export class ControllerCalls {
   }
 }
 
-/** A repeated delete could hit a new topic of the same name. */
+/** A repeated delete could hit a new topic of the same name. A repeated change of a key could undo its revocation. */
+const NOT_IDEMPOTENT: readonly ControllerRequest['kind'][] = [
+  'deleteTopic',
+  'createKey',
+  'alterKey',
+  'revokeKey',
+]
+
 function effectOf({ kind }: ControllerRequest): CallEffect {
   if (kind === 'position') return 'read-only'
-  return kind === 'deleteTopic' ? 'not-idempotent' : 'idempotent'
+  return NOT_IDEMPOTENT.includes(kind) ? 'not-idempotent' : 'idempotent'
 }

@@ -46,13 +46,15 @@ export class Controller {
     const before = this.#earlierResponse(request, known)
     if (before !== undefined) return before
     await this.#formCluster()
-    const { outcome, slot } = await group.submit(this.#command(request), COMMAND_TIMEOUT_MS)
+    const command = { ...this.#command(request), ...(request.by && { by: request.by }) }
+    const { outcome, slot } = await group.submit(command, COMMAND_TIMEOUT_MS)
     throwIfRefused(outcome)
     return {
       slot,
       created: outcome.kind === 'created' || (outcome.kind === 'repeated' && outcome.created),
       topicId: topicIdOf(outcome),
       operation: outcome.kind === 'operation' ? outcome.operation.id : undefined,
+      key: outcome.kind === 'key' ? outcome.key : undefined,
     }
   }
 
@@ -92,6 +94,9 @@ export class Controller {
       case 'finishUpgrade':
         return finishUpgrade(group.metadata, group.voters)
       case 'activateBroker':
+      case 'createKey':
+      case 'alterKey':
+      case 'revokeKey':
         return request
       case 'registerBroker':
         return { kind: 'registerBroker', broker: request.broker }
@@ -167,13 +172,9 @@ export class Controller {
   }
 
   #existing(name: string): Topic {
-    const { metadata } = this.#options.group
-    const topic = metadata.topic(name)
+    const topic = this.#options.group.metadata.topic(name)
     if (topic !== undefined) return topic
-    const near = metadata.suggest(name)
-    throw new SynodError('topic-not-found', `There is no topic '${name}'.`, {
-      hint: near === undefined ? `Create it: curl -X PUT …/v1/topics/${name}` : `Did you mean '${near}'?`,
-    })
+    throw new SynodError('topic-not-found', `There is no topic '${name}'.`)
   }
 
   /** Prefers live brokers with free disk space. If they are too few, uses all live brokers, then all brokers. */

@@ -1,10 +1,18 @@
+import type { Key } from '../access/keys.ts'
+import type { Author } from '../access/principal.ts'
 import type { BrokerId, TopicId } from '../types/ids.ts'
 import type { BrokerInfo } from '../types/topic.ts'
 import type { TopicConfig } from '../types/topic-settings.ts'
-import type { OperationSpec } from './metadata/commands.ts'
+import type { CommandOf, OperationSpec } from './metadata/commands.ts'
 
-/** A request from any broker to the controller. It travels as JSON. */
-export type ControllerRequest =
+/** A request from any broker to the controller. It travels as JSON. `by` is set if a client made the request. */
+export type ControllerRequest = Request & { readonly by?: Author | undefined }
+
+/** The controller proposes these unchanged. */
+export type AccessRequest = CommandOf<'createKey' | 'alterKey' | 'revokeKey'>
+
+type Request =
+  | AccessRequest
   | {
       readonly kind: 'createTopic'
       readonly name: string
@@ -40,4 +48,6 @@ export interface ControllerAnswer {
   readonly topicId: TopicId | undefined
   /** The operation that was started or cancelled. */
   readonly operation?: string | undefined
+  /** The key that was created, altered or revoked. */
+  readonly key?: Key | undefined
 }

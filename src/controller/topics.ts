@@ -1,3 +1,4 @@
+import type { Author } from '../access/principal.ts'
 import type { InternalTopic } from '../partition/hosting/group-kind.ts'
 import type { TopicId } from '../types/ids.ts'
 import {
@@ -46,12 +47,16 @@ export class TopicDirectory {
     return this.#group.metadata.listTopics(query)
   }
 
-  suggest(name: string): string | undefined {
-    return this.#group.metadata.suggest(name)
+  suggest(name: string, isVisible: (name: string) => boolean): string | undefined {
+    return this.#group.metadata.suggest(name, isVisible)
   }
 
   /** Concurrent requests with default settings share one command, since many producers often auto-create one topic. */
-  async create(name: string, spec: TopicSpec): Promise<{ readonly topic: Topic; readonly created: boolean }> {
+  async create(
+    name: string,
+    spec: TopicSpec,
+    by?: Author,
+  ): Promise<{ readonly topic: Topic; readonly created: boolean }> {
     rejectReserved(name)
     const isPlain =
       spec.partitions === undefined &&
@@ -59,7 +64,7 @@ export class TopicDirectory {
       Object.keys(spec.config).length === 0
     const inFlight = isPlain ? this.#creating.get(name) : undefined
     if (inFlight !== undefined) return inFlight.then(({ topic }) => ({ topic, created: false }))
-    const creating = this.#create(name, spec)
+    const creating = this.#create(name, spec, by)
     if (isPlain) {
       this.#creating.set(name, creating)
       const forget = () => this.#creating.delete(name)
@@ -99,6 +104,7 @@ export class TopicDirectory {
     name: string,
     change: { readonly config: Partial<TopicConfig>; readonly partitions: number | undefined },
     ifRevision: number | undefined,
+    by?: Author,
   ): Promise<Topic> {
     rejectReserved(name)
     const { topicId } = await this.#calls.change({
@@ -108,18 +114,20 @@ export class TopicDirectory {
       config: change.config,
       partitions: change.partitions ?? null,
       ifRevision: ifRevision ?? null,
+      by,
     })
     return this.#mustFind(name, topicId)
   }
 
-  async delete(name: string, ifRevision: number | undefined): Promise<void> {
+  async delete(name: string, ifRevision: number | undefined, by?: Author): Promise<void> {
     rejectReserved(name)
-    await this.#calls.change({ kind: 'deleteTopic', name, ifRevision: ifRevision ?? null })
+    await this.#calls.change({ kind: 'deleteTopic', name, ifRevision: ifRevision ?? null, by })
   }
 
   async #create(
     name: string,
     spec: TopicSpec,
+    by?: Author,
   ): Promise<{ readonly topic: Topic; readonly created: boolean }> {
     const { created, topicId } = await this.#calls.change({
       kind: 'createTopic',
@@ -128,6 +136,7 @@ export class TopicDirectory {
       partitions: spec.partitions ?? null,
       replicationFactor: spec.replicationFactor ?? null,
       config: spec.config,
+      by,
     })
     return { topic: this.#mustFind(name, topicId), created }
   }

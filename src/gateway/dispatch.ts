@@ -2,6 +2,7 @@ import { randomBytes } from 'node:crypto'
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { z } from '@hono/zod-openapi'
 
+import { UNKNOWN_CALLER, type Principal } from '../access/principal.ts'
 import { SynodError } from '../errors.ts'
 import { invariant } from '../types/invariant.ts'
 import type { BodyKind, Endpoint, Route } from './api/endpoint.ts'
@@ -11,6 +12,7 @@ import type { ProduceParts } from './records/append.ts'
 import { namedContentType } from './records/record-draft.ts'
 import { StickyPartitioner, TopicCreator } from './records/topic-lookup.ts'
 import { Admission } from './server/byte-budget.ts'
+import { admit, rejectCredentialsInUrl, withCredentialsHint } from './server/caller.ts'
 import type { GatewayContext, RequestContext } from './server/context.ts'
 import { sendOptions, type OriginGuard } from './server/cors.ts'
 import { checkEncoding, ClientGone, parseQuery, type Body, type BodyReader } from './server/request.ts'
@@ -23,8 +25,11 @@ const REQUEST_ID_PREFIX = randomBytes(6).toString('base64url')
 const JSON_TYPES = ['application/json', 'application/merge-patch+json']
 const NO_PARAMS: readonly string[] = []
 
-/** The context before routing has filled in `params`. */
-type UnroutedContext = Omit<RequestContext, 'params'> & { params: readonly string[] }
+/** The context before the dispatcher has filled in `params` and `principal`. */
+type UnroutedContext = Omit<RequestContext, 'params' | 'principal'> & {
+  params: readonly string[]
+  principal: Principal
+}
 
 /** Routes each request to its endpoint, and turns errors into problem documents. */
 export class Dispatcher {
@@ -69,6 +74,7 @@ export class Dispatcher {
       path,
       search,
       params: NO_PARAMS,
+      principal: UNKNOWN_CALLER,
       host,
     }
     if (this.#gateway.closing.aborted) response.shouldKeepAlive = false
@@ -99,10 +105,17 @@ export class Dispatcher {
         return sendOptions(request, response, methods)
       }
     }
+    rejectCredentialsInUrl(request)
     const { endpoint, queryNames, params } = this.#table.match(method, context.path)
     // Produce handlers write all headers at once, which is faster.
     const isProduce = endpoint.body === 'record' || endpoint.body === 'batch'
     if (!isProduce) setCommonHeaders(response, context)
+    // Nothing is parsed or looked up before this check, so a rejected caller learns nothing.
+    const admitted = admit(context.ports, request, endpoint.route.access, {
+      topic: params[0],
+      group: params[1],
+    })
+    context.principal = admitted instanceof Promise ? await admitted : admitted
     const query = parseQuery(context.search, queryNames)
     context.params = params
     const parts = this.produceParts
@@ -151,7 +164,7 @@ export class Dispatcher {
     const problem = toProblem(error, context.requestId, context.path, isIdempotent)
     if (Array.isArray(problem['allow'])) response.setHeader('Allow', problem['allow'].join(', '))
     if (problem.status === 426) response.setHeader('Upgrade', 'websocket')
-    sendProblem(request, response, problem, this.#gateway.options)
+    sendProblem(request, response, withCredentialsHint(problem, request), this.#gateway.options)
   }
 }
 

@@ -1,3 +1,5 @@
+import type { Access } from '../access/port.ts'
+import type { Author } from '../access/principal.ts'
 import type { ConsumerGroups } from '../types/consumer-groups.ts'
 import type { BrokerId } from '../types/ids.ts'
 import type { Operation } from '../types/operation.ts'
@@ -10,7 +12,8 @@ export type * from '../types/log.ts'
 
 /**
  * Everything that the gateway needs from the broker; tests pass fakes. Each call works at any broker, which forwards it
- * to the leader if necessary. Errors are SynodErrors.
+ * to the leader if necessary. Errors are SynodErrors. A change with an author `by` can also fail with 'forbidden' or
+ * 'unauthenticated', because the metadata checks the author again when it applies the change.
  */
 export interface Ports {
   readonly log: Log
@@ -18,6 +21,8 @@ export interface Ports {
   readonly cluster: ClusterView
   readonly operations: OperationsPort
   readonly groups: ConsumerGroups
+  /** Reading this member throws 'no-leader' until the broker belongs to a cluster. */
+  readonly access: Access
 }
 
 export interface Topics {
@@ -28,17 +33,22 @@ export interface Topics {
   find(name: string, options?: { readonly linearizable: boolean }): Promise<Topic | undefined>
   list(query: TopicQuery): readonly Topic[]
   /** An existing topic with a similar name. */
-  suggest(name: string): string | undefined
+  suggest(name: string, isVisible: (name: string) => boolean): string | undefined
   /** Errors: 'topic-config-differs' {differences}, 'not-enough-brokers', 'invalid-config'. */
-  create(name: string, spec: TopicSpec): Promise<{ readonly topic: Topic; readonly created: boolean }>
+  create(
+    name: string,
+    spec: TopicSpec,
+    by: Author,
+  ): Promise<{ readonly topic: Topic; readonly created: boolean }>
   /** Partitions can only be added. Errors: 'etag-mismatch' if the topic has changed since `ifRevision`. */
   alter(
     name: string,
     change: { readonly config: Partial<TopicConfig>; readonly partitions: number | undefined },
     ifRevision: number | undefined,
+    by: Author,
   ): Promise<Topic>
   /** Error: 'topic-not-found'. */
-  delete(name: string, ifRevision: number | undefined): Promise<void>
+  delete(name: string, ifRevision: number | undefined, by: Author): Promise<void>
   /** The live state of each partition, from its leader. Unknown fields are undefined. */
   describe(topic: Topic): Promise<readonly PartitionState[]>
   /**
@@ -89,15 +99,15 @@ export interface OperationsPort {
   /** Asks the controller if the id is unknown here. */
   find(id: string): Promise<Operation | undefined>
   /** 'reassignment-in-progress', 'not-enough-brokers', 'invalid-config', 'topic-not-found'. */
-  moveReplicas(topic: Topic, partition: number, target: readonly BrokerId[]): Promise<Operation>
+  moveReplicas(topic: Topic, partition: number, target: readonly BrokerId[], by: Author): Promise<Operation>
   /** 'not-found', 'reassignment-in-progress', 'would-lose-quorum', 'not-enough-brokers'. */
-  drain(broker: BrokerId): Promise<Operation>
+  drain(broker: BrokerId, by: Author): Promise<Operation>
   /** The same, and 'invalid-parameter' for a broker that is alive and needs no force. */
-  remove(broker: BrokerId, isForced: boolean): Promise<Operation>
+  remove(broker: BrokerId, isForced: boolean, by: Author): Promise<Operation>
   /** Returns a drained broker to service. 'not-found', 'reassignment-in-progress'. */
-  activate(broker: BrokerId): Promise<void>
+  activate(broker: BrokerId, by: Author): Promise<void>
   /** 'not-found', 'operation-ended'. */
-  cancel(id: string): Promise<Operation>
+  cancel(id: string, by: Author): Promise<Operation>
   /** 'upgrade-unfinished'. */
-  finishUpgrade(): Promise<void>
+  finishUpgrade(by: Author): Promise<void>
 }

@@ -26,6 +26,9 @@ export const PROBLEMS = {
   'invalid-parameter': permanent(400, 'A parameter has an invalid value'),
   'invalid-offset': permanent(400, 'The position is not valid'),
   'invalid-cursor': permanent(400, 'The cursor is not valid'),
+  unauthenticated: permanent(401, 'The credentials are missing or not valid'),
+  'token-expired': permanent(401, 'The token has expired'),
+  forbidden: permanent(403, 'The caller lacks a grant'),
   'origin-not-allowed': permanent(403, 'This origin is not allowed'),
   'producer-fenced': permanent(403, 'A newer epoch has fenced this producer'),
   'topic-not-found': permanent(404, 'The topic does not exist'),
@@ -48,7 +51,7 @@ export const PROBLEMS = {
   'operation-ended': permanent(409, 'The operation has ended'),
   'upgrade-unfinished': permanent(409, 'The cluster’s upgrade is not finished'),
   'offset-mismatch': permanent(412, 'The partition does not end at the expected offset'),
-  'etag-mismatch': permanent(412, 'The topic or group has changed'),
+  'etag-mismatch': permanent(412, 'The resource has changed'),
   'offset-out-of-range': permanent(416, 'The offset is beyond the last record'),
   'record-too-large': permanent(413, 'The record is too large'),
   'batch-too-large': permanent(413, 'The request is too large'),
@@ -106,6 +109,11 @@ const HINTS: Readonly<Record<ErrorCode, string>> = {
   'invalid-offset':
     'Use an offset (single partition only), 0@17,1@12, earliest, latest, -10, time:RFC3339 or cursor:….',
   'invalid-cursor': 'Send the cursor or page token unchanged, or start again from the beginning.',
+  unauthenticated:
+    'Send a key or a token as `Authorization: Bearer …`. The synod command reads it from SYNOD_KEY.',
+  'token-expired': 'Get a new token, then send the request again.',
+  forbidden:
+    'GET /v1/whoami shows your grants. An administrator can add those in `scope` with `synod key alter`.',
   'origin-not-allowed':
     'Add the origin to allowedOrigins, or set publicUrl to the broker’s own name. Clients other than browsers ' +
     'can omit the Origin header.',
@@ -137,7 +145,7 @@ const HINTS: Readonly<Record<ErrorCode, string>> = {
   'offset-mismatch':
     'Read the new records, and check whether your own earlier attempt is among them. If not, retry with ' +
     '`highWatermark` as Expected-Offset.',
-  'etag-mismatch': 'GET the topic or group again, and send its new ETag as If-Match, including the quotes.',
+  'etag-mismatch': 'GET the resource again, and send its new ETag as If-Match, including the quotes.',
   'offset-out-of-range': 'Continue at `highWatermark` or from=latest. Use `wait` to wait for new records.',
   'record-too-large': 'Split the value, or store it elsewhere and produce its URL.',
   'batch-too-large': 'Send smaller requests. Several concurrent batches are as fast as one large batch.',
@@ -224,9 +232,19 @@ export function problemHeaders(problem: Problem): Record<string, string> {
   }
   if (problem.retryAfterMs !== undefined)
     headers['Retry-After'] = String(Math.ceil(problem.retryAfterMs / 1000))
+  const challenge = challengeOf(problem)
+  if (challenge !== undefined) headers['WWW-Authenticate'] = challenge
   if (typeof problem['expectedSeq'] === 'number')
     headers['Producer-Expected-Seq'] = String(problem['expectedSeq'])
   return headers
+}
+
+/** RFC 6750, 3. A request without credentials gets no error code. */
+function challengeOf({ code, scope }: Problem): string | undefined {
+  const needed = typeof scope === 'string' && scope !== '' ? `, scope="${scope}"` : ''
+  if (code === 'forbidden') return `Bearer realm="synod", error="insufficient_scope"${needed}`
+  if (code !== 'unauthenticated' && code !== 'token-expired') return undefined
+  return `Bearer realm="synod"${scope === undefined ? ', error="invalid_token"' : needed}`
 }
 
 /** Ranks failures: an unknown outcome (504, 500) is worst, then unavailability (503), then the rest. */

@@ -68,6 +68,8 @@ export interface ConsumerGroups {
 }
 
 export interface GroupQuery {
+  /** The caller's grants. The list has only the groups that they allow it to see. */
+  readonly grants: readonly string[]
   readonly topic: Topic | undefined
   readonly prefix: string
   readonly after: { readonly topic: string; readonly name: string } | undefined

@@ -7,3 +7,8 @@ export function isLoopback(host = ''): boolean {
 export function isLocalhost(host: string): boolean {
   return host === 'localhost' || host === '127.0.0.1' || host === '::1'
 }
+
+/** Whether a URL names this machine. */
+export function isLoopbackUrl(url: string): boolean {
+  return isLoopback(/^https?:\/\/(?:\[([^\]]*)\]|([^:/]*))(?::\d*)?(?:\/|$)/.exec(url)?.slice(1).join(''))
+}

@@ -3,6 +3,8 @@ import { readFileSync } from 'node:fs'
 import { test } from 'node:test'
 import { WebSocket } from 'ws'
 import { parse } from 'yaml'
+import { clusterSecretToken } from '../../src/access/tokens.ts'
+import { bearer, devSecret } from '../access/secured-cluster.ts'
 import { startDev } from '../support/dev-cluster.ts'
 import { eventually, within } from '../support/eventually.ts'
 import { pluck } from '../support/lists.ts'
@@ -39,6 +41,8 @@ interface Known {
   readonly etag: string
   readonly operation: string
   readonly delivery: string
+  /** The id and the secret of the key that the examples have created. */
+  readonly key: { readonly id: string; readonly key: string } | undefined
 }
 
 /** Examples that are expected to fail. */
@@ -53,6 +57,8 @@ const REFUSED: Readonly<Record<string, number>> = {
 const FIRST = ['createTopic', 'moveReplicas', 'createGroup']
 /** These run last, because they are destructive. */
 const LAST = ['deleteGroup', 'drainBroker', 'undrainBroker', 'removeBroker', 'deleteTopic']
+/** These run after all others, because the first key closes the cluster. */
+const WITH_KEY = ['createKey', 'createToken', 'listKeys', 'getKey', 'alterKey', 'revokeKey']
 
 /** The request of an operation with every example that the document has for it. */
 function requestOf(method: string, path: string, operation: Operation, known: Known) {
@@ -64,7 +70,12 @@ function requestOf(method: string, path: string, operation: Operation, known: Kn
     if (place === 'path')
       assert.notEqual(example, undefined, `${operation.operationId} has no example for ${name}`)
     if (example === undefined) continue
-    const value = name === 'if-match' ? known.etag : name === 'operation' ? known.operation : `${example}`
+    const value =
+      {
+        'if-match': known.etag,
+        operation: known.operation,
+        key: place === 'path' ? known.key?.id : undefined,
+      }[name] ?? `${example}`
     if (place === 'path') address = address.replace(`{${name}}`, encodeURIComponent(value))
     else if (place === 'query') query.set(name, value)
     else headers[name] = value
@@ -81,8 +92,9 @@ function requestOf(method: string, path: string, operation: Operation, known: Kn
 
 test('the documented example of every operation works', async (t) => {
   // One more than a topic has replicas, so that the broker of the examples can be spared.
-  const { broker } = await startDev(t, { brokers: 4 })
+  const { broker, folder } = await startDev(t, { brokers: 4 })
   const { url } = broker('4')
+  let key: Known['key']
   let operation = 'op1'
   let delivery = ''
 
@@ -90,7 +102,12 @@ test('the documented example of every operation works', async (t) => {
   for (const { method, path, operation: described } of ordered) {
     const { operationId, responses } = described
     const etag = (await call(url, '/v1/topics/orders')).headers.get('etag') ?? ''
-    const { address, init } = requestOf(method, path, described, { etag, operation, delivery })
+    const { address, init } = requestOf(method, path, described, { etag, operation, delivery, key })
+    if (key !== undefined)
+      Object.assign(
+        init.headers,
+        bearer(operationId === 'createToken' ? key.key : clusterSecretToken(devSecret(folder))),
+      )
     if (operationId === 'subscribeTopic' || operationId === 'openSession') {
       await opens(`${url.replace('http', 'ws')}${address}`, init.headers)
       continue
@@ -102,6 +119,7 @@ test('the documented example of every operation works', async (t) => {
     assert.ok(String(response.status) in responses, what)
     assert.equal(response.ok ? undefined : response.status, REFUSED[operationId], what)
     if (operationId === 'createTopic') await fill(url)
+    if (operationId === 'createKey') key = JSON.parse(text) as Known['key']
     delivery = response.headers.get('synod-delivery') ?? delivery
     const started = /op\d+$/.exec(response.headers.get('location') ?? '')
     if (started === null) continue
@@ -171,7 +189,7 @@ test('the documented frame examples work', async (t) => {
 
 function rankOf({ operationId }: Operation): number {
   const place = FIRST.indexOf(operationId)
-  return place === -1 ? LAST.indexOf(operationId) : place - FIRST.length - 1
+  return place === -1 ? [...LAST, ...WITH_KEY].indexOf(operationId) : place - FIRST.length - 1
 }
 
 /** The examples need more than 100 records in partition 0. */

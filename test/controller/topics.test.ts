@@ -102,7 +102,10 @@ test('an unknown topic is not found, and a similar name is suggested', async (t)
   await cluster.finish(directory(1).create('orders', PLAIN))
   for (const id of cluster.ids) {
     assert.equal(await cluster.finish(directory(id).find('ordres')), undefined)
-    assert.equal(directory(id).suggest('ordres'), 'orders')
+    assert.equal(
+      directory(id).suggest('ordres', () => true),
+      'orders',
+    )
   }
 })
 

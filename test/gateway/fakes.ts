@@ -5,6 +5,7 @@ import { ByteBudget } from '../../src/gateway/server/byte-budget.ts'
 import type { RequestContext } from '../../src/gateway/server/context.ts'
 import { brokerId, type BrokerId } from '../../src/types/ids.ts'
 import type { BrokerStatus } from '../../src/types/status.ts'
+import { openAccess } from '../support/access.ts'
 import { pluck } from '../support/lists.ts'
 import { FakeLog } from './fake-log.ts'
 import { FakeOperations } from './fake-operations.ts'
@@ -81,6 +82,7 @@ export function fakePorts(brokerCount = 3): FakePorts {
     log,
     cluster,
     groups: NO_GROUPS,
+    access: openAccess(),
     operations: new FakeOperations(ids),
     topics: new FakeTopics(log, ids),
   }
@@ -110,6 +112,7 @@ export function fakeContext(ports: FakePorts, errors: unknown[] = []): RequestCo
     responses: new ByteBudget(1024),
     ingests: new ByteBudget(1024),
     requestId: 'r1',
+    principal: ports.access.resolve({ kind: 'anonymous', isRemote: false }),
     path: '/',
     search: '',
     params: [],

@@ -11,6 +11,7 @@ export const COMMAND_BYTES_MAX = 256 * 1024
 const UNKNOWN_CODES = ['invalid_union', 'unrecognized_keys', 'invalid_value']
 /** Logs of level 1 may hold invalid values, which every broker rejected on apply. Later controllers never propose them. */
 const VALIDATED_LEVEL: FeatureLevel = 2
+const ACCESS_LEVEL: FeatureLevel = 2
 
 /** A command is stored as one JSON object, the body of a DATA entry. */
 export function encodeCommand(command: Command): Uint8Array {
@@ -23,7 +24,9 @@ export function encodeCommand(command: Command): Uint8Array {
  * Encodes a command so that every broker that supports `level` can apply it. All proposals pass through here.
  * Errors: 'upgrade-unfinished', 'invalid-config', 'malformed-request'.
  */
-export function encodeProposal(command: Command, level: number): Uint8Array {
+export function encodeProposal(proposed: Command, level: number): Uint8Array {
+  // No key can exist below this level, so there is no author to check.
+  const command = 'by' in proposed && level < ACCESS_LEVEL ? { ...proposed, by: undefined } : proposed
   const invalid = invalidSetting(command)
   if (invalid !== undefined) throw configError(invalid)
   // A newer broker may forward a request that this version cannot read. In the log, it would stop this broker.

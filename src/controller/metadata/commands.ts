@@ -1,4 +1,6 @@
 import { z } from 'zod'
+import { GRANT, GRANTS_MAX } from '../../access/grants.ts'
+import { KEY_ID, KEY_NAME } from '../../access/keys.ts'
 import type { FeatureLevel } from '../../types/feature-level.ts'
 import { brokerId, GROUP_ID_MAX, groupId, storeId } from '../../types/ids.ts'
 import { DEFAULT_TOPIC_CONFIG, topicSettings, type TopicConfig } from '../../types/topic-settings.ts'
@@ -25,6 +27,17 @@ const requestId = z.string().min(1).max(64)
 /** The first replica is the preferred leader. */
 const replicas = z.array(broker).min(1).max(REPLICATION_FACTOR_MAX).readonly()
 const partitions = z.array(replicas).min(1).max(PARTITIONS_PER_TOPIC_MAX).readonly()
+
+/** Set if a client requested the command. See `authorProblem`. */
+const by = z.strictObject({ principal: z.string().max(512), keyId: z.string().max(64).optional() }).optional()
+const keyId = z.string().regex(KEY_ID)
+const keyName = z.string().regex(KEY_NAME)
+const grants = z.array(z.string().regex(GRANT)).max(GRANTS_MAX).readonly()
+
+function limits<Value extends z.ZodType>(value: Value) {
+  const rates = { requestsPerSecond: value, produceBytesPerSecond: value, readBytesPerSecond: value }
+  return z.strictObject({ ...rates, streams: value, partitions: value }).partial()
+}
 
 /** Checks only types. topic-config.ts checks the bounds, with messages for users. */
 const configChange = z
@@ -70,7 +83,7 @@ export const COMMANDS = [
     level: level.optional(),
     founders: replicas.optional(),
   }),
-  command('raiseLevel', 1, { level }),
+  command('raiseLevel', 1, { level, by }),
   // Sent at every start of a broker.
   command('registerBroker', 1, {
     broker: z.strictObject({
@@ -87,7 +100,7 @@ export const COMMANDS = [
   // Requests that `store` take over the votes of the broker's lost store.
   command('replaceStore', 1, { broker, store: storeText }),
   // Lets a drained broker receive replicas again.
-  command('activateBroker', 1, { broker }),
+  command('activateBroker', 1, { broker, by }),
 
   command('createTopic', 1, {
     name,
@@ -102,6 +115,7 @@ export const COMMANDS = [
       replicationFactor: whole.optional(),
       config: configChange,
     }),
+    by,
   }),
   command('alterTopic', 1, {
     name,
@@ -110,10 +124,11 @@ export const COMMANDS = [
     config: configChange.optional(),
     // Applies only if the topic has exactly `after` partitions.
     addPartitions: z.strictObject({ after: whole, replicas: partitions }).optional(),
+    by,
   }),
-  command('deleteTopic', 1, { name, ifRevision: whole.optional(), topicId: topicId.optional() }),
+  command('deleteTopic', 1, { name, ifRevision: whole.optional(), topicId: topicId.optional(), by }),
 
-  command('startOperation', 1, { requestId, startedAtMs: whole, wish: operationSpec }),
+  command('startOperation', 1, { requestId, startedAtMs: whole, wish: operationSpec, by }),
   // Starts to move one partition for an operation on a broker, if the partition is still in `configuration`.
   command('changeReplicas', 1, { operation, group, configuration: whole, target: replicas }),
   // Gives up a move whose new broker is down, so that another broker can be chosen.
@@ -129,7 +144,7 @@ export const COMMANDS = [
     stores: z.array(store).max(REPLICATION_FACTOR_MAX).readonly().optional(),
     atMs: whole,
   }),
-  command('cancelOperation', 1, { operation, atMs: whole }),
+  command('cancelOperation', 1, { operation, atMs: whole, by }),
   command('endOperation', 1, {
     operation,
     state: z.enum(['done', 'failed']),
@@ -151,6 +166,33 @@ export const COMMANDS = [
     isLast: z.boolean(),
     atMs: whole,
   }),
+
+  command('createKey', 2, {
+    key: z.strictObject({
+      id: keyId,
+      hash: z.string().length(43),
+      name: keyName,
+      grants,
+      limits: limits(whole),
+      expiresAtMs: whole.optional(),
+      createdAtMs: whole,
+    }),
+    by,
+  }),
+  command('alterKey', 2, {
+    id: keyId,
+    ifRevision: whole.optional(),
+    change: z
+      .strictObject({
+        name: keyName,
+        grants,
+        limits: limits(whole.nullable()),
+        expiresAtMs: whole.nullable(),
+      })
+      .partial(),
+    by,
+  }),
+  command('revokeKey', 2, { id: keyId, ifRevision: whole.optional(), by }),
 ] as const
 
 export type Command = Readonly<z.output<(typeof COMMANDS)[number]['schema']>>

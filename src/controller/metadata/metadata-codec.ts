@@ -1,4 +1,5 @@
 import { Buffer } from 'node:buffer'
+import type { Key } from '../../access/keys.ts'
 import { invariant } from '../../types/invariant.ts'
 import type { Member, PartitionPlacement } from '../../types/topic.ts'
 import { DEFAULT_TOPIC_CONFIG, topicSettings } from '../../types/topic-settings.ts'
@@ -19,6 +20,7 @@ import type { TopicEntry } from './topic-table.ts'
  * | 3   | topic name           | TopicEntry     |
  * | 4   | u32 operation number | OperationEntry |
  * | 5   | u48 number           | FormerRequest  |
+ * | 6   | key id               | Key            |
  *
  * Decoding fills in defaults for fields that older versions did not write.
  */
@@ -27,6 +29,7 @@ const BROKER = 2
 const TOPIC = 3
 const OPERATION = 4
 const FORMER_REQUEST = 5
+const KEY = 6
 
 export type StoredEntry =
   | { readonly kind: 'cluster'; readonly cluster: ClusterEntry }
@@ -34,6 +37,7 @@ export type StoredEntry =
   | { readonly kind: 'topic'; readonly entry: TopicEntry }
   | { readonly kind: 'operation'; readonly entry: OperationEntry }
   | { readonly kind: 'former-request'; readonly entry: FormerRequest }
+  | { readonly kind: 'key'; readonly key: Key }
 
 /** An undefined entry deletes the row. */
 function rowOf(key: Buffer, entry: object | undefined): Row {
@@ -65,15 +69,20 @@ export function formerRequestRow(number: number, entry: FormerRequest | undefine
   return rowOf(key, entry)
 }
 
+export function keyRow(id: string, key: Key | undefined): Row {
+  return rowOf(Buffer.concat([Buffer.of(KEY), Buffer.from(id)]), key)
+}
+
 /** All rows as of now, in key order. Entries are immutable, so topics, the bulk of them, can be encoded later. */
 export function checkpointRows(tables: Tables): Iterable<Row> {
-  const { cluster, members, topics, operations, formerRequests } = tables
+  const { cluster, members, topics, operations, formerRequests, access } = tables
   if (cluster.clusterId === '') return []
   const first = [clusterRow(cluster), ...members.all().map(brokerRow)]
   const entries = Array.from(topics.all(), ({ name }) => topics.get(name)!)
   const last = [
     ...operations.entries().map((entry) => operationRow(entry.operation.id, entry)),
     ...formerRequests.entries().map((entry) => formerRequestRow(entry.number, entry)),
+    ...access.keys().map((key) => keyRow(key.id, key)),
   ]
   return (function* () {
     yield* first
@@ -103,6 +112,8 @@ export function decodeRow(row: Row): StoredEntry {
     }
     case FORMER_REQUEST:
       return { kind: 'former-request', entry: value as FormerRequest }
+    case KEY:
+      return { kind: 'key', key: value as Key }
     default:
       invariant(row.key[0] === TOPIC, 'Rows of the metadata have a known tag.', row.key[0])
       return { kind: 'topic', entry: readTopic(value as TopicEntry) }

@@ -10,6 +10,8 @@ import {
   type Row,
   type StateMachine,
 } from '../../partition/replica/state-machine.ts'
+import { ACCESS_HANDLERS, authorProblem } from '../access/access-commands.ts'
+import type { AccessTable } from '../access/access-table.ts'
 import { decodeCommand } from './command-codec.ts'
 import type { Command, CommandOf } from './commands.ts'
 import {
@@ -18,6 +20,7 @@ import {
   clusterRow,
   decodeRow,
   formerRequestRow,
+  keyRow,
   operationRow,
   topicRow,
 } from './metadata-codec.ts'
@@ -43,9 +46,10 @@ const HANDLERS: { readonly [Kind in Command['kind']]: Handler<Kind> } = {
   alterTopic: applyTopicCommand,
   deleteTopic: applyTopicCommand,
   ...OPERATION_HANDLERS,
+  ...ACCESS_HANDLERS,
 }
 
-/** The cluster's topics, brokers and operations, as a deterministic state machine. */
+/** The cluster's topics, brokers, operations and keys, as a deterministic state machine. */
 export class Metadata implements StateMachine<MetadataApplied> {
   /** The feature levels that this broker supports. */
   readonly supportedLevels: LevelRange
@@ -77,6 +81,10 @@ export class Metadata implements StateMachine<MetadataApplied> {
     return this.#tables.cluster.clusterId
   }
 
+  get access(): Pick<AccessTable, 'isEmpty' | 'key' | 'keyByHash' | 'keys'> {
+    return this.#tables.access
+  }
+
   get partitionCount(): number {
     return this.#tables.topics.partitionCount
   }
@@ -99,8 +107,8 @@ export class Metadata implements StateMachine<MetadataApplied> {
   }
 
   /** The name of a similar topic, for "did you mean". */
-  suggest(name: string): string | undefined {
-    return this.#tables.topics.suggest(name)
+  suggest(name: string, isVisible: (name: string) => boolean): string | undefined {
+    return this.#tables.topics.suggest(name, isVisible)
   }
 
   partition(group: GroupId): { readonly topic: Topic; readonly placement: PartitionPlacement } | undefined {
@@ -191,6 +199,8 @@ export class Metadata implements StateMachine<MetadataApplied> {
       return refused({ code: 'malformed-request', detail: 'The entry is not a command.' })
     if (this.clusterId === '' && command.kind !== 'formCluster')
       return refused({ code: 'internal', detail: 'The cluster is not formed yet.' })
+    const problem = authorProblem(command, this.#tables.access)
+    if (problem !== undefined) return refused(problem)
     return (HANDLERS[command.kind] as Handler<Command['kind']>)(command, this.#tables)
   }
 
@@ -207,6 +217,7 @@ export class Metadata implements StateMachine<MetadataApplied> {
     for (const [number, entry] of this.#tables.formerRequests.takeChanged())
       rows.push(formerRequestRow(number, entry))
     for (const [name, entry] of this.#tables.topics.takeChanged()) rows.push(topicRow(name, entry))
+    for (const [id, key] of this.#tables.access.takeChangedKeys()) rows.push(keyRow(id, key))
     this.#storedCluster = this.#tables.cluster
     return rows
   }
@@ -232,6 +243,7 @@ export class Metadata implements StateMachine<MetadataApplied> {
       else if (stored.kind === 'broker') this.#tables.members.restore(stored.broker)
       else if (stored.kind === 'operation') this.#tables.operations.restore(stored.entry)
       else if (stored.kind === 'former-request') this.#tables.formerRequests.restore(stored.entry)
+      else if (stored.kind === 'key') this.#tables.access.restoreKey(stored.key)
       else this.#tables.topics.restore(stored.entry)
       // The level is in the first row, so this stops before rows that only a newer version can read.
       this.#checkLevel()

@@ -1,3 +1,4 @@
+import type { Key } from '../../access/keys.ts'
 import type { LevelRange } from '../../types/feature-level.ts'
 import type { GroupId, TopicId } from '../../types/ids.ts'
 import type { Operation } from '../../types/operation.ts'
@@ -40,6 +41,8 @@ export type MetadataOutcome =
   | { readonly kind: 'etag-mismatch'; readonly topic: Topic }
   /** The operation after the command. */
   | { readonly kind: 'operation'; readonly operation: Operation }
+  /** The key after the command, or its last state if it was revoked. */
+  | { readonly kind: 'key'; readonly key: Key }
   | { readonly kind: 'carried-out' }
   /** The command's precondition no longer holds. Nothing changed. */
   | { readonly kind: 'outdated' }
@@ -47,6 +50,7 @@ export type MetadataOutcome =
 /** A change that each broker must act on. `topic` is the state after the command, or the last state if deleted. */
 export type MetadataEvent =
   | { readonly kind: 'cluster-formed'; readonly clusterId: string }
+  | { readonly kind: 'access-changed' }
   | { readonly kind: 'broker-changed'; readonly broker: Member }
   | { readonly kind: 'broker-removed'; readonly broker: Member }
   | {

@@ -1,5 +1,6 @@
 import type { BrokerId } from '../../types/ids.ts'
 import type { Operation, OperationSubject } from '../../types/operation.ts'
+import { AccessTable } from '../access/access-table.ts'
 import { MemberTable } from './member-table.ts'
 import { operationId, OperationTable } from './operation-table.ts'
 import { FormerRequests } from './request-history.ts'
@@ -31,6 +32,7 @@ export class Tables {
   readonly members = new MemberTable()
   readonly operations = new OperationTable()
   readonly formerRequests = new FormerRequests()
+  readonly access = new AccessTable()
 
   /** Reserves `count` ids and returns the first. Ids are never reused. */
   allocate(counter: 'nextGroup' | 'nextTopic' | 'nextOperation', count = 1): number {

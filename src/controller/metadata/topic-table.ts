@@ -135,12 +135,14 @@ export class TopicTable {
     return found
   }
 
-  suggest(name: string): string | undefined {
+  suggest(name: string, isVisible: (name: string) => boolean): string | undefined {
     const place = this.#lowerBound(name)
     const half = Math.ceil(SUGGESTION_LETTERS_MAX / 2 / Math.max(1, name.length))
     return suggestName(
       name,
-      this.#names.slice(Math.max(0, place - half), place + half).filter((near) => !isInternalTopic(near)),
+      this.#names
+        .slice(Math.max(0, place - half), place + half)
+        .filter((near) => !isInternalTopic(near) && isVisible(near)),
     )
   }
 

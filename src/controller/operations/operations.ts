@@ -1,3 +1,4 @@
+import type { Author } from '../../access/principal.ts'
 import type { BrokerId } from '../../types/ids.ts'
 import { invariant } from '../../types/invariant.ts'
 import type { Operation } from '../../types/operation.ts'
@@ -37,34 +38,39 @@ export class Operations {
     return withLiveStatus(operation, liveViewOf(this.#group.metadata, this.#health))
   }
 
-  moveReplicas(topic: Topic, partition: number, target: readonly BrokerId[]): Promise<Operation> {
-    return this.#start({ kind: 'move-replicas', topic: topic.name, topicId: topic.id, partition, target })
+  moveReplicas(
+    topic: Topic,
+    partition: number,
+    target: readonly BrokerId[],
+    by?: Author,
+  ): Promise<Operation> {
+    return this.#start({ kind: 'move-replicas', topic: topic.name, topicId: topic.id, partition, target }, by)
   }
 
-  drain(broker: BrokerId): Promise<Operation> {
-    return this.#start({ kind: 'drain-broker', broker })
+  drain(broker: BrokerId, by?: Author): Promise<Operation> {
+    return this.#start({ kind: 'drain-broker', broker }, by)
   }
 
-  remove(broker: BrokerId, isForced: boolean): Promise<Operation> {
-    return this.#start({ kind: 'remove-broker', broker, isForced })
+  remove(broker: BrokerId, isForced: boolean, by?: Author): Promise<Operation> {
+    return this.#start({ kind: 'remove-broker', broker, isForced }, by)
   }
 
   /** Lets a drained broker receive replicas again. */
-  async activate(broker: BrokerId): Promise<void> {
-    await this.#calls.change({ kind: 'activateBroker', broker })
+  async activate(broker: BrokerId, by?: Author): Promise<void> {
+    await this.#calls.change({ kind: 'activateBroker', broker, by })
   }
 
   /** Raises the feature level now. Error: 'upgrade-unfinished' if a broker is too old. */
-  async finishUpgrade(): Promise<void> {
-    await this.#calls.change({ kind: 'finishUpgrade' })
+  async finishUpgrade(by?: Author): Promise<void> {
+    await this.#calls.change({ kind: 'finishUpgrade', by })
   }
 
-  cancel(id: string): Promise<Operation> {
-    return this.#change({ kind: 'cancelOperation', operation: id })
+  cancel(id: string, by?: Author): Promise<Operation> {
+    return this.#change({ kind: 'cancelOperation', operation: id, by })
   }
 
-  #start(spec: OperationSpec): Promise<Operation> {
-    return this.#change({ kind: 'startOperation', requestId: this.#calls.newRequestId(), wish: spec })
+  #start(spec: OperationSpec, by: Author | undefined): Promise<Operation> {
+    return this.#change({ kind: 'startOperation', requestId: this.#calls.newRequestId(), wish: spec, by })
   }
 
   async #change(request: ControllerRequest): Promise<Operation> {

@@ -1,3 +1,4 @@
+import { permits } from '../../access/requirements.ts'
 import { SynodError } from '../../errors.ts'
 import type { Health } from '../../types/status.ts'
 import { brokerListSchema, brokerSchema, clusterSchema, healthSchema } from '../api/cluster-schemas.ts'
@@ -14,6 +15,7 @@ export const CLUSTER_ENDPOINTS: readonly Endpoint[] = [
       path: '/v1/cluster',
       operationId: 'getCluster',
       tags: ['cluster'],
+      access: 'credentials',
       summary: 'Show the cluster and its controller',
       description: 'Returns the view of the responding broker.',
       responses: {
@@ -43,6 +45,7 @@ export const CLUSTER_ENDPOINTS: readonly Endpoint[] = [
       path: '/v1/brokers',
       operationId: 'listBrokers',
       tags: ['cluster'],
+      access: 'credentials',
       summary: 'List the brokers',
       description: 'Lists all members, sorted by id. Removed brokers are not included.',
       responses: {
@@ -61,6 +64,7 @@ export const CLUSTER_ENDPOINTS: readonly Endpoint[] = [
       path: '/v1/brokers/{broker}',
       operationId: 'getBroker',
       tags: ['cluster'],
+      access: 'credentials',
       summary: 'Show a broker',
       description: 'Returns one entry of the broker list.',
       request: {
@@ -115,6 +119,7 @@ export const CLUSTER_ENDPOINTS: readonly Endpoint[] = [
       path: '/metrics',
       operationId: 'getMetrics',
       tags: ['management'],
+      access: 'observe',
       summary: 'Show metrics in the Prometheus text format',
       description: 'Returns the counters, gauges and histograms of this broker only.',
       responses: {
@@ -139,6 +144,7 @@ function probe({ check, ...route }: Probe): Endpoint {
       ...route,
       method: 'get',
       tags: ['management'],
+      access: 'public',
       responses: {
         200: jsonResponse('The check passed.', healthSchema),
         503: jsonResponse('The check failed. See `reason`.', healthSchema),
@@ -147,8 +153,10 @@ function probe({ check, ...route }: Probe): Endpoint {
     },
     handle: (c) => {
       const { isOk, reason, clockWarning } = check(c.env.ports.cluster.health(), c.env.closing.aborted)
-      if (isOk) return c.json({ status: 'ok' as const, clockWarning }, 200)
-      return c.json({ status: 'unavailable' as const, reason, clockWarning }, 503)
+      // The texts name other brokers. A starting broker knows no keys, so it also shows them to its own machine.
+      const isShown = c.env.isLocal || permits(c.env.principal.grants, 'observe')
+      if (isOk) return c.json({ status: 'ok' as const, ...(isShown && { clockWarning }) }, 200)
+      return c.json({ status: 'unavailable' as const, ...(isShown && { reason, clockWarning }) }, 503)
     },
   })
 }

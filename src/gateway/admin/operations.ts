@@ -1,5 +1,6 @@
 import { z } from '@hono/zod-openapi'
 
+import { authorOf } from '../../access/principal.ts'
 import { SynodError, type ErrorCode } from '../../errors.ts'
 import { brokerId, type BrokerId } from '../../types/ids.ts'
 import type { Operation } from '../../types/operation.ts'
@@ -54,6 +55,7 @@ export const OPERATION_ENDPOINTS: readonly Endpoint[] = [
       path: '/v1/topics/{topic}/partitions/{partition}/replicas',
       operationId: 'moveReplicas',
       tags: ['operations'],
+      access: 'operate',
       summary: 'Move a partition to other brokers',
       description:
         'The new replicas first copy the partition as learners. Then they all become voters in one step, and the ' +
@@ -79,7 +81,7 @@ export const OPERATION_ENDPOINTS: readonly Endpoint[] = [
       const { operations } = c.env.ports
       const { topic, partition } = await findTopicPartition(c.env, c.req.valid('param'))
       const target = c.req.valid('json').brokers.map((id) => namedBroker(id, 'not-enough-brokers'))
-      const operation = await operations.moveReplicas(topic, partition, target)
+      const operation = await operations.moveReplicas(topic, partition, target, authorOf(c.env.principal))
       return c.json(operationJson(operation), 202, locationOf(operation))
     },
   }),
@@ -89,6 +91,7 @@ export const OPERATION_ENDPOINTS: readonly Endpoint[] = [
       path: '/v1/brokers/{broker}',
       operationId: 'removeBroker',
       tags: ['operations'],
+      access: 'operate',
       summary: 'Remove a broker from the cluster',
       description:
         'Moves all replicas to other brokers; then the broker shuts down. A permanently lost broker needs ' +
@@ -108,7 +111,7 @@ export const OPERATION_ENDPOINTS: readonly Endpoint[] = [
     handle: async (c) => {
       const broker = namedBroker(c.req.valid('param').broker)
       const isForced = c.req.valid('query').force === 'true'
-      const operation = await c.env.ports.operations.remove(broker, isForced)
+      const operation = await c.env.ports.operations.remove(broker, isForced, authorOf(c.env.principal))
       return c.json(operationJson(operation), 202, locationOf(operation))
     },
   }),
@@ -118,6 +121,7 @@ export const OPERATION_ENDPOINTS: readonly Endpoint[] = [
       path: '/v1/brokers/{broker}/drain',
       operationId: 'drainBroker',
       tags: ['operations'],
+      access: 'operate',
       summary: 'Move all replicas off a broker',
       description:
         'The broker remains a member but receives no new replicas. You can then shut it down permanently or ' +
@@ -127,7 +131,7 @@ export const OPERATION_ENDPOINTS: readonly Endpoint[] = [
     },
     handle: async (c) => {
       const broker = namedBroker(c.req.valid('param').broker)
-      const operation = await c.env.ports.operations.drain(broker)
+      const operation = await c.env.ports.operations.drain(broker, authorOf(c.env.principal))
       return c.json(operationJson(operation), 202, locationOf(operation))
     },
   }),
@@ -137,6 +141,7 @@ export const OPERATION_ENDPOINTS: readonly Endpoint[] = [
       path: '/v1/brokers/{broker}/drain',
       operationId: 'undrainBroker',
       tags: ['operations'],
+      access: 'operate',
       summary: 'Return a drained broker to service',
       description: 'Allows new replicas on the broker again. Does nothing if the broker is not drained.',
       request: { params: brokerParams },
@@ -146,7 +151,10 @@ export const OPERATION_ENDPOINTS: readonly Endpoint[] = [
       },
     },
     handle: async (c) => {
-      await c.env.ports.operations.activate(namedBroker(c.req.valid('param').broker))
+      await c.env.ports.operations.activate(
+        namedBroker(c.req.valid('param').broker),
+        authorOf(c.env.principal),
+      )
       return c.body(null, 204)
     },
   }),
@@ -156,6 +164,7 @@ export const OPERATION_ENDPOINTS: readonly Endpoint[] = [
       path: '/v1/cluster/upgrade',
       operationId: 'finishUpgrade',
       tags: ['cluster'],
+      access: 'operate',
       summary: 'Finish an upgrade',
       description:
         'Raises the feature level to the highest one that all brokers support. Brokers cannot be downgraded afterwards.',
@@ -165,7 +174,7 @@ export const OPERATION_ENDPOINTS: readonly Endpoint[] = [
       },
     },
     handle: async (c) => {
-      await c.env.ports.operations.finishUpgrade()
+      await c.env.ports.operations.finishUpgrade(authorOf(c.env.principal))
       return c.body(null, 204)
     },
   }),
@@ -175,6 +184,7 @@ export const OPERATION_ENDPOINTS: readonly Endpoint[] = [
       path: '/v1/operations',
       operationId: 'listOperations',
       tags: ['operations'],
+      access: 'observe',
       summary: 'List running and recent operations',
       description:
         'Operations are long-running changes. Lists those that the responding broker knows, newest first.',
@@ -204,6 +214,7 @@ export const OPERATION_ENDPOINTS: readonly Endpoint[] = [
       path: '/v1/operations/{operation}',
       operationId: 'getOperation',
       tags: ['operations'],
+      access: 'observe',
       summary: 'Show the progress of an operation',
       description: 'The cluster keeps the last 1,000 finished operations.',
       request: { params: operationParams },
@@ -227,6 +238,7 @@ export const OPERATION_ENDPOINTS: readonly Endpoint[] = [
       path: '/v1/operations/{operation}/cancel',
       operationId: 'cancelOperation',
       tags: ['operations'],
+      access: 'operate',
       summary: 'Cancel an operation',
       description:
         'Replicas that have already moved stay where they are. A move whose new replicas are about to vote is ' +
@@ -239,7 +251,10 @@ export const OPERATION_ENDPOINTS: readonly Endpoint[] = [
       },
     },
     handle: async (c) => {
-      const operation = await c.env.ports.operations.cancel(c.req.valid('param').operation)
+      const operation = await c.env.ports.operations.cancel(
+        c.req.valid('param').operation,
+        authorOf(c.env.principal),
+      )
       return c.json(operationJson(operation), 200)
     },
   }),

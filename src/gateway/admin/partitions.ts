@@ -28,6 +28,7 @@ export const PARTITION_ENDPOINTS: readonly Endpoint[] = [
       path: '/v1/topics/{topic}/partitions/{partition}/offsets',
       operationId: 'getOffsets',
       tags: ['topics'],
+      access: 'read',
       summary: 'Show the offset range of a partition, and resolve a position',
       description:
         'Both ends can change at any time. A replica responds with the offsets that it knows are committed, ' +
@@ -63,12 +64,12 @@ export const PARTITION_ENDPOINTS: readonly Endpoint[] = [
       },
     },
     handle: async (c) => {
-      const { ports, host, path, search } = c.env
+      const { ports, path, search } = c.env
       const { log } = ports
       const { at, linearizable } = c.req.valid('query')
       const { topic: topicName, partition: partitionText } = c.req.valid('param')
-      const wanted = { topicName, partition: partitionText, from: at, fallback: 'latest', host } as const
-      const { topic, plan } = await findTarget(ports.topics, wanted)
+      const wanted = { topicName, partition: partitionText, from: at, fallback: 'latest' } as const
+      const { topic, plan } = await findTarget(c.env, wanted)
       const partition = findPartition(topic, partitionText)
       const query = new Map(Object.entries({ redirect: c.req.valid('query').redirect ?? 'false' }))
       const location = leaderAddress(ports, { query, topic, partitions: [partition] }, { path, search })
@@ -92,6 +93,7 @@ export const PARTITION_ENDPOINTS: readonly Endpoint[] = [
       path: '/v1/topics/{topic}/partitions/{partition}/paxos',
       operationId: 'getPaxos',
       tags: ['topics'],
+      access: 'observe',
       summary: 'Show the live Paxos state of a partition',
       description: 'Returns the leader’s view, or the responding broker’s view if the leader is unreachable.',
       request: { params: partitionParams },
@@ -112,6 +114,7 @@ export const PARTITION_ENDPOINTS: readonly Endpoint[] = [
       path: '/v1/topics/{topic}/partitions/{partition}/leader',
       operationId: 'moveLeader',
       tags: ['topics'],
+      access: 'operate',
       summary: 'Transfer the leadership of a partition',
       description:
         'Responds once the transfer has started. The transfer takes milliseconds, and requests wait for it ' +
@@ -146,6 +149,7 @@ export const PARTITION_ENDPOINTS: readonly Endpoint[] = [
       path: '/v1/topics/{topic}/partitions/{partition}/trim',
       operationId: 'trimPartition',
       tags: ['topics'],
+      access: 'manage',
       summary: 'Delete the oldest records of a partition',
       description:
         'Makes the records below the offset unreadable on all brokers. The remaining records keep their offsets. ' +

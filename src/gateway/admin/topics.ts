@@ -1,7 +1,10 @@
 import { z } from '@hono/zod-openapi'
 
+import { patternsOf } from '../../access/grants.ts'
+import { authorOf } from '../../access/principal.ts'
+import { permits } from '../../access/requirements.ts'
 import { SynodError } from '../../errors.ts'
-import { TOPIC_NAME, type Topic } from '../../types/topic.ts'
+import { TOPIC_NAME, type Topic, type TopicQuery } from '../../types/topic.ts'
 import type { Endpoint } from '../api/endpoint.ts'
 import { honoEndpoint } from '../api/hono-endpoint.ts'
 import { decodePageToken, LIST_LIMIT, listQuery, pageTokenAfter } from '../api/paging.ts'
@@ -45,8 +48,10 @@ export const TOPIC_ENDPOINTS: readonly Endpoint[] = [
       path: '/v1/topics',
       operationId: 'listTopics',
       tags: ['topics'],
+      access: 'credentials',
       summary: 'List topics, sorted by name',
-      description: 'Does not include the live state of the partitions.',
+      description:
+        'Lists only the topics that the caller may see, without the live state of their partitions.',
       request: { query: listQuery },
       responses: {
         200: jsonResponse('A page of topics.', topicListSchema),
@@ -56,7 +61,7 @@ export const TOPIC_ENDPOINTS: readonly Endpoint[] = [
     handle: (c) => {
       const { prefix = '', limit = LIST_LIMIT.default, pageToken } = c.req.valid('query')
       const after = pageToken === undefined ? '' : decodePageToken(pageToken, TOPIC_NAME)
-      const found = c.env.ports.topics.list({ prefix, after, limit: limit + 1 })
+      const found = listVisible(c.env, { prefix, after, limit: limit + 1 })
       const nextPageToken = pageTokenAfter(found, limit, ({ name }) => name)
       return c.json({ items: found.slice(0, limit).map(topicSummaryJson), nextPageToken }, 200)
     },
@@ -67,6 +72,7 @@ export const TOPIC_ENDPOINTS: readonly Endpoint[] = [
       path: '/v1/topics/{topic}',
       operationId: 'createTopic',
       tags: ['topics'],
+      access: 'manage',
       summary: 'Create a topic',
       description: 'Does nothing if the topic exists and matches the body. Omitted fields are not compared.',
       request: { params: topicParams, body: { content: json(topicSpecSchema, TOPIC_SPEC), required: false } },
@@ -87,7 +93,7 @@ export const TOPIC_ENDPOINTS: readonly Endpoint[] = [
       const { topic: name } = c.req.valid('param')
       const { partitions, replicationFactor, config } = c.req.valid('json')
       const spec = { partitions, replicationFactor, config: configChange(config) }
-      const { topic, created } = await c.env.ports.topics.create(name, spec)
+      const { topic, created } = await c.env.ports.topics.create(name, spec, authorOf(c.env.principal))
       c.header('ETag', etagOf(topic))
       const body = await describe(c.env, topic)
       return created ? c.json(body, 201) : c.json(body, 200)
@@ -99,6 +105,7 @@ export const TOPIC_ENDPOINTS: readonly Endpoint[] = [
       path: '/v1/topics/{topic}',
       operationId: 'getTopic',
       tags: ['topics'],
+      access: 'see-topic',
       summary: 'Show a topic with the live state of its partitions',
       description:
         'The partition leaders report the live state; values that do not arrive in time are omitted. The topic ' +
@@ -125,6 +132,7 @@ export const TOPIC_ENDPOINTS: readonly Endpoint[] = [
       path: '/v1/topics/{topic}',
       operationId: 'alterTopic',
       tags: ['topics'],
+      access: 'manage',
       summary: 'Change a topic’s settings or add partitions',
       description:
         'A JSON merge patch: omitted fields are unchanged. `null` is a value for settings that allow it.',
@@ -154,7 +162,7 @@ export const TOPIC_ENDPOINTS: readonly Endpoint[] = [
       const { topic: name } = c.req.valid('param')
       const ifRevision = await requiredRevision(c.env, name, c.req.header('if-match'))
       const change = { partitions, config: configChange(config) }
-      const topic = await c.env.ports.topics.alter(name, change, ifRevision)
+      const topic = await c.env.ports.topics.alter(name, change, ifRevision, authorOf(c.env.principal))
       c.header('ETag', etagOf(topic))
       return c.json(await describe(c.env, topic), 200)
     },
@@ -165,6 +173,7 @@ export const TOPIC_ENDPOINTS: readonly Endpoint[] = [
       path: '/v1/topics/{topic}',
       operationId: 'deleteTopic',
       tags: ['topics'],
+      access: 'manage',
       summary: 'Delete a topic and its records',
       description: 'This cannot be undone. A later topic with the same name is a different topic.',
       request: { params: topicParams, headers: ifMatch },
@@ -176,11 +185,24 @@ export const TOPIC_ENDPOINTS: readonly Endpoint[] = [
     handle: async (c) => {
       const { topic: name } = c.req.valid('param')
       const ifRevision = await requiredRevision(c.env, name, c.req.header('if-match'))
-      await c.env.ports.topics.delete(name, ifRevision)
+      await c.env.ports.topics.delete(name, ifRevision, authorOf(c.env.principal))
       return c.body(null, 204)
     },
   }),
 ]
+
+/** Lists each of the caller's patterns, so that neither the time nor a page token depends on hidden topics. */
+function listVisible({ ports, principal }: RequestContext, query: TopicQuery): readonly Topic[] {
+  if (permits(principal.grants, 'observe')) return ports.topics.list(query)
+  const found = patternsOf(principal.grants, ['read', 'produce', 'manage']).flatMap((pattern) => {
+    const stem = pattern.replace('*', '')
+    const prefix = stem.startsWith(query.prefix) ? stem : query.prefix
+    if (!prefix.startsWith(stem)) return []
+    if (stem !== pattern) return ports.topics.list({ ...query, prefix })
+    return ports.topics.list({ ...query, prefix, limit: 1 }).filter(({ name }) => name === pattern)
+  })
+  return [...new Set(found)].sort((a, b) => (a.name < b.name ? -1 : 1)).slice(0, query.limit)
+}
 
 async function describe({ ports }: RequestContext, topic: Topic) {
   return topicJson(topic, await ports.topics.describe(topic))

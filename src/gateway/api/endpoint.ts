@@ -2,6 +2,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { RouteConfig } from '@hono/zod-openapi'
 
 import type { ProduceParts } from '../records/append.ts'
+import type { AccessRule } from '../server/caller.ts'
 import type { RequestContext } from '../server/context.ts'
 import type { Query } from '../server/request.ts'
 
@@ -9,7 +10,9 @@ import type { Query } from '../server/request.ts'
 export type Route = RouteConfig & {
   readonly operationId: string
   /** The section of the API reference. */
-  readonly tags: ['topics' | 'records' | 'groups' | 'cluster' | 'operations' | 'management']
+  readonly tags: ['topics' | 'records' | 'groups' | 'cluster' | 'operations' | 'access' | 'management']
+  /** What the caller needs. The first path parameter is taken as the topic, and the second as the group. */
+  readonly access: AccessRule
   readonly summary: string
   readonly description: string
 }

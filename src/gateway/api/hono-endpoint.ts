@@ -4,12 +4,17 @@ import { OpenAPIHono, z, type RouteHandler } from '@hono/zod-openapi'
 import type { Handler, MiddlewareHandler } from 'hono'
 
 import { SynodError } from '../../errors.ts'
+import { RequestCaller } from '../server/caller.ts'
 import type { RequestContext } from '../server/context.ts'
 import type { Endpoint, Route } from './endpoint.ts'
 import { parameterError, validateBody } from './validation.ts'
 
 interface Env {
-  readonly Bindings: RequestContext & { readonly body: Buffer | undefined }
+  readonly Bindings: RequestContext & {
+    readonly body: Buffer | undefined
+    /** The request comes from the broker's own machine, and no proxy has relayed it. */
+    readonly isLocal: boolean
+  }
 }
 
 /**
@@ -24,8 +29,11 @@ export function honoEndpoint<R extends Route>({
   handle: RouteHandler<R, Env>
 }): Endpoint {
   let app: OpenAPIHono<Env> | undefined
-  const serve = (request: IncomingMessage, response: ServerResponse, env: Env['Bindings']) =>
-    run((app ??= createApp(route, handle as Handler<Env>)), request, response, env)
+  const serve = (request: IncomingMessage, response: ServerResponse, env: Omit<Env['Bindings'], 'isLocal'>) =>
+    run((app ??= createApp(route, handle as Handler<Env>)), request, response, {
+      ...env,
+      isLocal: new RequestCaller(request).isLocal,
+    })
   if (route.request?.body === undefined)
     return {
       route,

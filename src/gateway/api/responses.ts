@@ -11,9 +11,11 @@ const ALWAYS_CODES = [
   'invalid-parameter',
   'origin-not-allowed',
 ] as const
+/** Errors of every operation that is not public. The document adds them, because it knows each route's `access`. */
+export const ACCESS_CODES = ['unauthenticated', 'token-expired', 'forbidden'] as const
 /** Errors of a struggling broker or connection. They are documented as the `default` response. */
 const RARE_CODES = ['request-timeout', 'headers-too-large', 'overloaded', 'draining', 'internal'] as const
-export const COMMON_CODES: readonly ErrorCode[] = [...ALWAYS_CODES, ...RARE_CODES]
+export const COMMON_CODES: readonly ErrorCode[] = [...ALWAYS_CODES, ...ACCESS_CODES, ...RARE_CODES]
 
 const problemContent = { 'application/problem+json': { schema: problemSchema } }
 
@@ -27,17 +29,26 @@ interface ProblemResponse {
  * returning them.
  */
 export function problems(...codes: readonly ErrorCode[]): { readonly default: ProblemResponse } {
-  const byStatus = new Map<number, string[]>()
-  for (const code of new Set([...ALWAYS_CODES, ...codes]))
-    byStatus.set(PROBLEMS[code].status, [...(byStatus.get(PROBLEMS[code].status) ?? []), code])
-  const responses: Record<string, ProblemResponse> = {}
-  for (const [status, named] of [...byStatus].sort(([left], [right]) => left - right))
-    responses[status] = {
-      description: named.map((code) => `\`${code}\``).join(', '),
-      content: problemContent,
-    }
   const common = RARE_CODES.map((code) => `\`${code}\``).join(', ')
-  return { ...responses, default: { description: `Any other problem: ${common}`, content: problemContent } }
+  return {
+    ...withProblems({}, [...ALWAYS_CODES, ...codes]),
+    default: { description: `Any other problem: ${common}`, content: problemContent },
+  }
+}
+
+/** Adds error codes to the responses of a route. */
+export function withProblems<Responses extends object>(
+  given: Responses,
+  codes: readonly ErrorCode[],
+): Responses {
+  const responses: Record<number, ProblemResponse> = { ...(given as object) }
+  for (const code of new Set(codes)) {
+    const { status } = PROBLEMS[code]
+    const before = responses[status]?.description
+    const description = before === undefined ? `\`${code}\`` : `${before}, \`${code}\``
+    responses[status] = { description, content: problemContent }
+  }
+  return responses as Responses
 }
 
 export const INVALID_BODY = [

@@ -1,8 +1,11 @@
-import { OpenAPIHono } from '@hono/zod-openapi'
+import { OpenAPIHono, type RouteConfig } from '@hono/zod-openapi'
 import { stringify } from 'yaml'
 
+import { NAMED_RIGHTS, type Right } from '../../access/grants.ts'
+import { REQUIREMENTS } from '../../access/requirements.ts'
 import { VERSION } from '../../version.ts'
-import type { Endpoint } from '../api/endpoint.ts'
+import type { Endpoint, Route } from '../api/endpoint.ts'
+import { ACCESS_CODES, withProblems } from '../api/responses.ts'
 import { BINARY_FRAMES, CLIENT_FRAMES, frameSchemaName, SERVER_FRAMES } from '../ws/session/session-frames.ts'
 
 const INFO = {
@@ -20,24 +23,51 @@ const INFO = {
     contact: { name: 'Synod' },
   },
   servers: [{ url: '/', description: 'The broker that serves this document' }],
-  security: [],
+  // The empty alternative stands for an open cluster, and for the grants of anonymous callers.
+  security: [{ bearer: [] }, {}],
   tags: [
     { name: 'topics', description: 'Topics and their partitions' },
     { name: 'records', description: 'Producing and reading' },
     { name: 'groups', description: 'Consumer groups: workers that share the records of a topic' },
     { name: 'cluster', description: 'The cluster and its brokers' },
     { name: 'operations', description: 'Long-running changes to replica placement' },
+    { name: 'access', description: 'Keys, tokens, and the identity of the caller' },
     { name: 'management', description: 'Probes, metrics and this document' },
   ],
 }
 
 export function openapiDocument(endpoints: readonly Endpoint[]): object {
   const app = new OpenAPIHono()
-  for (const { route } of endpoints) if (route.hide !== true) app.openAPIRegistry.registerPath(route)
+  app.openAPIRegistry.registerComponent('securitySchemes', 'bearer', {
+    type: 'http',
+    scheme: 'bearer',
+    description:
+      'A key or a token. A cluster without keys that only its own machine can reach needs neither.',
+  })
+  for (const { route } of endpoints)
+    if (route.hide !== true) app.openAPIRegistry.registerPath(withAccess(route))
   // No operation references the frames, but generated clients need their types.
   for (const [name, frame] of Object.entries({ ...CLIENT_FRAMES, ...SERVER_FRAMES, ...BINARY_FRAMES }))
     app.openAPIRegistry.register(frameSchemaName(name), frame)
   return app.getOpenAPI31Document(INFO)
+}
+
+/** Turns the route's `access` into a sentence, a security requirement and error responses. */
+function withAccess({ access, ...route }: Route): RouteConfig {
+  if (access === 'public') return { ...route, security: [] }
+  const responses = withProblems(route.responses, ACCESS_CODES)
+  if (access === 'anyone') return { ...route, responses }
+  const needs =
+    access === 'credentials' ? 'credentials, but no particular grant' : grantsText(REQUIREMENTS[access])
+  return { ...route, responses, description: `${route.description} Needs ${needs}.` }
+}
+
+function grantsText(alternatives: readonly (readonly Right[])[]): string {
+  const grantOf = (right: Right) => {
+    const isNamed = (NAMED_RIGHTS as readonly Right[]).includes(right)
+    return isNamed ? `\`${right}:{${right === 'join' ? 'group' : 'topic'}}\`` : `\`${right}\``
+  }
+  return alternatives.map((rights) => rights.map(grantOf).join(' and ')).join(', or ')
 }
 
 export function toYaml(document: object): string {

@@ -1,6 +1,8 @@
 import { existsSync, readFileSync } from 'node:fs'
 import { z } from '@hono/zod-openapi'
 
+import { CALLER_ENDPOINTS } from '../access/caller-endpoints.ts'
+import { KEY_ENDPOINTS } from '../access/key-endpoints.ts'
 import { CLUSTER_ENDPOINTS } from '../admin/cluster.ts'
 import { OPERATION_ENDPOINTS } from '../admin/operations.ts'
 import { PARTITION_ENDPOINTS } from '../admin/partitions.ts'
@@ -37,12 +39,15 @@ export const ENDPOINTS: readonly Endpoint[] = [
   ...PARKED_ENDPOINTS,
   ...CLUSTER_ENDPOINTS,
   ...OPERATION_ENDPOINTS,
+  ...CALLER_ENDPOINTS,
+  ...KEY_ENDPOINTS,
   honoEndpoint({
     route: {
       method: 'get',
       path: '/openapi.json',
       operationId: 'getOpenapiJson',
       tags: ['management'],
+      access: 'public',
       summary: 'Show this document as JSON',
       description: 'For tools that read JSON.',
       responses: {
@@ -58,6 +63,7 @@ export const ENDPOINTS: readonly Endpoint[] = [
       path: '/openapi.yaml',
       operationId: 'getOpenapiYaml',
       tags: ['management'],
+      access: 'public',
       summary: 'Show this document as YAML',
       description: 'For tools and people that read YAML.',
       responses: {
@@ -73,6 +79,7 @@ export const ENDPOINTS: readonly Endpoint[] = [
       path: '/asyncapi.json',
       operationId: 'getAsyncapiJson',
       tags: ['management'],
+      access: 'public',
       summary: 'Show the AsyncAPI document of WebSocket sessions',
       description: 'Describes the frames of `/v1/ws`.',
       responses: {

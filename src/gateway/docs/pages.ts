@@ -44,6 +44,7 @@ function page(path: string, render: (context: RequestContext) => string | PageFo
       hide: true,
       operationId: path,
       tags: ['management'],
+      access: 'public',
       summary: 'Show a page',
       description: 'Documentation for people.',
       middleware: etag(),

@@ -13,6 +13,13 @@ export const CAUSES: Readonly<Record<ErrorCode, string>> = {
     'The value of `from`, `until` or `at` is not a position. A guess could silently skip or repeat records.',
   'invalid-cursor':
     'The cursor or page token is corrupt or truncated, or does not cover a requested partition.',
+  unauthenticated:
+    'The request has no credentials, or they are mistyped, revoked or from another cluster. A cluster asks for ' +
+    'credentials once it has a key, or if other machines can reach it.',
+  'token-expired': 'The token was valid, but its time is over.',
+  forbidden:
+    'The credentials are valid, but lack the grants in `scope`. The response is the same whether or not the ' +
+    'topic exists.',
   'origin-not-allowed':
     'The request came from a web page whose origin is not allowed. Or it arrived on the loopback interface ' +
     '(for example from a local proxy) with an unknown Host header, as in a DNS rebinding attack.',
@@ -250,6 +257,14 @@ export const EXAMPLES: Readonly<Record<ErrorCode, Example>> = {
         { problem: { code: 'no-leader', status: 503 } },
       ],
     },
+  ],
+  unauthenticated: [...PRODUCE, 'The request needs credentials, but has none.', { scope: 'produce:orders' }],
+  'token-expired': ['-H @token.header', RECORDS, 'The token expired at 2026-01-31T12:00:00.000Z.'],
+  forbidden: [
+    '-H @key.header',
+    RECORDS,
+    "The request needs the grant read:orders, which 'shop' does not have.",
+    { scope: 'read:orders' },
   ],
   'group-not-found': ['', GROUP, "The topic 'orders' has no group 'mailer'."],
   'group-config-differs': [

@@ -1,6 +1,7 @@
 import type { Topic } from '../../types/topic.ts'
 import { checkTopicName, findPartition, topicNotFound } from '../records/topic-lookup.ts'
 import type { Topics } from '../ports.ts'
+import type { LookupContext } from '../server/context.ts'
 import { decodeCursor, type Cursor } from './cursor.ts'
 import { CURSOR_PREFIX, parseFrom, type StartPlan } from './start-position.ts'
 
@@ -21,15 +22,13 @@ export interface TargetRequest {
   readonly partitions?: readonly number[] | undefined
   readonly from: string | undefined
   readonly fallback: 'earliest' | 'latest'
-  /** The Host header, for hints that can be copied. */
-  readonly host: string
 }
 
 /** Errors: 'topic-not-found', 'partition-not-found', and those of `parseFrom`. */
-export async function findTarget(topics: Topics, request: TargetRequest): Promise<ReadTarget> {
+export async function findTarget(context: LookupContext, request: TargetRequest): Promise<ReadTarget> {
   checkTopicName(request.topicName)
-  const topic = await findFor(topics, request)
-  if (topic === undefined) throw topicNotFound(topics, request.topicName, request.host)
+  const topic = await findFor(context.ports.topics, request)
+  if (topic === undefined) throw topicNotFound(context, request.topicName)
   const named =
     request.partition === undefined
       ? request.partitions?.map((partition) => findPartition(topic, String(partition)))

@@ -1,5 +1,6 @@
 import type { z } from '@hono/zod-openapi'
 
+import { authorize } from '../../access/requirements.ts'
 import { configError } from '../../errors.ts'
 import type { GroupConfig } from '../../types/group-settings.ts'
 import type { ChangeOf } from '../../types/settings.ts'
@@ -54,8 +55,10 @@ export const GROUP_ENDPOINTS: readonly Endpoint[] = [
       path: '/v1/groups',
       operationId: 'listGroups',
       tags: ['groups'],
+      access: 'credentials',
       summary: 'List the consumer groups of all topics',
-      description: 'Sorted by topic, then by name. `prefix` applies to the name of the group.',
+      description:
+        'Lists the groups that the caller may see, sorted by topic, then by name. `prefix` applies to the name of the group.',
       request: { query: listQuery },
       responses: {
         200: jsonResponse('A page of groups.', groupListSchema),
@@ -70,8 +73,9 @@ export const GROUP_ENDPOINTS: readonly Endpoint[] = [
       path: '/v1/topics/{topic}/groups',
       operationId: 'listTopicGroups',
       tags: ['groups'],
+      access: 'see-topic',
       summary: 'List the consumer groups of a topic',
-      description: 'Sorted by name.',
+      description: 'Lists the groups that the caller may see, sorted by name.',
       request: { params: topicParams, query: listQuery },
       responses: {
         200: jsonResponse('A page of groups.', groupListSchema),
@@ -89,6 +93,7 @@ export const GROUP_ENDPOINTS: readonly Endpoint[] = [
       path: GROUP_PATH,
       operationId: 'createGroup',
       tags: ['groups'],
+      access: 'create-group',
       summary: 'Create a consumer group',
       description:
         'The default mode is `ordered`. Does nothing if the group exists and matches the body. Omitted fields and' +
@@ -106,7 +111,7 @@ export const GROUP_ENDPOINTS: readonly Endpoint[] = [
       const ref = await groupRef(c.env)
       // An existing group ignores `from`, whose records may have been trimmed by now.
       const starts = (await groups.find(ref))?.positions ?? (await resolvePositions(log, ref.topic, from))
-      const spec = { mode, starts, config: await checkedConfig(c.env, config) }
+      const spec = { mode, starts, config: await checkedConfig(c.env, ref.topic, config) }
       const { group, created } = await groups.create(ref, spec)
       c.header('ETag', etagOf(ref, group))
       const body = groupInfoJson(ref.topic, group)
@@ -119,6 +124,7 @@ export const GROUP_ENDPOINTS: readonly Endpoint[] = [
       path: GROUP_PATH,
       operationId: 'getGroup',
       tags: ['groups'],
+      access: 'see-group',
       summary: 'Show a consumer group with its lag, members and partitions',
       description:
         'If a group makes no progress, look at `paused`, `blockedBy`, and `stuck` in its partitions.',
@@ -141,6 +147,7 @@ export const GROUP_ENDPOINTS: readonly Endpoint[] = [
       path: GROUP_PATH,
       operationId: 'alterGroup',
       tags: ['groups'],
+      access: 'manage',
       summary: 'Pause or resume a consumer group, or change its settings',
       description:
         'A JSON merge patch: omitted fields are unchanged. `null` is a value for settings that allow it.',
@@ -160,7 +167,7 @@ export const GROUP_ENDPOINTS: readonly Endpoint[] = [
     handle: async (c) => {
       const { config, paused } = c.req.valid('json')
       const { ref, ifRevision } = await groupToChange(c.env, c.req.header('if-match'))
-      const change = { paused, config: await checkedConfig(c.env, config) }
+      const change = { paused, config: await checkedConfig(c.env, ref.topic, config) }
       const { group } = await c.env.ports.groups.alter(ref, change, ifRevision)
       c.header('ETag', etagOf(ref, group))
       return c.json(groupInfoJson(ref.topic, group), 200)
@@ -172,6 +179,7 @@ export const GROUP_ENDPOINTS: readonly Endpoint[] = [
       path: GROUP_PATH,
       operationId: 'deleteGroup',
       tags: ['groups'],
+      access: 'manage',
       summary: 'Delete a consumer group and its positions',
       description:
         'The topic keeps its records. Running workers get `group-not-found`. Stop them first: a worker that ' +
@@ -194,6 +202,7 @@ export const GROUP_ENDPOINTS: readonly Endpoint[] = [
       path: `${GROUP_PATH}/members/{member}`,
       operationId: 'removeGroupMember',
       tags: ['groups'],
+      access: 'manage',
       summary: 'Remove a member from an ordered group',
       description: 'Its partitions go to the other members. A member that is still running can join again.',
       request: { params: groupParams.extend({ member: memberNameSchema }) },
@@ -209,11 +218,21 @@ export const GROUP_ENDPOINTS: readonly Endpoint[] = [
   }),
 ]
 
-async function list({ ports }: RequestContext, topic: Topic | undefined, query: z.infer<typeof listQuery>) {
+async function list(
+  { ports, principal }: RequestContext,
+  topic: Topic | undefined,
+  query: z.infer<typeof listQuery>,
+) {
   const { prefix = '', limit = LIST_LIMIT.default, pageToken } = query
   const key = pageToken === undefined ? undefined : decodePageToken(pageToken, PAGE_KEY).split('/')
   const after = key && { topic: key[0]!, name: key[1]! }
-  const { groups: found, isIncomplete } = await ports.groups.list({ topic, prefix, after, limit: limit + 1 })
+  const { groups: found, isIncomplete } = await ports.groups.list({
+    topic,
+    prefix,
+    after,
+    limit: limit + 1,
+    grants: principal.grants,
+  })
   const nextPageToken = pageTokenAfter(found, limit, (group) => `${group.topic}/${group.name}`)
   return {
     items: found.slice(0, limit).map(groupSummaryJson),
@@ -224,13 +243,19 @@ async function list({ ports }: RequestContext, topic: Topic | undefined, query: 
 
 /** A shard knows nothing about other topics, so the gateway checks that `deadLetterTopic` exists. Errors: 'invalid-config'. */
 async function checkedConfig(
-  { ports, host }: RequestContext,
+  context: RequestContext,
+  topic: Topic,
   config: ChangeOf<GroupConfig> = {},
 ): Promise<Partial<GroupConfig>> {
   const field = 'deadLetterTopic'
   const name = config[field]
-  if (typeof name === 'string' && (await ports.topics.find(name)) === undefined) {
-    const { hint = '' } = topicNotFound(ports.topics, name, host)
+  if (typeof name === 'string') {
+    // The brokers copy the records on the caller's behalf, so the caller must be allowed to copy them itself.
+    authorize(context.principal, 'read', { topic: topic.name })
+    authorize(context.principal, 'produce', { topic: name })
+  }
+  if (typeof name === 'string' && (await context.ports.topics.find(name)) === undefined) {
+    const { hint = '' } = topicNotFound(context, name)
     throw configError({ field, detail: `${field} is '${name}', but there is no such topic.`, hint })
   }
   return configChange(config)

@@ -69,6 +69,7 @@ export const PARKED_ENDPOINTS: readonly Endpoint[] = [
       path: `${GROUP_PATH}/parked`,
       operationId: 'listParkedRecords',
       tags: ['groups'],
+      access: 'read-parked',
       summary: 'List the records that have used up their attempts',
       description: 'Sorted by partition, then by offset. A page ends early when its records reach 1 MiB.',
       request: { params: groupParams, query: pageQuery },
@@ -88,6 +89,7 @@ export const PARKED_ENDPOINTS: readonly Endpoint[] = [
       path: `${GROUP_PATH}/parked`,
       operationId: 'unparkRecords',
       tags: ['groups'],
+      access: 'manage',
       summary: 'Replay or dismiss parked records',
       description:
         'Ignores records that are not parked. Only a queue can replay records: in an ordered group they would ' +

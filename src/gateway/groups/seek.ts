@@ -61,6 +61,7 @@ export const SEEK_ENDPOINT = honoEndpoint({
     path: `${GROUP_PATH}/seek`,
     operationId: 'seekGroup',
     tags: ['groups'],
+    access: 'manage',
     summary: 'Move a consumer group to another position',
     description:
       'Skips records, or delivers them again. Workers can keep running. All records from the new position on start ' +

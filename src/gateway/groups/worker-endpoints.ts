@@ -137,6 +137,7 @@ export const WORKER_ENDPOINTS: readonly Endpoint[] = [
       path: `${GROUP_PATH}/next`,
       operationId: 'fetchNext',
       tags: ['groups'],
+      access: 'consume',
       summary: 'Settle the previous record and lease the next one',
       description:
         'A worker needs only this call: process the body, then call again with `Synod-Delivery` as `done` or ' +
@@ -164,6 +165,7 @@ export const WORKER_ENDPOINTS: readonly Endpoint[] = [
       path: `${GROUP_PATH}/fetch`,
       operationId: 'fetchRecords',
       tags: ['groups'],
+      access: 'consume',
       summary: 'Settle the previous delivery and lease several records',
       description:
         'Like `next`, with the records as JSON. Returns as soon as any record is available. In an ordered group, ' +
@@ -186,6 +188,7 @@ export const WORKER_ENDPOINTS: readonly Endpoint[] = [
       path: `${GROUP_PATH}/settle`,
       operationId: 'settleDelivery',
       tags: ['groups'],
+      access: 'consume',
       summary: 'Report the outcome of leased records, or extend their lease',
       description:
         '`done` still counts after the lease has expired, unless another worker has received the record. In an ' +

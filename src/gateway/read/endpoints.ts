@@ -62,6 +62,7 @@ export const READ_ENDPOINTS: readonly Endpoint[] = [
       path: '/v1/topics/{topic}/partitions/{partition}/records',
       operationId: 'readPage',
       tags: ['records'],
+      access: 'read',
       summary: 'Read a page of records',
       description:
         'Returns only committed records. A start position that was trimmed or does not exist yet is an error: the ' +
@@ -102,6 +103,7 @@ export const READ_ENDPOINTS: readonly Endpoint[] = [
       path: '/v1/topics/{topic}/records',
       operationId: 'readTopic',
       tags: ['records'],
+      access: 'read',
       summary: 'Read a page of records from all partitions',
       description:
         'Pages visit the partitions round-robin. Records of different partitions have no defined order. Pass the ' +
@@ -135,6 +137,7 @@ export const READ_ENDPOINTS: readonly Endpoint[] = [
       path: '/v1/topics/{topic}/partitions/{partition}/records/{offset}',
       operationId: 'readRecord',
       tags: ['records'],
+      access: 'read',
       summary: 'Read the value of one record as it was produced',
       description:
         'The response has the producer’s content type. Record headers are returned as `Record-Header-<name>`.',
@@ -166,6 +169,7 @@ export const READ_ENDPOINTS: readonly Endpoint[] = [
       path: '/v1/topics/{topic}/stream',
       operationId: 'streamTopic',
       tags: ['records'],
+      access: 'read',
       summary: 'Read records as they arrive, one JSON object per line',
       description:
         'Each line is a `Record`. Skip blank lines: the broker sends one after every 15 idle seconds. If the ' +
@@ -198,6 +202,7 @@ export const READ_ENDPOINTS: readonly Endpoint[] = [
       path: '/v1/topics/{topic}/events',
       operationId: 'followEvents',
       tags: ['records'],
+      access: 'read',
       summary: 'Read records as they arrive, as server-sent events',
       description:
         'For EventSource. Each event is a `Record`, and its id is the cursor after that record, so a browser that ' +

@@ -4,7 +4,7 @@ import type { FreshnessOf } from '../follow/read-level.ts'
 import { resolveCursor, resolvePlan } from '../follow/resolve-plan.ts'
 import { CURSOR_PREFIX } from '../follow/start-position.ts'
 import { findTarget, type ReadTarget, type TargetRequest } from '../follow/target.ts'
-import type { Ports } from '../ports.ts'
+import type { LookupContext } from '../server/context.ts'
 
 /** Why an event stream cannot continue at its cursor. */
 interface Reset {
@@ -21,8 +21,7 @@ export interface EventsStart {
   readonly reset?: Reset
 }
 
-interface StartParts {
-  readonly ports: Pick<Ports, 'log' | 'topics'>
+interface StartParts extends LookupContext {
   readonly timers: Timers
   readonly freshnessOf: FreshnessOf
 }
@@ -40,11 +39,11 @@ const RESTARTS = {
 export async function findEventsStart(parts: StartParts, request: TargetRequest): Promise<EventsStart> {
   const { ports, timers, freshnessOf } = parts
   if (request.from?.startsWith(CURSOR_PREFIX) !== true) {
-    const target = await findTarget(ports.topics, request)
+    const target = await findTarget(parts, request)
     return { target, starts: await resolvePlan(ports.log, target, timers, freshnessOf) }
   }
   try {
-    const target = await findTarget(ports.topics, request)
+    const target = await findTarget(parts, request)
     const { starts, lostCount: lost } = await resolveCursor(ports.log, target, timers, freshnessOf)
     if (lost === 0) return { target, starts }
     const detail = `${lost === 1 ? '1 record was' : `${lost} records were`} trimmed before this stream could read them.`

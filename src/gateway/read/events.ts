@@ -66,9 +66,9 @@ async function follow(
   context: RequestContext,
   { query, timers = SYSTEM_CLOCK }: StreamInput,
 ): Promise<void> {
-  const { ports, host } = context
-  const parts = { ports, timers, freshnessOf: freshnessOf(request, query) }
-  const requested = { topicName: context.params[0] ?? '', partition: query.get('partition'), host }
+  const { ports, principal, host } = context
+  const parts = { ports, principal, host, timers, freshnessOf: freshnessOf(request, query) }
+  const requested = { topicName: context.params[0] ?? '', partition: query.get('partition') }
   const find = (from: string | undefined) =>
     findEventsStart(parts, { ...requested, from, fallback: 'latest' })
   let start = await find(fromOf(request, query))

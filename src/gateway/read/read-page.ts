@@ -28,12 +28,11 @@ export async function readPage(
 ): Promise<void> {
   const bounds = pageBounds(query)
   const waitMs = pageWaitMs(query)
-  const target = await findTarget(context.ports.topics, {
+  const target = await findTarget(context, {
     topicName: context.params[0] ?? '',
     partition: context.params[1] ?? '',
     from: query.get('from'),
     fallback: 'earliest',
-    host: context.host,
   })
   if (redirected(response, context, { query, topic: target.topic, partitions: target.plan.keys() })) return
   const { topic } = target
@@ -71,7 +70,7 @@ export async function readPage(
     // If both ends are offsets, the URL always means the same range.
     const range = { fromOffset, untilOffset, isFixed: start.kind === 'offset' && end?.kind === 'offset' }
     const namesTopicId = ['from', 'until'].some((name) => query.get(name)?.startsWith(CURSOR_PREFIX))
-    const caching = { clusterId: context.ports.cluster.clusterId, namesTopicId }
+    const caching = { clusterId: context.ports.cluster.clusterId, namesTopicId, principal: context.principal }
     const page = await encodeFairly(context.responses, bytesOf(result), () =>
       pageOf(topic, partition, { range, result, bounds, caching }),
     )
@@ -98,7 +97,7 @@ interface PageSource {
   readonly range: { readonly fromOffset: number; readonly untilOffset: number; readonly isFixed: boolean }
   readonly result: ReadResult
   readonly bounds: PageBounds
-  readonly caching: Pick<ImmutableRange, 'clusterId' | 'namesTopicId'>
+  readonly caching: Pick<ImmutableRange, 'clusterId' | 'namesTopicId' | 'principal'>
 }
 
 /** A complete page with fixed ends is cacheable, so it omits the high watermark and log start, which change. */

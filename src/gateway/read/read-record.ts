@@ -39,7 +39,10 @@ export async function readRecord(
   if (status === 200) {
     const { clusterId } = context.ports.cluster
     const range = { topicId: topic.id, partition, fromOffset, nextOffset: fromOffset + 1 }
-    Object.assign(headers, cacheHeaders({ ...range, clusterId, namesTopicId: false }))
+    Object.assign(
+      headers,
+      cacheHeaders({ ...range, clusterId, namesTopicId: false, principal: context.principal }),
+    )
     if (isNotModified(request, headers)) return sendResponse(response, { status: 304, headers, body: '' })
   }
   // The value is a view of its batch, and keeps the whole batch in memory.

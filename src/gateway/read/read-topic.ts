@@ -30,15 +30,14 @@ export async function readTopic(
   context: RequestContext,
   { query }: { readonly query: Query },
 ): Promise<void> {
-  const { log, topics } = context.ports
+  const { log } = context.ports
   const bounds = pageBounds(query)
   const waitMs = pageWaitMs(query)
-  const target = await findTarget(topics, {
+  const target = await findTarget(context, {
     topicName: context.params[0] ?? '',
     partition: undefined,
     from: fromOf(query),
     fallback: 'earliest',
-    host: context.host,
   })
   if (redirected(response, context, { query, topic: target.topic, partitions: target.plan.keys() })) return
   const wanted = freshnessOf(request, query)

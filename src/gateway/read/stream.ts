@@ -27,12 +27,11 @@ export async function handleStream(
 ): Promise<void> {
   const { log, topics } = context.ports
   const follows = choice(query, 'follow', ['true', 'false']) !== 'false'
-  const target = await findTarget(topics, {
+  const target = await findTarget(context, {
     topicName: context.params[0] ?? '',
     partition: query.get('partition'),
     from: query.get('from'),
     fallback: follows ? 'latest' : 'earliest',
-    host: context.host,
   })
   if (redirected(response, context, { query, topic: target.topic, partitions: target.plan.keys() })) return
   const wanted = freshnessOf(request, query)

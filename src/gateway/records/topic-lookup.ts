@@ -1,10 +1,11 @@
+import { authorOf } from '../../access/principal.ts'
+import { permits } from '../../access/requirements.ts'
 import { SynodError } from '../../errors.ts'
 import { hashPartition } from '../../partitioner.ts'
 import { invariant } from '../../types/invariant.ts'
 import type { TextOrBytes } from '../../types/record.ts'
 import { TOPIC_NAME, TOPIC_NAME_HINT, type Topic } from '../../types/topic.ts'
-import type { Topics } from '../ports.ts'
-import type { RequestContext } from '../server/context.ts'
+import type { LookupContext, RequestContext } from '../server/context.ts'
 
 /** Errors: 'invalid-parameter'. */
 export function checkTopicName(name: string): void {
@@ -16,19 +17,19 @@ export function checkTopicName(name: string): void {
 
 /** Errors: 'invalid-parameter', 'topic-not-found'. */
 export async function findTopic(
-  context: Pick<RequestContext, 'ports' | 'host'>,
+  context: LookupContext,
   name: string,
   options?: { readonly linearizable: boolean },
 ): Promise<Topic> {
   checkTopicName(name)
   const topic = await context.ports.topics.find(name, options)
   if (topic !== undefined) return topic
-  throw topicNotFound(context.ports.topics, name, context.host)
+  throw topicNotFound(context, name)
 }
 
-/** The hint suggests a similar name and the command that creates the topic. */
-export function topicNotFound(topics: Topics, name: string, host: string): SynodError {
-  const near = topics.suggest(name)
+/** The hint suggests a similar name that the caller may see, and the command that creates the topic. */
+export function topicNotFound({ ports, principal, host }: LookupContext, name: string): SynodError {
+  const near = ports.topics.suggest(name, (topic) => permits(principal.grants, 'see-topic', { topic }))
   const create = `curl -X PUT http://${host}/v1/topics/${name}`
   return new SynodError('topic-not-found', `There is no topic '${name}'.`, {
     hint:
@@ -49,26 +50,27 @@ export function findPartition(topic: Topic, text: string): number {
 
 const CREATING_MAX = 1_000
 
-/** Creates topics on first use if `autoCreateTopics` is on. Concurrent requests share one creation. */
+/** Creates topics on first use if `autoCreateTopics` is on and the caller may manage them. Concurrent requests share one creation. */
 export class TopicCreator {
   readonly #creating = new Map<string, Promise<Topic>>()
 
   /** Errors: 'overloaded', and those of `findTopic` and `Topics.create`. */
   async findOrCreate(context: RequestContext, name: string): Promise<Topic> {
-    const { ports, options } = context
-    if (!options.autoCreateTopics) return findTopic(context, name)
+    const { ports, options, principal } = context
+    if (!options.autoCreateTopics || !permits(principal.grants, 'manage', { topic: name }))
+      return findTopic(context, name)
     checkTopicName(name)
-    return (await ports.topics.find(name)) ?? (await this.#create(ports.topics, name))
+    return (await ports.topics.find(name)) ?? (await this.#create(context, name))
   }
 
-  #create(topics: Topics, name: string): Promise<Topic> {
+  #create({ ports, principal }: RequestContext, name: string): Promise<Topic> {
     const pending = this.#creating.get(name)
     if (pending !== undefined) return pending
     if (this.#creating.size >= CREATING_MAX)
       return Promise.reject(new SynodError('overloaded', `${CREATING_MAX} topics are already being created.`))
     const spec = { partitions: undefined, replicationFactor: undefined, config: {} }
-    const created = topics
-      .create(name, spec)
+    const created = ports.topics
+      .create(name, spec, authorOf(principal))
       .then(({ topic }) => topic)
       .finally(() => {
         invariant(this.#creating.delete(name), 'A pending creation is registered under its name.')

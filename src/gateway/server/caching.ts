@@ -1,5 +1,6 @@
 import type { IncomingMessage, OutgoingHttpHeaders } from 'node:http'
 
+import { ANONYMOUS, type Principal } from '../../access/principal.ts'
 import type { TopicId } from '../../types/ids.ts'
 
 const YEAR_S = 31_536_000
@@ -16,14 +17,17 @@ export interface ImmutableRange {
   readonly nextOffset: number
   /** The URL has a cursor, which contains the topic id. A topic name alone can be reused by a new topic. */
   readonly namesTopicId: boolean
+  /** Only its own cache may keep the records, unless it is anonymous. */
+  readonly principal: Principal
 }
 
 /** Allows caching: without revalidation if the URL always means the same records, otherwise with it. */
 export function cacheHeaders(records: ImmutableRange): OutgoingHttpHeaders {
   const { clusterId, topicId, partition, fromOffset, nextOffset } = records
+  const freshness = records.namesTopicId ? `max-age=${YEAR_S}, immutable` : 'no-cache'
   return {
     ETag: `"${FORMAT_VERSION}-${clusterId}-${topicId}-${partition}-${fromOffset}-${nextOffset}"`,
-    'Cache-Control': records.namesTopicId ? `max-age=${YEAR_S}, immutable` : 'no-cache',
+    'Cache-Control': records.principal.id === ANONYMOUS ? freshness : `private, ${freshness}`,
     // Cross-origin responses have additional headers.
     Vary: 'Origin',
   }

@@ -1,3 +1,4 @@
+import type { Principal } from '../../access/principal.ts'
 import type { GatewayOptions } from '../options.ts'
 import type { Ports } from '../ports.ts'
 import type { ByteBudget } from './byte-budget.ts'
@@ -20,6 +21,8 @@ export interface GatewayContext {
  */
 export interface RequestContext extends GatewayContext {
   readonly requestId: string
+  /** The dispatcher has already checked it against the route's `access`. */
+  readonly principal: Principal
   /** The path of the request, without the query: the `instance` of its problems. */
   readonly path: string
   /** The raw query string, without the question mark. */
@@ -29,3 +32,6 @@ export interface RequestContext extends GatewayContext {
   /** The Host header, for commands in hints. */
   readonly host: string
 }
+
+/** What it takes to look a topic up on behalf of a caller. */
+export type LookupContext = Pick<RequestContext, 'ports' | 'principal' | 'host'>

@@ -24,6 +24,7 @@ export const WEBSOCKET_ENDPOINTS: readonly Endpoint[] = [
       path: '/v1/topics/{topic}/subscribe',
       operationId: 'subscribeTopic',
       tags: ['records'],
+      access: 'read',
       summary: 'Subscribe over WebSocket: each text frame is one record as JSON',
       description:
         'A plain GET returns 426. The broker sends only as fast as the subscriber reads, and disconnects a ' +
@@ -85,6 +86,7 @@ export const WEBSOCKET_ENDPOINTS: readonly Endpoint[] = [
       path: '/v1/ws',
       operationId: 'openSession',
       tags: ['records'],
+      access: 'anyone',
       summary: 'Open a WebSocket session: many subscriptions and produces on one socket',
       description:
         'A plain GET returns 426. `GET /asyncapi.json` describes the frames. The subprotocol is `synod.v1.json` ' +

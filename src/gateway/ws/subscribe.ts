@@ -2,9 +2,11 @@ import type { IncomingMessage } from 'node:http'
 import type { Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
 import type { WebSocketServer } from 'ws'
+import type { Principal } from '../../access/principal.ts'
 import { SynodError } from '../../errors.ts'
 import { Ticker } from '../../time/ticker.ts'
 import { invariant } from '../../types/invariant.ts'
+import { admit, rejectCredentialsInUrl } from '../server/caller.ts'
 import type { OriginGuard } from '../server/cors.ts'
 import { endWithResponse } from '../server/http-connection.ts'
 import { parseQuery } from '../server/request.ts'
@@ -18,7 +20,7 @@ import type { SessionParts } from './session/session-produces.ts'
 import { Session, SESSION_PATH } from './session/session.ts'
 import { codecOf, SUBPROTOCOLS } from './session/session-protocol.ts'
 import { SimpleSession, type ServedSocket } from './simple-session.ts'
-import { prepareSubscription, readAddress, LeaderRedirect } from './subscription.ts'
+import { accessOf, prepareSubscription, readAddress, LeaderRedirect } from './subscription.ts'
 import { createWebSocketServer } from './web-socket-server.ts'
 
 const HANDSHAKE_MS_MAX = 5_000
@@ -142,10 +144,13 @@ export class UpgradeHandler {
     this.#dependencies.origins.checkOrigin(request)
     checkHandshake(request)
     const isSession = (request.url ?? '/').split('?', 1)[0] === SESSION_PATH
+    const { gateway } = this.#dependencies.sessions
+    rejectCredentialsInUrl(request)
+    const [rule, target] = isSession ? (['anyone', {}] as const) : accessOf(request)
+    const principal = await admit(gateway.ports, request, rule, target)
     if (isSession) parseQuery((request.url ?? '').slice(SESSION_PATH.length + 1), [])
     const address = isSession ? undefined : readAddress(request)
     if (this.#isClosing) throw draining()
-    const { gateway } = this.#dependencies.sessions
     const { options } = gateway
     if (this.count > options.subscribersMax) {
       throw new SynodError(
@@ -154,15 +159,15 @@ export class UpgradeHandler {
         { hint: 'Subscribe on another broker: GET /v1/brokers lists them.' },
       )
     }
-    if (address === undefined) return this.#sessionOf(request)
-    const openFeed = await prepareSubscription(gateway, address, this.#timers)
+    if (address === undefined) return this.#sessionOf(request, principal)
+    const openFeed = await prepareSubscription(gateway, address, principal, this.#timers)
     return {
       webSockets: this.#simple,
       open: (connection, { describe }) => new SimpleSession(connection, { openFeed, describe }),
     }
   }
 
-  #sessionOf(request: IncomingMessage): Prepared {
+  #sessionOf(request: IncomingMessage, principal: Principal): Prepared {
     const codec = codecOf(request.headers['sec-websocket-protocol'])
     const host = request.headers.host ?? 'localhost'
     return {
@@ -175,6 +180,7 @@ export class UpgradeHandler {
           timers: this.#timers,
           requestId,
           host,
+          principal,
         }),
     }
   }

@@ -1,4 +1,6 @@
 import type { IncomingMessage } from 'node:http'
+import type { Requirement, Target } from '../../access/requirements.ts'
+import type { Principal } from '../../access/principal.ts'
 import { SynodError } from '../../errors.ts'
 import { freshnessOf, type FreshnessOf } from '../follow/read-level.ts'
 import { choice, parseQuery, wholeNumber, type Query } from '../server/request.ts'
@@ -80,16 +82,17 @@ export class LeaderRedirect extends Error {
 export async function prepareSubscription(
   gateway: GatewayContext,
   address: SubscriptionAddress,
+  principal: Principal,
   timers: Timers,
 ): Promise<OpenFeed> {
   const { ports, options } = gateway
   const { group, style, host } = address
   if (group !== undefined) {
-    const target = await findGroupTarget({ ports, options, host }, address, group)
+    const target = await findGroupTarget({ ports, options, principal, host }, address, group)
     return (connection, onFailed) => simpleGroupFeed(connection, { gateway, timers, target, style }, onFailed)
   }
   const { log, topics } = ports
-  const target = await findTarget(topics, { ...address, fallback: 'latest' })
+  const target = await findTarget({ ports, principal, host }, { ...address, fallback: 'latest' })
   const asked = { query: address.query, topic: target.topic, partitions: target.plan.keys() }
   const location = leaderAddress(ports, asked, address)
   // WebSocket clients expect a ws: or wss: location.
@@ -111,6 +114,13 @@ export async function prepareSubscription(
       encode: (chunk) => chunkFrames(name, chunk, style),
       fanOut: options.stages.fanOut,
     })
+}
+
+/** The rule for a subscription, and the names that it applies to. Errors: 'not-found', 'malformed-request'. */
+export function accessOf({ url = '/' }: IncomingMessage): [Requirement, Target] {
+  const [, path = '', search] = /^([^?]*)\??(.*)$/s.exec(url)!
+  const group = new URLSearchParams(search).get('group') ?? undefined
+  return [group === undefined ? 'read' : 'consume', { topic: topicOf(path), group }]
 }
 
 function groupOf(query: Query): GroupRequest | undefined {

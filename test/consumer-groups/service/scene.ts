@@ -14,7 +14,7 @@ interface SceneOptions extends ClusterOptions {
 }
 
 export const PLAIN_SPEC = { mode: undefined, config: {}, starts: [] }
-export const ALL_GROUPS = { topic: undefined, prefix: '', after: undefined, limit: 10_000 }
+export const ALL_GROUPS = { topic: undefined, prefix: '', after: undefined, limit: 10_000, grants: ['admin'] }
 
 /** An in-memory cluster with the topic 'orders' and its group 'mailer'. Calls go through a broker that does not coordinate it. */
 export async function groupScene(t: TestContext, options: SceneOptions = {}) {

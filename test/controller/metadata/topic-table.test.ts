@@ -75,8 +75,17 @@ test('a suggestion looks at a bounded number of neighbours, fewer where names ar
     )
     const last = `${start}z-far-away`
     const table = tableOf(['orders', 'worders', ...filler, last])
-    assert.equal(table.suggest('ordrs'), 'orders')
-    assert.equal(table.suggest(`x${last}`), undefined)
-    assert.equal(table.suggest(last.replace('away', 'awya')), last)
+    assert.equal(
+      table.suggest('ordrs', () => true),
+      'orders',
+    )
+    assert.equal(
+      table.suggest(`x${last}`, () => true),
+      undefined,
+    )
+    assert.equal(
+      table.suggest(last.replace('away', 'awya'), () => true),
+      last,
+    )
   }
 })

@@ -1,4 +1,5 @@
 import { setMaxListeners } from 'node:events'
+import { BY_ANONYMOUS } from '../../support/access.ts'
 import type { GroupStatus } from '../../../src/types/group-status.ts'
 import type { StoredRecord } from '../../../src/types/record.ts'
 import type { Topic } from '../../../src/types/topic.ts'
@@ -101,9 +102,13 @@ export class GroupsWorkload implements Workload {
     if (swarm.hasOutputs || swarm.hasDeadLetters) {
       const spec = { partitions: 1, replicationFactor: undefined, config: {} }
       this.#outputTopic = (
-        await caller.insist('create the output topic', ({ topics }) => topics.create(OUTPUT_TOPIC, spec), {
-          expected: ['not-enough-brokers'],
-        })
+        await caller.insist(
+          'create the output topic',
+          ({ topics }) => topics.create(OUTPUT_TOPIC, spec, BY_ANONYMOUS),
+          {
+            expected: ['not-enough-brokers'],
+          },
+        )
       ).topic
     }
     await Promise.all(swarm.styles.map((style, index) => this.#startTeam(`${style}-${index}`, style, topic)))
@@ -238,7 +243,7 @@ export class GroupsWorkload implements Workload {
     }
     await this.#caller.insist('delete the outputs', async ({ topics }) => {
       if (await topics.find(OUTPUT_TOPIC, { linearizable: true }))
-        await topics.delete(OUTPUT_TOPIC, undefined)
+        await topics.delete(OUTPUT_TOPIC, undefined, BY_ANONYMOUS)
       return true
     })
     return stored

@@ -5,7 +5,7 @@ import type { RecordId } from '../../../types/group-status.ts'
 import { invariant } from '../../../types/invariant.ts'
 import { findOrCreateGroup } from '../../follow/group-lookup.ts'
 import { findTopic } from '../../records/topic-lookup.ts'
-import type { RequestContext } from '../../server/context.ts'
+import type { LookupContext, RequestContext } from '../../server/context.ts'
 import type { CreditGrant } from '../credit.ts'
 import type { SubscriptionState } from '../session/session-frames.ts'
 import type { Ack, Acked, Consumer, ConsumerContext, Ending, RecordLease } from './consumer.ts'
@@ -32,7 +32,7 @@ export interface GroupTarget {
 
 /** Creates the group on first use. Errors: those of `findTopic` and `findOrCreateGroup`. */
 export async function findGroupTarget(
-  context: Pick<RequestContext, 'ports' | 'options' | 'host'>,
+  context: LookupContext & Pick<RequestContext, 'options'>,
   { topicName, from }: { readonly topicName: string; readonly from: string | undefined },
   { name, mode, member }: GroupRequest,
 ): Promise<GroupTarget> {

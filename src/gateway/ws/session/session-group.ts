@@ -1,3 +1,4 @@
+import type { Principal } from '../../../access/principal.ts'
 import { SynodError } from '../../../errors.ts'
 import type { Timers } from '../../../time/clock.ts'
 import { fieldError } from '../../records/batch-body.ts'
@@ -19,6 +20,7 @@ export interface SessionGroupOptions {
   readonly codec: SessionCodec
   readonly timers: Timers
   readonly host: string
+  readonly principal: Principal
   readonly connection: WebSocketConnection
   readonly pings: Pings
   readonly send: (frame: ServerFrame) => void
@@ -53,7 +55,7 @@ export class SessionGroup extends GroupSubscription {
 
   /** Errors: 'invalid-field', and those of `findGroupTarget` and `start`. */
   async subscribe(frame: ClientFrameOf<'subscribe'>, group: GroupRequest): Promise<void> {
-    const { parts, host, send } = this.#options
+    const { parts, principal, host, send } = this.#options
     const { id, sid, topic: topicName, from } = frame
     const excluded = (['cursor', 'partitions'] as const).find((field) => frame[field] !== undefined)
     if (excluded !== undefined) {
@@ -65,7 +67,7 @@ export class SessionGroup extends GroupSubscription {
         hint,
       )
     }
-    const target = await findGroupTarget({ ...parts.gateway, host }, { topicName, from }, group)
+    const target = await findGroupTarget({ ...parts.gateway, principal, host }, { topicName, from }, group)
     const { mode, leaseMs } = target
     await this.start(target, (member) =>
       send({ type: 'subscribed', id, sid, epoch: 0, positions: [], mode, member, leaseMs }),

@@ -10,6 +10,7 @@ import { UNREADABLE_MS_MAX } from '../../follow/retry.ts'
 import { CURSOR_PREFIX } from '../../follow/start-position.ts'
 import { findTarget } from '../../follow/target.ts'
 import type { Ports } from '../../ports.ts'
+import type { LookupContext } from '../../server/context.ts'
 import type { WebSocketConnection } from '../connection.ts'
 import { granted, type Credit, type CreditGrant } from '../credit.ts'
 import { Flow } from '../flow.ts'
@@ -20,7 +21,9 @@ import type { RecordsHead } from './session-codec.ts'
 /** Small, since a subscription without credit holds one. */
 const CHUNK_BYTES_MAX = 64 * 1024
 
-export interface SessionSubscriptionOptions extends StartPorts {
+export interface SessionSubscriptionOptions {
+  readonly ports: Pick<Ports, 'log' | 'topics'>
+  readonly timers: Timers
   readonly sid: string
   readonly connection: WebSocketConnection
   readonly credit: Credit
@@ -214,31 +217,29 @@ export interface StartRequest {
   readonly partitions: readonly number[] | undefined
   readonly from: string | undefined
   readonly cursor: string | undefined
-  readonly host: string
-}
-
-export interface StartPorts {
-  readonly ports: Pick<Ports, 'log' | 'topics'>
-  readonly timers: Timers
 }
 
 /**
  * Finds the topic and the first offset of each partition. A trimmed explicit offset is an error. A trimmed cursor is
  * not: the reader learns how many records it lost, and continues. Errors: those of `findTarget` and `resolvePlan`.
  */
-export async function findStart({ ports, timers }: StartPorts, request: StartRequest): Promise<SessionStart> {
+export async function findStart(
+  context: LookupContext,
+  timers: Timers,
+  request: StartRequest,
+): Promise<SessionStart> {
+  const { ports } = context
   const { cursor, from } = request
   if (cursor !== undefined && from !== undefined)
     throw new SynodError('invalid-field', 'The frame has both `from` and `cursor`.', {
       hint: 'Give one of the two.',
     })
-  const target = await findTarget(ports.topics, {
+  const target = await findTarget(context, {
     topicName: request.topicName,
     partition: undefined,
     partitions: request.partitions,
     from: cursor === undefined ? from : `${CURSOR_PREFIX}${cursor}`,
     fallback: 'latest',
-    host: request.host,
   })
   const { topic, isWholeTopic } = target
   const canLose = cursor !== undefined || from?.startsWith(CURSOR_PREFIX) === true

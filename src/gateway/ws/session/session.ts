@@ -1,3 +1,5 @@
+import type { Principal } from '../../../access/principal.ts'
+import { authorize } from '../../../access/requirements.ts'
 import { SynodError } from '../../../errors.ts'
 import { toProblem } from '../../problem.ts'
 import type { Timers } from '../../../time/clock.ts'
@@ -24,6 +26,7 @@ export interface SessionOptions {
   /** Identifies the session in `welcome` and in the broker's log. */
   readonly requestId: string
   readonly host: string
+  readonly principal: Principal
 }
 
 /** Multiplexes subscriptions and produces on one socket. See docs/sessions.md. */
@@ -40,12 +43,13 @@ export class Session implements ServedSocket {
     this.#connection = connection
     this.#options = options
     this.#heartbeatAtMs = options.timers.nowMs()
-    const { parts, codec, timers, requestId, host } = options
+    const { parts, codec, timers, requestId, host, principal } = options
     this.#subscriptions = new SubscriptionTable({
       parts,
       codec,
       timers,
       host,
+      principal,
       connection,
       send: (frame) => this.#send(frame),
       sendError: (error, about) => this.#sendError(error, about, isUnconfirmed(error)),
@@ -57,7 +61,7 @@ export class Session implements ServedSocket {
       parts,
       codec,
       connection,
-      context: { ...parts.gateway, requestId, path: SESSION_PATH, search: '', params: [], host },
+      context: { ...parts.gateway, requestId, path: SESSION_PATH, search: '', params: [], host, principal },
       sendError: (error, about, isIdempotent) => this.#sendError(error, about, isIdempotent),
       onIdle: () => {
         if (this.#produces.isFenced) this.close(CLOSE_CODE.FENCED, 'producer-fenced')
@@ -164,6 +168,16 @@ export class Session implements ServedSocket {
   }
 
   #handle(frame: ClientFrame, data: Buffer): void {
+    if (frame.type === 'subscribe' || frame.type === 'produce') {
+      const group = frame.type === 'subscribe' ? frame.group?.name : undefined
+      const requirement = frame.type === 'produce' ? 'produce' : group === undefined ? 'read' : 'consume'
+      try {
+        const principal = this.#options.parts.gateway.ports.access.resolve(this.#options.principal.identity)
+        authorize(principal, requirement, { topic: frame.topic, group })
+      } catch (error) {
+        return this.#sendError(error, { id: frame.id })
+      }
+    }
     switch (frame.type) {
       case 'subscribe':
         return this.#subscriptions.subscribe(frame)

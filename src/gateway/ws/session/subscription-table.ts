@@ -177,8 +177,12 @@ export class SubscriptionTable {
     subscription: SessionSubscription,
     target: NonNullable<SessionSubscription['target']>,
   ): Promise<void> {
-    const { parts, timers, host } = this.#options
-    const start = await findStart({ ports: parts.gateway.ports, timers }, { ...target, from, cursor, host })
+    const { parts, timers, principal, host } = this.#options
+    const start = await findStart({ ports: parts.gateway.ports, principal, host }, timers, {
+      ...target,
+      from,
+      cursor,
+    })
     subscription.begin(start, id)
   }
 

@@ -15,7 +15,7 @@ export async function churn(caller: Caller): Promise<void> {
   const { random, stage } = caller
   const actions: Record<string, (groups: ConsumerGroups, ref: GroupRef) => Promise<unknown>> = {
     delete: (groups, ref) => groups.delete(ref, undefined),
-    list: (groups) => groups.list({ topic: undefined, prefix: '', after: undefined, limit: 3 }),
+    list: (groups) => groups.list({ topic: undefined, prefix: '', after: undefined, limit: 3, grants: ['admin'] }),
     fetch: (groups, ref) => groups.fetch(ref, { mode: undefined, limit: 100, bytesMax: 1e6, waitMs: 3_000, signal: undefined }),
     join: async (groups, ref) => (await groups.join(ref, 'visitor', LISTENER)).end('detach'),
   }

@@ -1,0 +1,205 @@
+import { SynodError } from '../errors.ts'
+import { covers, intersect, type Grant } from './grants.ts'
+import { hashKey, isWellFormedKey, KEY_PREFIX, type Key } from './keys.ts'
+import { ANONYMOUS, CLUSTER_SECRET, type Identity, type Principal } from './principal.ts'
+import { refusal } from './requirements.ts'
+import { SECRET_TOKEN_MS_MAX, signToken, TOKEN_LENGTH_MAX, TOKEN_PREFIX, verifyToken } from './tokens.ts'
+
+/** What a request offers to identify its caller. Only the needed members are read, so they can be getters. */
+export interface Caller {
+  /** The Authorization header. */
+  readonly authorization: string | undefined
+  /** A proxy says that it relays the request for another machine. */
+  readonly isRelayed: boolean
+  /** The connection is encrypted, or comes from the broker's own machine. */
+  readonly isPrivate: boolean
+}
+
+/** The credentials in the metadata. */
+export interface Credentials {
+  /** No key exists. Expired keys count, so a cluster never opens by itself. */
+  readonly isEmpty: boolean
+  /** Also knows the id `anonymous`. */
+  key(id: string): Key | undefined
+  keyByHash(hash: string): Key | undefined
+}
+
+export interface AuthenticatorOptions {
+  readonly credentials: () => Credentials
+  /** While no key exists: 'local' opens the cluster to this machine, and 'all' to every caller. */
+  readonly openTo: () => 'none' | 'local' | 'all'
+  /** The first one signs tokens. All of them verify. */
+  readonly clusterSecrets: () => readonly Buffer[]
+  readonly wallMs: () => number
+}
+
+export interface TokenSpec {
+  readonly grants: readonly Grant[] | undefined
+  readonly subject: string | undefined
+  readonly expiresInMs: number
+}
+
+const BEARER = /^bearer +/i
+const FIRST_KEY =
+  'Create the first key on a broker’s machine: synod key create ops --grant admin --config broker.yaml'
+const WHY_CLOSED = {
+  none: `The cluster is closed, because other machines can reach it. ${FIRST_KEY}`,
+  local: `The cluster is open only to its own machine, but a proxy forwarded this request. ${FIRST_KEY}`,
+}
+const ADMIN: readonly Grant[] = ['admin']
+
+/** Turns credentials into principals, from this broker's own metadata. */
+export class Authenticator {
+  readonly #options: AuthenticatorOptions
+  /** A change replaces the entry of a key, so a cached principal is never stale. */
+  readonly #keyPrincipals = new WeakMap<Key, Principal>()
+
+  constructor(options: AuthenticatorOptions) {
+    this.#options = options
+  }
+
+  /** Wrong credentials never fall back to anonymous. Errors: 'unauthenticated', 'token-expired'. */
+  identify(caller: Caller): Principal | Promise<Principal> {
+    const { authorization } = caller
+    if (authorization === undefined) return this.#anonymous(caller.isRelayed)
+    const credential = authorization.startsWith('Bearer s') ? authorization.slice(7) : bearerOf(authorization)
+    if (credential.startsWith(KEY_PREFIX)) return this.#ofKey(this.#findKey(credential))
+    if (credential.startsWith(TOKEN_PREFIX)) return this.resolve(this.#verify(credential, caller))
+    const anonymous = this.#anonymous(caller.isRelayed)
+    // A proxy in front of an open cluster may pass on the credentials that it has checked itself.
+    if (anonymous.isOpen) return anonymous
+    throw new SynodError('unauthenticated', 'The Authorization header holds neither a key nor a token.', {
+      hint: anonymous.whyClosed,
+    })
+  }
+
+  /** The principal of a verified identity, with its current rights. Errors: 'unauthenticated', 'token-expired'. */
+  resolve(identity: Identity): Principal {
+    if (identity.kind === 'anonymous') return this.#anonymous(identity.isRemote)
+    if (identity.kind === 'key') return this.#ofKey(this.#existingKey(identity.keyId))
+    const { expiresAtMs } = identity
+    if (expiresAtMs <= this.#options.wallMs())
+      throw new SynodError('token-expired', `The token expired at ${new Date(expiresAtMs).toISOString()}.`)
+    if (identity.kind === 'cluster-secret')
+      return { id: CLUSTER_SECRET, name: CLUSTER_SECRET, identity, grants: ADMIN, limits: {}, expiresAtMs }
+    const key = this.#ofKey(this.#existingKey(identity.keyId))
+    return {
+      ...key,
+      name: identity.subject === undefined ? key.name : `${key.name}/${identity.subject}`,
+      identity,
+      grants: identity.grants === undefined ? key.grants : intersect(identity.grants, key.grants),
+      expiresAtMs: Math.min(expiresAtMs, key.expiresAtMs ?? Infinity),
+    }
+  }
+
+  /** Signs a token on behalf of a key. Errors: 'forbidden', 'invalid-config', 'invalid-field'. */
+  createToken(
+    principal: Principal,
+    spec: TokenSpec,
+  ): { readonly token: string; readonly expiresAtMs: number } {
+    const { identity } = principal
+    // A token that could create its successor would never expire.
+    if (identity.kind !== 'key')
+      throw new SynodError('forbidden', 'Only a key can create tokens.', {
+        hint: 'Send a key in the Authorization header. `synod key create` creates one.',
+      })
+    const missing = spec.grants?.filter((grant) => !covers(principal.grants, grant)) ?? []
+    if (missing.length > 0) throw refusal(principal, missing)
+    const [secret] = this.#options.clusterSecrets()
+    if (secret === undefined)
+      throw new SynodError('invalid-config', 'This broker has no cluster secret to sign tokens with.', {
+        hint: 'Set clusterSecretFile on all brokers.',
+      })
+    const { grants, subject, expiresInMs } = spec
+    const expiresAtMs = Math.min(
+      Math.floor(this.#options.wallMs()) + expiresInMs,
+      principal.expiresAtMs ?? Infinity,
+    )
+    const token = signToken(secret, { kind: 'token', keyId: identity.keyId, subject, grants, expiresAtMs })
+    if (token.length <= TOKEN_LENGTH_MAX) return { token, expiresAtMs }
+    throw new SynodError(
+      'invalid-field',
+      `These grants make a token longer than ${TOKEN_LENGTH_MAX} bytes.`,
+      {
+        hint: 'Use fewer grants, for example one with a prefix: read:orders-*.',
+      },
+    )
+  }
+
+  #anonymous(isRemote: boolean): Principal {
+    const credentials = this.#options.credentials()
+    const identity = { kind: 'anonymous', isRemote } as const
+    const { grants, limits } = credentials.key(ANONYMOUS)!
+    if (!credentials.isEmpty) return { id: ANONYMOUS, name: ANONYMOUS, identity, grants, limits }
+    const openTo = this.#options.openTo()
+    if (openTo === 'all' || (openTo === 'local' && !isRemote))
+      return { id: ANONYMOUS, name: ANONYMOUS, identity, grants: ADMIN, limits: {}, isOpen: true }
+    return { id: ANONYMOUS, name: ANONYMOUS, identity, grants, limits, whyClosed: WHY_CLOSED[openTo] }
+  }
+
+  /** Looks the key up by its hash, so the time that this takes says nothing about a stored id or secret. */
+  #findKey(text: string): Key {
+    const key = this.#options.credentials().keyByHash(hashKey(text))
+    if (key !== undefined) return key
+    if (isWellFormedKey(text))
+      throw new SynodError('unauthenticated', 'The key was revoked, or belongs to another cluster.', {
+        hint: 'Ask an administrator for a new key.',
+      })
+    throw new SynodError('unauthenticated', 'The key is incomplete or mistyped.', {
+      hint: 'Copy it again. A key has 72 characters.',
+    })
+  }
+
+  #existingKey(id: string): Key {
+    const key = this.#options.credentials().key(id)
+    if (key !== undefined) return key
+    throw new SynodError('unauthenticated', `The key ${id} was revoked.`, {
+      hint: 'Ask an administrator for a new key.',
+    })
+  }
+
+  #ofKey(key: Key): Principal {
+    const { id, name, grants, limits, expiresAtMs } = key
+    if (expiresAtMs !== undefined && expiresAtMs <= this.#options.wallMs())
+      throw new SynodError(
+        'unauthenticated',
+        `The key ${id} expired at ${new Date(expiresAtMs).toISOString()}.`,
+        {
+          hint: `An administrator can extend it: synod key alter ${id} --expires 90d`,
+        },
+      )
+    let principal = this.#keyPrincipals.get(key)
+    if (principal === undefined) {
+      principal = { id: `key:${id}`, name, identity: { kind: 'key', keyId: id }, grants, limits, expiresAtMs }
+      this.#keyPrincipals.set(key, principal)
+    }
+    return principal
+  }
+
+  #verify(token: string, caller: Caller): Identity {
+    const claims = verifyToken(this.#options.clusterSecrets(), token)
+    if (claims === undefined)
+      throw new SynodError(
+        'unauthenticated',
+        'The token is corrupt, or was signed with another cluster secret.',
+        {
+          hint: 'Get a new token. If you used --config or --data, check that it belongs to this cluster.',
+        },
+      )
+    if (claims.kind !== 'cluster-secret') return claims
+    if (!caller.isPrivate)
+      throw new SynodError('unauthenticated', 'The cluster secret is accepted only over TLS, or locally.', {
+        hint: 'Run the command on the broker’s machine, or use a key.',
+      })
+    if (claims.expiresAtMs > this.#options.wallMs() + SECRET_TOKEN_MS_MAX)
+      throw new SynodError('unauthenticated', 'A token of the cluster secret may last one minute at most.', {
+        hint: 'Check the clocks of both machines.',
+      })
+    return claims
+  }
+}
+
+/** Empty for other schemes. Basic is not supported, because browsers would resend it on their own. */
+function bearerOf(authorization: string): string {
+  return BEARER.test(authorization) ? authorization.replace(BEARER, '') : ''
+}

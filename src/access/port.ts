@@ -1,0 +1,44 @@
+import type { BrokerId } from '../types/ids.ts'
+import type { Caller, TokenSpec } from './authenticator.ts'
+import type { Key, KeyChange, KeySpec } from './keys.ts'
+import type { Author, Identity, Principal } from './principal.ts'
+
+/** The result of a change of credentials. It holds at every broker except those in `brokersBehind`. */
+export interface Propagated<Value> {
+  readonly value: Value
+  /** The brokers that are down, or did not confirm the change in time. */
+  readonly brokersBehind: readonly BrokerId[]
+}
+
+/**
+ * Access control, as the gateway sees it. Besides the listed errors, each change can fail with 'forbidden',
+ * 'unauthenticated', 'upgrade-unfinished', 'no-leader', 'no-quorum' or 'outcome-unknown'.
+ */
+export interface Access {
+  /**
+   * Returns a promise only if it has to wait, which is never the case for a key at a running broker.
+   * Errors: 'unauthenticated', 'token-expired', and 'no-leader' while the broker starts.
+   */
+  identify(caller: Caller): Principal | Promise<Principal>
+  /** The current rights of a caller that was identified earlier. Errors: 'unauthenticated', 'token-expired'. */
+  resolve(identity: Identity): Principal
+  /** Calls `listener` whenever `resolve` may return something new, except for expiry. Returns a function that unsubscribes. */
+  onChange(listener: () => void): () => void
+  /** Errors: 'forbidden', 'invalid-field', 'invalid-config'. */
+  createToken(principal: Principal, spec: TokenSpec): { readonly token: string; readonly expiresAtMs: number }
+
+  /** The anonymous entry, then the keys sorted by id. */
+  keys(): readonly Key[]
+  key(id: string): Key | undefined
+  /** `text` is the secret, which cannot be retrieved later. Errors: 'invalid-config'. */
+  createKey(spec: KeySpec, by: Author): Promise<Propagated<Key> & { readonly text: string }>
+  /** Errors: 'not-found', 'etag-mismatch', 'invalid-config'. */
+  alterKey(
+    id: string,
+    change: KeyChange,
+    ifRevision: number | undefined,
+    by: Author,
+  ): Promise<Propagated<Key>>
+  /** Errors: those of `alterKey`. */
+  revokeKey(id: string, ifRevision: number | undefined, by: Author): Promise<Propagated<Key>>
+}

@@ -1,0 +1,71 @@
+import type { Grant } from './grants.ts'
+
+/** The id of the principal without credentials, and of the key entry that holds its grants. */
+export const ANONYMOUS = 'anonymous'
+export const CLUSTER_SECRET = 'cluster-secret'
+
+/** Quotas of one principal. An omitted one is unlimited. Rates and streams count at each broker. */
+export interface Limits {
+  readonly requestsPerSecond?: number | undefined
+  readonly produceBytesPerSecond?: number | undefined
+  readonly readBytesPerSecond?: number | undefined
+  /** Open WebSockets, streams and ingests. */
+  readonly streams?: number | undefined
+  /** Of all topics that the principal created. */
+  readonly partitions?: number | undefined
+}
+
+/**
+ * What a verified credential has established. It is plain JSON and contains no secret, so it can be kept for the life
+ * of a connection, or sent to another broker. The grants follow from it and the current metadata.
+ */
+export type Identity =
+  | {
+      readonly kind: 'anonymous'
+      /** A proxy relayed the request for another machine. */ readonly isRemote: boolean
+    }
+  | { readonly kind: 'key'; readonly keyId: string }
+  | {
+      readonly kind: 'token'
+      readonly keyId: string
+      readonly subject?: string | undefined
+      /** Narrows the grants of the key. */
+      readonly grants?: readonly Grant[] | undefined
+      readonly expiresAtMs: number
+    }
+  | { readonly kind: 'cluster-secret'; readonly expiresAtMs: number }
+
+/** The caller of a request, with its rights at one moment. Long requests renew it with `Authenticator.resolve`. */
+export interface Principal {
+  /** `key:ID`, `anonymous` or `cluster-secret`. A token has the id of its key. */
+  readonly id: string
+  /** For people: the name of the key, followed by the subject of a token. */
+  readonly name: string
+  readonly identity: Identity
+  readonly grants: readonly Grant[]
+  readonly limits: Limits
+  readonly expiresAtMs?: number | undefined
+  /** The cluster has no credentials and asks for none, so the anonymous principal may do everything. */
+  readonly isOpen?: true
+  /** For an anonymous caller of a cluster that has no key yet: how to create one. */
+  readonly whyClosed?: string
+}
+
+/** The caller of a public endpoint whose credentials are wrong or cannot be checked yet. */
+export const UNKNOWN_CALLER: Principal = {
+  id: ANONYMOUS,
+  name: ANONYMOUS,
+  identity: { kind: 'anonymous', isRemote: true },
+  grants: [],
+  limits: {},
+}
+
+/** Names the client that requested a change of the metadata, so that its rights can be checked again on apply. */
+export interface Author {
+  readonly principal: string
+  readonly keyId?: string | undefined
+}
+
+export function authorOf({ id, identity }: Principal): Author {
+  return 'keyId' in identity ? { principal: id, keyId: identity.keyId } : { principal: id }
+}

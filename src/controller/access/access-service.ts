@@ -1,0 +1,178 @@
+import { z } from 'zod'
+import { Authenticator, type Caller, type TokenSpec } from '../../access/authenticator.ts'
+import { generateKey, hashKey, type Key, type KeyChange, type KeySpec } from '../../access/keys.ts'
+import type { Access, Propagated } from '../../access/port.ts'
+import { ANONYMOUS, type Author, type Identity, type Principal } from '../../access/principal.ts'
+import { SynodError } from '../../errors.ts'
+import { json, type Call } from '../../partition/routing/call.ts'
+import type { CallTable } from '../../partition/routing/call-table.ts'
+import type { Timers } from '../../time/clock.ts'
+import { Waiters } from '../../time/waiters.ts'
+import { CONTROLLER_GROUP, type BrokerId } from '../../types/ids.ts'
+import { isLoopbackUrl } from '../../types/loopback.ts'
+import type { ControllerCalls } from '../controller-calls.ts'
+import type { MetadataGroup } from '../metadata/metadata-group.ts'
+import type { AccessRequest } from '../requests.ts'
+
+/** How long a change waits for each broker to apply it. */
+const PROPAGATE_MS = 3_000
+/** How long after its start a broker holds requests back, in the hope of catching up with the controller first. */
+const CATCH_UP_MS = 3_000
+
+export interface AccessOptions {
+  readonly group: MetadataGroup
+  readonly controller: ControllerCalls
+  readonly calls: CallTable
+  readonly clock: Timers
+  readonly wallMs: () => number
+  readonly clusterSecrets: () => readonly Buffer[]
+  readonly isAlive: (broker: BrokerId) => boolean
+  /** This broker's own settings let only its own machine reach it. */
+  readonly isLocal: boolean
+  /** The setting `insecure`. */
+  readonly isInsecure: boolean
+}
+
+/** Identifies callers from this broker's metadata, and changes keys through the controller. */
+export class AccessService implements Access {
+  readonly #options: AccessOptions
+  readonly #authenticator: Authenticator
+  readonly #applied: Call<number, undefined>
+  readonly #listeners = new Set<() => void>()
+  readonly #catchingUp = new Waiters<0>()
+  readonly #catchUpUntilMs: number
+  /** A new store knows no keys, which must not look like a cluster that has none. */
+  readonly #hadMetadata: boolean
+  #isCurrent = false
+  /** Whether all members have loopback URLs, as of a slot of the metadata. */
+  #members = { slot: -1, areLocal: false }
+
+  constructor(options: AccessOptions) {
+    this.#options = options
+    const { group, calls, clock } = options
+    this.#catchUpUntilMs = clock.nowMs() + CATCH_UP_MS
+    this.#hadMetadata = group.metadata.clusterId !== ''
+    this.#authenticator = new Authenticator({
+      ...options,
+      credentials: () => group.metadata.access,
+      openTo: () => this.#openTo(),
+    })
+    this.#applied = calls.define({
+      name: 'applied',
+      request: json(z.int().min(0)),
+      reply: json<undefined>(),
+      effect: () => 'read-only',
+      run: (slot, { timeoutMs }) => group.reached(slot, timeoutMs).then(() => undefined),
+    })
+  }
+
+  /** This broker has registered, so it has applied every change from before its start. */
+  caughtUp(): void {
+    this.#isCurrent = true
+    this.#catchingUp.wake(0)
+  }
+
+  /** The keys or the members have changed, and with them possibly the rights of callers. */
+  changed(): void {
+    for (const listener of this.#listeners) listener()
+  }
+
+  onChange(listener: () => void): () => void {
+    this.#listeners.add(listener)
+    return () => void this.#listeners.delete(listener)
+  }
+
+  identify(caller: Caller): Principal | Promise<Principal> {
+    return this.#isCurrent ? this.#authenticator.identify(caller) : this.#identifyAtStart(caller)
+  }
+
+  /**
+   * A key may have been revoked while this broker was down. Without a controller, the broker goes on with the keys that
+   * it knows: otherwise the loss of one majority would make every topic unreadable.
+   */
+  async #identifyAtStart(caller: Caller): Promise<Principal> {
+    const { clock, isLocal } = this.#options
+    const leftMs = this.#catchUpUntilMs - clock.nowMs()
+    if (leftMs > 0) await this.#catchingUp.wait(0, { clock, ms: leftMs, error: starting }).catch(() => {})
+    const isUnsure = !this.#hadMetadata || (!isLocal && this.#options.group.metadata.access.isEmpty)
+    if (!this.#isCurrent && isUnsure) throw starting()
+    return this.#authenticator.identify(caller)
+  }
+
+  resolve(identity: Identity): Principal {
+    return this.#authenticator.resolve(identity)
+  }
+
+  createToken(principal: Principal, spec: TokenSpec): ReturnType<Access['createToken']> {
+    return this.#authenticator.createToken(principal, spec)
+  }
+
+  keys(): readonly Key[] {
+    const { access } = this.#options.group.metadata
+    return [access.key(ANONYMOUS)!, ...access.keys().filter(({ id }) => id !== ANONYMOUS)]
+  }
+
+  key(id: string): Key | undefined {
+    return this.#options.group.metadata.access.key(id)
+  }
+
+  async createKey(spec: KeySpec, by: Author): Promise<Propagated<Key> & { readonly text: string }> {
+    const { id, text } = generateKey()
+    const key = { id, hash: hashKey(text), ...spec, createdAtMs: Math.floor(this.#options.wallMs()) }
+    return { ...(await this.#changeKey({ kind: 'createKey', key, by })), text }
+  }
+
+  alterKey(
+    id: string,
+    change: KeyChange,
+    ifRevision: number | undefined,
+    by: Author,
+  ): Promise<Propagated<Key>> {
+    return this.#changeKey({ kind: 'alterKey', id, change, ifRevision, by })
+  }
+
+  revokeKey(id: string, ifRevision: number | undefined, by: Author): Promise<Propagated<Key>> {
+    return this.#changeKey({ kind: 'revokeKey', id, ifRevision, by })
+  }
+
+  async #changeKey(request: AccessRequest): Promise<Propagated<Key>> {
+    const { key, slot } = await this.#options.controller.commit(request)
+    return { value: key!, brokersBehind: await this.#propagate(slot) }
+  }
+
+  /** Waits until every live broker has applied `slot`, and returns the brokers that have not confirmed it. */
+  async #propagate(slot: number): Promise<readonly BrokerId[]> {
+    const { group, calls, isAlive } = this.#options
+    const context = { group: CONTROLLER_GROUP, timeoutMs: PROPAGATE_MS }
+    // This broker goes first, because the members that it knows may be out of date.
+    const confirm = (broker: BrokerId) =>
+      calls.at(broker, this.#applied, slot, context).then(
+        () => [],
+        () => [broker],
+      )
+    const own = await confirm(calls.self)
+    const others = new Set([...group.metadata.brokers().map(({ id }) => id), ...group.voters])
+    others.delete(calls.self)
+    const behind = await Promise.all([...others].map(async (id) => (isAlive(id) ? confirm(id) : [id])))
+    return [...own, ...behind.flat()].sort((a, b) => a - b)
+  }
+
+  #openTo(): 'none' | 'local' | 'all' {
+    const { group, isLocal, isInsecure } = this.#options
+    if (isInsecure) return 'all'
+    const slot = group.metadata.appliedSlot
+    if (this.#members.slot !== slot)
+      this.#members = {
+        slot,
+        areLocal: group.metadata.brokers().every(({ publicUrl }) => isLoopbackUrl(publicUrl)),
+      }
+    return isLocal && this.#members.areLocal ? 'local' : 'none'
+  }
+}
+
+function starting(): SynodError {
+  return new SynodError('no-leader', 'This broker is starting: it has not learned the cluster’s keys yet.', {
+    hint: 'Wait until /readyz answers 200, or use another broker.',
+    retryAfterMs: 1_000,
+  })
+}

@@ -1,0 +1,110 @@
+import type { IncomingMessage } from 'node:http'
+
+import type { Caller } from '../../access/authenticator.ts'
+import { KEY_TEXT } from '../../access/keys.ts'
+import { UNKNOWN_CALLER, type Principal } from '../../access/principal.ts'
+import { authorize, requireCredentials, type Requirement, type Target } from '../../access/requirements.ts'
+import { TOKEN_TEXT } from '../../access/tokens.ts'
+import { SynodError } from '../../errors.ts'
+import { isLoopback } from '../../types/loopback.ts'
+import type { Ports } from '../ports.ts'
+import type { Problem } from '../problem.ts'
+
+/**
+ * What an operation asks of its caller: a requirement, or one of these:
+ * - `public`: nothing. Wrong credentials are ignored.
+ * - `anyone`: nothing, but credentials must be valid if there are any.
+ * - `credentials`: valid credentials with any grants.
+ */
+export type AccessRule = Requirement | 'public' | 'anyone' | 'credentials'
+
+/** Reads what an HTTP request says about its caller. A header of a proxy can only ever take trust away. */
+export class RequestCaller implements Caller {
+  readonly #request: IncomingMessage
+
+  constructor(request: IncomingMessage) {
+    this.#request = request
+  }
+
+  get authorization(): string | undefined {
+    return this.#request.headers.authorization
+  }
+
+  get isRelayed(): boolean {
+    const { forwarded, 'x-forwarded-for': forwardedFor, 'x-real-ip': realIp } = this.#request.headers
+    if (forwarded === undefined && forwardedFor === undefined && realIp === undefined) return false
+    const named = Array.from(forwarded?.matchAll(/\bfor="?([^;,"]*)/gi) ?? [], ([, address]) => address)
+    const addresses = [named, forwardedFor ?? [], realIp ?? []].flat().flatMap((list) => list!.split(','))
+    return addresses.some((address) => !isLoopback(withoutPort(address.trim())))
+  }
+
+  get isPrivate(): boolean {
+    return 'encrypted' in this.#request.socket || this.#isFromThisMachine
+  }
+
+  /** The request comes from the broker's own machine, and no proxy has relayed it for another. */
+  get isLocal(): boolean {
+    return this.#isFromThisMachine && !this.isRelayed
+  }
+
+  get #isFromThisMachine(): boolean {
+    const { remoteAddress, localAddress } = this.#request.socket
+    return isLoopback(remoteAddress) || (remoteAddress !== undefined && remoteAddress === localAddress)
+  }
+}
+
+/**
+ * Identifies the caller and checks the rule. Returns a promise only if it has to wait, so a produce request pays for none.
+ * Errors: 'unauthenticated', 'token-expired', 'forbidden', and 'no-leader' while the broker starts.
+ */
+export function admit(
+  ports: Ports,
+  request: IncomingMessage,
+  rule: AccessRule,
+  target: Target,
+): Principal | Promise<Principal> {
+  const caller = new RequestCaller(request)
+  if (rule === 'public') return identifyIfPossible(ports, caller)
+  const found = ports.access.identify(caller)
+  if (found instanceof Promise) return found.then((principal) => check(principal, rule, target))
+  return check(found, rule, target)
+}
+
+function check(principal: Principal, rule: Exclude<AccessRule, 'public'>, target: Target): Principal {
+  if (rule === 'credentials') requireCredentials(principal)
+  else if (rule !== 'anyone') authorize(principal, rule, target)
+  return principal
+}
+
+/** A probe must respond at once, even while the broker starts. */
+function identifyIfPossible(ports: Ports, caller: Caller): Principal {
+  try {
+    const found = ports.access.identify(caller)
+    if (!(found instanceof Promise)) return found
+    found.catch(() => {})
+  } catch (error) {
+    if (!(error instanceof SynodError)) throw error
+  }
+  return UNKNOWN_CALLER
+}
+
+/** URLs end up in logs and browser histories, and `?key=` would even store the secret. Errors: 'invalid-parameter'. */
+export function rejectCredentialsInUrl({ url = '' }: IncomingMessage): void {
+  if (!url.includes('synod_') || !(KEY_TEXT.test(url) || TOKEN_TEXT.test(url))) return
+  throw new SynodError('invalid-parameter', 'The URL contains a key or a token.', {
+    hint: 'Send it as `Authorization: Bearer …`. Proxies log URLs, so consider revoking this one.',
+  })
+}
+
+/** Makes the curl command in a hint work for a caller that needs credentials. */
+export function withCredentialsHint(problem: Problem, { headers }: IncomingMessage): Problem {
+  if (headers.authorization === undefined) return problem
+  return {
+    ...problem,
+    hint: problem.hint.replace('curl -X', 'curl -H "Authorization: Bearer $SYNOD_KEY" -X'),
+  }
+}
+
+function withoutPort(address: string): string {
+  return /^\[(.*)\]|^([\d.]+):\d+$/.exec(address)?.slice(1).join('') ?? address
+}
