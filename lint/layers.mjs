@@ -6,6 +6,7 @@ const GATEWAY_BASE = [
   ...BASE,
   'access',
   'observability',
+  'listener',
   'gateway/ports.ts',
   'gateway/options.ts',
   'gateway/problem.ts',
@@ -42,8 +43,9 @@ export const LAYERS = {
   detector: ['types', 'paxos/link-view.ts', 'paxos/may-vote.ts'],
 
   codec: ['types', ...PAXOS_TYPES],
+  listener: BASE,
   storage: [...BASE, 'codec', ...PAXOS_TYPES],
-  transport: [...BASE, 'codec', ...PAXOS_TYPES, 'detector/heartbeat.ts'],
+  transport: [...BASE, 'codec', ...PAXOS_TYPES, 'detector/heartbeat.ts', 'listener'],
 
   partition: [...BASE, 'observability', 'paxos', 'detector', 'storage', 'transport'],
   // These three serve every kind of group, so they know nothing about records.
@@ -72,7 +74,7 @@ export const LAYERS = {
   'consumer-groups': [...BASE, 'access', 'observability', 'partition', 'controller'],
 
   'gateway/ports.ts': [...BASE, 'access'],
-  'gateway/options.ts': ['observability'],
+  'gateway/options.ts': ['listener', 'observability'],
   'gateway/problem.ts': BASE,
   'gateway/server': GATEWAY_BASE,
   'gateway/records': [...GATEWAY_BASE, 'partitioner.ts', 'gateway/server'],
@@ -80,9 +82,9 @@ export const LAYERS = {
   'gateway/api': GATEWAY_RECORDS,
   ...Object.fromEntries(GATEWAY_ENDPOINTS.map((folder) => [folder, GATEWAY_SHARED])),
   'gateway/docs': [...GATEWAY_SHARED, ...GATEWAY_ENDPOINTS, 'version.ts'],
-  gateway: [...BASE, 'access', 'observability'],
+  gateway: [...BASE, 'access', 'listener', 'observability'],
 
-  cli: ['types', 'access', 'partitioner.ts', 'version.ts'],
+  cli: ['types', 'access', 'listener/certificates.ts', 'partitioner.ts', 'version.ts'],
   'cli/worker': ['types', 'cli', '../clients/typescript/src/client.ts'],
   'cli/commands/serve.ts': ['types', 'cli', 'index.ts', 'config.ts', 'config'],
   'cli/commands/unsafe-recover.ts': ['types', 'cli', 'index.ts', 'config.ts', 'config'],

@@ -6,13 +6,15 @@ import { httpUrl } from './types/http-url.ts'
 import type { BrokerId } from './types/ids.ts'
 import { Composition } from './broker/composition.ts'
 import { describeMetrics } from './broker/metrics.ts'
-import { buildTransport, bootstrapCalls } from './broker/network.ts'
-import { connectionsWithin, openFilesMax } from './broker/open-files.ts'
+import { buildTransport, bootstrapCalls, warnOfPlaintext } from './broker/network.ts'
+import { connectionsWithin, openFilesMax, tlsConnectionsWithin } from './broker/open-files.ts'
 import { findWorkingCluster } from './broker/recovery/working-cluster.ts'
 import { BrokerSecrets } from './broker/secrets/broker-secrets.ts'
+import { describeSecretMetrics } from './broker/secrets/metrics.ts'
 import type { BrokerConfig } from './config.ts'
 import { describeGroupMetrics } from './consumer-groups/metrics.ts'
 import { Gateway } from './gateway/gateway.ts'
+import { ManagementServer } from './gateway/management.ts'
 import { DEFAULT_GATEWAY_OPTIONS } from './gateway/options.ts'
 import { createLogger, type Logger } from './observability/logger.ts'
 import { createMetrics, type Metrics } from './observability/metrics.ts'
@@ -32,6 +34,8 @@ export interface RunningBroker {
   readonly publicUrl: string
   readonly publicPort: number
   readonly internalPort: number
+  /** Undefined without `management.port`. */
+  readonly managementPort: number | undefined
   /** Resolves once the broker has registered with the controller. */
   readonly ready: Promise<void>
   stop(): Promise<void>
@@ -77,7 +81,9 @@ class Broker implements RunningBroker {
   readonly #stages: Stages
   readonly #composition: Composition
   readonly #gateway: Gateway
+  readonly #management: ManagementServer
   #publicPort = 0
+  managementPort: number | undefined
   isRemoved = false
   #stopping: Promise<void> | undefined
   #markReady: () => void = () => {}
@@ -94,7 +100,7 @@ class Broker implements RunningBroker {
     const store = await openBrokerStore(config.dataFolder, {
       hasPeers: seeds.length > 0,
       canBeRebuilt: (clusterId) =>
-        findWorkingCluster({ ...bootstrapCalls(config, secrets.cluster), seeds, clusterId, warn }),
+        findWorkingCluster({ ...bootstrapCalls(config, secrets), seeds, clusterId, warn }),
       warn,
       brokerId: config.brokerId,
       onFailure: (error) => storeEvents.emit('failure', error),
@@ -123,14 +129,14 @@ class Broker implements RunningBroker {
       bootId,
       clusterId: () => store.identity.clusterId,
       logger,
-      secrets: secrets.cluster,
+      secrets,
     })
     this.#composition = new Composition({
       config,
       store,
       transport,
       secrets: secrets.cluster,
-      bootstrapCalls: bootstrapCalls(config, secrets.cluster),
+      bootstrapCalls: bootstrapCalls(config, secrets),
       clock: SYSTEM_CLOCK,
       wallMs: () => Date.now(),
       uptimeMs: () => uptime() * 1_000,
@@ -155,6 +161,12 @@ class Broker implements RunningBroker {
     storeEvents.on('idle', () => this.#composition.writerIdle())
     storeEvents.on('damage', (report) => damage.onDamage(report))
     this.#gateway = this.#buildGateway()
+    this.#management = new ManagementServer({
+      health: () => this.#composition.ports.cluster.health(),
+      metrics: () => metrics.render(),
+      log: logger,
+    })
+    describeSecretMetrics(metrics, secrets)
     describeMetrics(this.#metrics, { engine, transport, disk })
     describeGroupMetrics(
       this.#metrics,
@@ -171,15 +183,20 @@ class Broker implements RunningBroker {
   }
 
   get publicUrl(): string {
-    return this.#config.publicUrl ?? httpUrl({ host: this.#config.public.host, port: this.publicPort })
+    const address = { host: this.#config.public.host, port: this.publicPort }
+    return this.#config.publicUrl ?? httpUrl(address, this.#secrets.tls.public !== undefined)
   }
 
-  /** Opens both listeners first, so that a port conflict fails the start at once. */
+  /** Opens all listeners first, so that a port conflict fails the start at once. */
   async listen(): Promise<void> {
     await this.#composition.listen()
     const { port } = await this.#gateway.listen(this.#config.public)
     this.#publicPort = port
+    const { management } = this.#config
+    if (management.port !== undefined)
+      this.managementPort = await this.#management.listen(management.host, management.port)
     this.#secrets.start()
+    warnOfPlaintext(this.#config, this.#secrets, this.#logger)
   }
 
   /** Joins the cluster in the background. */
@@ -198,6 +215,7 @@ class Broker implements RunningBroker {
     await this.#composition.leave()
     await this.#gateway.close({ drainMs: 1_000 })
     await this.#composition.stop()
+    await this.#management.close()
     this.#logger.info({}, 'The broker has stopped.')
     this.#markDone()
   }
@@ -214,6 +232,7 @@ class Broker implements RunningBroker {
   #buildGateway(): Gateway {
     const { autoCreateTopics, autoCreateGroups, allowedOrigins, anyOriginTopics, produceTimeoutMs, memory } =
       this.#config
+    const tls = this.#secrets.tls.public
     return new Gateway(this.#composition.ports, {
       autoCreateTopics,
       autoCreateGroups,
@@ -225,7 +244,12 @@ class Broker implements RunningBroker {
       ingestBytesMax: memory.ingestBytesMax,
       responseBytesMax: memory.responseBytesMax,
       sessionUnfinishedBytesMax: memory.sessionBytesMax,
-      connectionsMax: Math.min(DEFAULT_GATEWAY_OPTIONS.connectionsMax, connectionsWithin(openFilesMax())),
+      tls,
+      connectionsMax: Math.min(
+        DEFAULT_GATEWAY_OPTIONS.connectionsMax,
+        connectionsWithin(openFilesMax()),
+        tls === undefined ? Infinity : tlsConnectionsWithin(memory.tlsBytesMax),
+      ),
       version: VERSION,
       metrics: () => this.#metrics.render(),
       stages: this.#stages,

@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { parse as parseYaml } from 'yaml'
 import { bytesOfSize, MEMORY_BYTES_MIN, memoryShares, type MemoryShares } from './config/memory.ts'
+import { checkPortsDiffer, checkTls } from './config/network-rules.ts'
 import { configFields, SCHEMA, valueAt, valueOfText, type Settings } from './config/schema.ts'
 import { didYouMean, firstOfEach, sentencesOfIssue } from './config/sentences.ts'
 import { parseSeed, readSecrets, type Seed } from './config/values.ts'
@@ -128,13 +129,8 @@ function check(settings: Settings): BrokerConfig {
   if (!isLoopback(settings.internal.host) && secrets.length === 0 && !settings.insecureInternal) {
     report(`internal.host ${settings.internal.host} is open to other machines: set clusterSecretFile.`)
   }
-  if (
-    settings.public.port !== 0 &&
-    settings.public.port === settings.internal.port &&
-    settings.public.host === settings.internal.host
-  ) {
-    report(`public.port and internal.port are both ${settings.public.port}.`)
-  }
+  checkTls(settings, report)
+  checkPortsDiffer(settings, report)
   if (settings.suspectMs < 3 * settings.heartbeatMs) {
     report(
       `suspectMs ${settings.suspectMs} must be at least three times heartbeatMs ${settings.heartbeatMs}.`,

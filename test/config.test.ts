@@ -37,7 +37,7 @@ describe('precedence', () => {
       flags: { 'public.port': '3', insecure: undefined },
     })
     assert.equal(config.brokerId, 2)
-    assert.deepEqual(config.public, { host: 'localhost', port: 3 })
+    assert.deepEqual(config.public, { host: 'localhost', port: 3, tls: {} })
     assert.equal(config.logLevel, 'error')
     assert.equal(config.heartbeatMs, 50)
     assert.equal(config.suspectMs, 1_000)
@@ -183,7 +183,7 @@ describe('values', () => {
 
 describe('settings that must fit together', () => {
   test('refuses a public address off this machine without a secret for the first key', () => {
-    const flags = { brokerId: '1', 'public.host': '10.0.0.1' }
+    const flags = { brokerId: '1', 'public.host': '10.0.0.1', insecurePlaintext: true }
     assert.match(
       problems({ flags })[0] ?? '',
       /^public.host 10.0.0.1 is open to other machines.* set clusterSecretFile/,

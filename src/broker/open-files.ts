@@ -6,6 +6,13 @@ export function connectionsWithin(openFilesMax: number): number {
   return Math.floor(openFilesMax * CLIENTS_SHARE)
 }
 
+/** The measured memory of one idle TLS connection. A plain one needs 10 KiB. */
+const TLS_CONNECTION_BYTES = 38 * 1024
+
+export function tlsConnectionsWithin(bytes: number): number {
+  return Math.floor(bytes / TLS_CONNECTION_BYTES)
+}
+
 /** Half of the reserve. The store needs the other half. */
 const BROKERS_SHARE = 1 / 8
 /** Enough for the lanes of 64 brokers, even with a low descriptor limit. */

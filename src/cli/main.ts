@@ -35,6 +35,7 @@ const COMMANDS: Readonly<
     load: () => import('./commands/doctor.ts'),
   },
   config: { summary: 'show the settings of a broker', load: () => import('./commands/config.ts') },
+  tls: { summary: 'create and inspect certificates', load: () => import('./commands/tls.ts') },
   'unsafe-recover': {
     summary: 'recover from one broker after the others are lost',
     load: () => import('./commands/unsafe-recover.ts'),

@@ -25,10 +25,12 @@ export interface MemoryShares {
   readonly responseBytesMax: number
   /** Partly received session frames. Above the limit: close code 1013. */
   readonly sessionBytesMax: number
+  /** The buffers of idle TLS connections. Above the limit, new connections are closed. */
+  readonly tlsBytesMax: number
 }
 
 /**
- * Divides the memory budget. The shares add up to only about a third of it, because bytes are copied between them,
+ * Divides the memory budget. Without TLS, the shares add up to only about a third of it, because bytes are copied between them,
  * garbage is collected late, and indexes, connections and LevelDB grow with the cluster.
  */
 export function memoryShares(bytes: number): MemoryShares {
@@ -41,6 +43,7 @@ export function memoryShares(bytes: number): MemoryShares {
     ingestBytesMax: bytes / 16,
     responseBytesMax: bytes / 16,
     sessionBytesMax: bytes / 16,
+    tlsBytesMax: bytes / 4,
   }
 }
 

@@ -15,6 +15,7 @@ const SEEDS_MAX = 7
 
 const port = z.int().min(0).max(65_535)
 const host = z.string().min(1)
+const file = z.string().min(1).optional()
 
 export const SCHEMA = z.strictObject({
   brokerId: z
@@ -31,12 +32,49 @@ export const SCHEMA = z.strictObject({
     .strictObject({
       host: host.default('127.0.0.1').describe('Address to listen on for clients.'),
       port: port.default(8080).describe('Port for clients. 0 picks a free port.'),
+      tls: z
+        .strictObject({
+          certFile: file.describe(
+            'Certificate chain (PEM) for clients. It turns HTTPS on. Reloaded when it changes.',
+          ),
+          keyFile: file.describe('Private key (PEM) of that certificate.'),
+          clientCaFile: file.describe(
+            'CAs (PEM) of client certificates. Clients may then present one, but need not.',
+          ),
+        })
+        .prefault({}),
     })
     .prefault({}),
   internal: z
     .strictObject({
       host: host.default('127.0.0.1').describe('Address to listen on for other brokers.'),
       port: port.default(9080).describe('Port for other brokers. 0 picks a free port.'),
+      tls: z
+        .strictObject({
+          certFile: file.describe(
+            'Certificate chain (PEM) for other brokers. It turns TLS between brokers on.',
+          ),
+          keyFile: file.describe('Private key (PEM) of that certificate.'),
+          caFile: file.describe("CAs (PEM) of the other brokers' certificates. Default: the public CAs."),
+          clientCaFile: file.describe(
+            'If set, a broker that connects must present a certificate of these CAs (PEM).',
+          ),
+          mode: z
+            .enum(['allow', 'prefer', 'require'])
+            .default('require')
+            .describe(
+              'To move a running cluster to TLS, restart all brokers with allow, then prefer, then require.',
+            ),
+        })
+        .prefault({}),
+    })
+    .prefault({}),
+  management: z
+    .strictObject({
+      host: host.default('127.0.0.1').describe('Address to listen on for probes and /metrics.'),
+      port: port
+        .optional()
+        .describe('Port for probes and /metrics, in plain HTTP and without a key. Default: none.'),
     })
     .prefault({}),
   publicUrl: z
@@ -136,6 +174,10 @@ export const SCHEMA = z.strictObject({
     .boolean()
     .default(false)
     .describe('Let other machines use this broker without credentials, as long as the cluster has no key.'),
+  insecurePlaintext: z
+    .boolean()
+    .default(false)
+    .describe('Allow plain HTTP on a non-loopback public address. With public.tls, the port serves both.'),
   insecureInternal: z
     .boolean()
     .default(false)

@@ -6,9 +6,9 @@ import {
   type ServerOptions,
   type ServerResponse,
 } from 'node:http'
-import type { AddressInfo } from 'node:net'
 import type { Duplex } from 'node:stream'
 
+import { Listener } from '../listener/listener.ts'
 import { invariant } from '../types/invariant.ts'
 import { Dispatcher, REQUEST_HEADERS_MAX } from './dispatch.ts'
 import { DEFAULT_GATEWAY_OPTIONS, type GatewayOptions } from './options.ts'
@@ -23,6 +23,7 @@ import {
   withdrawUpgrade,
   type ConnectionErrorParts,
 } from './server/http-connection.ts'
+import { refusePlaintext } from './server/plaintext.ts'
 import { BodyReader } from './server/request.ts'
 import { UpgradeHandler } from './ws/subscribe.ts'
 
@@ -30,8 +31,6 @@ export type GatewaySettings = Partial<GatewayOptions> & Pick<GatewayOptions, 've
 
 /** How often idle connections are closed during shutdown. */
 const IDLE_CHECK_MS = 50
-/** The idle time after which TCP sends keep-alive probes. */
-const KEEP_ALIVE_PROBE_MS = 30_000
 /** The minimum interval between warnings about dropped connections. */
 const DROP_WARNING_MS = 60_000
 
@@ -55,6 +54,7 @@ export class Gateway {
   readonly #connections: ConnectionTracker
   readonly #unfinished: ByteBudget
   readonly #server: Server
+  readonly #listener: Listener
   readonly #subscribe: UpgradeHandler
   readonly #sweep: NodeJS.Timeout
   #warnedAtMs = -Infinity
@@ -86,6 +86,15 @@ export class Gateway {
       options,
       newRequestId,
     })
+    this.#listener = new Listener({
+      http: this.#server,
+      tls: options.tls,
+      connectionsMax: options.connectionsMax,
+      refusePlaintext: (request, response) =>
+        refusePlaintext(request, response, { requestId: newRequestId(), broker }),
+      onDrop: () => this.#warnDropped(),
+      onError: (error) => options.log.error({ error }, 'The public listener failed'),
+    })
     this.#sweep = setInterval(() => {
       this.#bodies.sweep()
       this.#connections.sweep()
@@ -114,17 +123,11 @@ export class Gateway {
       keepAliveTimeout: options.keepAliveMs,
       // Node would send an empty 400. The dispatcher sends a problem document.
       requireHostHeader: false,
-      noDelay: true,
-      // Detects clients that vanish while they wait for a response.
-      keepAlive: true,
-      keepAliveInitialDelay: KEEP_ALIVE_PROBE_MS,
     }
     const server = createServer(settings)
     // A client may half-close after its last request and still expect the response. Node has no public option for this.
     Object.assign(server, { httpAllowHalfOpen: true })
     server.maxHeadersCount = REQUEST_HEADERS_MAX
-    server.maxConnections = options.connectionsMax
-    server.on('drop', () => this.#warnDropped())
     server.maxRequestsPerSocket = 0
     server.on('request', (request, response) => this.#take(request, response, false))
     server.on('checkContinue', (request, response) => this.#take(request, response, true))
@@ -167,23 +170,20 @@ export class Gateway {
   }
 
   /** Port 0 picks a free port. Rejects with socket errors such as EADDRINUSE. */
-  listen(address: { readonly host: string; readonly port: number }): Promise<{ readonly port: number }> {
-    invariant(!this.#server.listening && !this.#closing.signal.aborted, 'A gateway listens once.')
-    return new Promise((resolve, reject) => {
-      this.#server.once('error', reject)
-      this.#server.listen({ ...address, backlog: 1_024 }, () => {
-        this.#server.off('error', reject)
-        this.#server.on('error', (error) => this.#options.log.error({ error }, 'The public listener failed'))
-        resolve({ port: (this.#server.address() as AddressInfo).port })
-      })
-    })
+  async listen(address: {
+    readonly host: string
+    readonly port: number
+  }): Promise<{ readonly port: number }> {
+    invariant(!this.#closing.signal.aborted, 'A closed gateway does not listen again.')
+    await this.#listener.listen(address)
+    return { port: this.#listener.port }
   }
 
   /** Stops accepting connections, waits up to `drainMs` for running requests, then closes all connections. */
   async close({ drainMs }: { readonly drainMs: number }): Promise<void> {
     if (this.#closing.signal.aborted) return
     this.#closing.abort()
-    const closed = new Promise<void>((resolve) => this.#server.close(() => resolve()))
+    const closed = this.#listener.close()
     const idleCheck = setInterval(() => this.#server.closeIdleConnections(), IDLE_CHECK_MS)
     const cutOff = setTimeout(() => this.#server.closeAllConnections(), drainMs)
     await Promise.all([closed, this.#subscribe.closeAll()])

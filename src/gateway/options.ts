@@ -1,3 +1,4 @@
+import type { ListenerTls } from '../listener/tls-front.ts'
 import type { Logger } from '../observability/logger.ts'
 import { NO_STAGES, type Stages } from '../observability/stages.ts'
 
@@ -38,6 +39,8 @@ export const DEFAULT_GATEWAY_OPTIONS = {
   ingestSilenceMs: 1_000,
   /** All pages and records that were read but not yet sent. Further reads get 'overloaded'. */
   responseBytesMax: 64 * MIB,
+  /** Undefined for plain HTTP. */
+  tls: undefined as ListenerTls | undefined,
   connectionsMax: 20_000,
   headersTimeoutMs: 5_000,
   bodyTimeoutMs: 30_000,

@@ -1,4 +1,4 @@
-import { request as httpRequest, type IncomingMessage, type ServerResponse } from 'node:http'
+import type { IncomingMessage, ServerResponse } from 'node:http'
 import { z } from 'zod'
 import { SynodError } from '../errors.ts'
 import type { ClusterSecrets } from '../types/cluster-secrets.ts'
@@ -7,6 +7,7 @@ import { InvariantError } from '../types/invariant.ts'
 import { errorFromJson, errorToJson } from './codec/request-codec.ts'
 import { parseJson, readBody, RequestProblem, brokerHeader, headerOf, sendJson } from './http-messages.ts'
 import { Challenges } from './challenges.ts'
+import { dial, tlsMismatch, type DialTls } from './dial.ts'
 import { KeyRing } from './key-ring.ts'
 import {
   freshNonce,
@@ -18,7 +19,6 @@ import {
   notAuthenticated,
   versionMismatch,
 } from './lanes/lane-handshake.ts'
-import { lookupBroker } from './shared-lookup.ts'
 import {
   PeerLost,
   PeerSilent,
@@ -54,6 +54,7 @@ const helloSchema = z.object({
 export interface ClusterBootstrapOptions {
   readonly self: BrokerId
   readonly secrets: ClusterSecrets
+  readonly tls?: DialTls | undefined
   readonly timeoutMs: number
 }
 
@@ -81,7 +82,7 @@ export async function sendBootstrap(
   const body = JSON.stringify(bootstrap)
   let reply: Reply
   try {
-    reply = await post(address, FORM_PATH, options.timeoutMs, body, {
+    reply = await post(address, FORM_PATH, options, body, {
       [HEADER.FROM]: String(options.self),
       [HEADER.NONCE]: nonce,
       [HEADER.CHALLENGE]: challenge,
@@ -176,7 +177,7 @@ async function exchangeHello(
 ): Promise<{ readonly hello: Hello; readonly challenge: string }> {
   const keys = new KeyRing(options.secrets)
   const nonce = freshNonce()
-  const reply = await post(address, HELLO_PATH, options.timeoutMs, '', {
+  const reply = await post(address, HELLO_PATH, options, '', {
     [HEADER.FROM]: String(options.self),
     [HEADER.NONCE]: nonce,
     [HEADER.PROOF]: prove(keys.signing, 'hello', [options.self, nonce]),
@@ -205,19 +206,15 @@ interface Reply {
 function post(
   address: PeerAddress,
   path: string,
-  timeoutMs: number,
+  { tls, timeoutMs }: ClusterBootstrapOptions,
   body: string,
   headers: Readonly<Record<string, string>>,
 ): Promise<Reply> {
   const { host, port } = address
   return new Promise((resolve, reject) => {
-    const request = httpRequest({
-      host,
-      port,
-      lookup: lookupBroker,
+    const request = dial(address, {
+      tls,
       path,
-      method: 'POST',
-      agent: false,
       signal: AbortSignal.timeout(timeoutMs),
       headers: {
         ...headers,
@@ -230,6 +227,8 @@ function post(
     request.once('socket', (socket) => socket.once('connect', () => (isConnected = true)))
     const fail = (error: Error): void => {
       request.destroy()
+      const mismatch = tlsMismatch(request, error)
+      if (mismatch !== undefined) return reject(new Error(`${host}:${port}: ${mismatch}`, { cause: error }))
       const Failure = isConnected ? PeerSilent : PeerUnreachable
       reject(
         new Failure(`The broker at ${host}:${port} does not respond: ${error.message}`, { cause: error }),

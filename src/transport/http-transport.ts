@@ -1,4 +1,5 @@
 import type { Heartbeat } from '../detector/heartbeat.ts'
+import type { ListenerTls } from '../listener/tls-front.ts'
 import type { Message } from '../paxos/messages.ts'
 import { PauseDetector } from '../time/pause-detector.ts'
 import type { ClusterSecrets } from '../types/cluster-secrets.ts'
@@ -9,6 +10,7 @@ import { isLoopback } from '../types/loopback.ts'
 import { BootstrapEndpoints } from './bootstrap-endpoints.ts'
 import { FrameTooLargeError } from './codec/frames.ts'
 import { newCounters, type TransportCounters } from './counters.ts'
+import type { DialTls } from './dial.ts'
 import { InternalListener } from './internal-listener.ts'
 import { KeyRing } from './key-ring.ts'
 import { IncomingLanes } from './lanes/incoming-lanes.ts'
@@ -33,6 +35,10 @@ export interface HttpTransportOptions {
   readonly clusterId: () => string
   /** Each has at least 32 random bytes. Empty only when bound to loopback. */
   readonly secrets: ClusterSecrets
+  /** For incoming connections. */
+  readonly listenTls?: ListenerTls | undefined
+  /** For outgoing connections. */
+  readonly dialTls?: DialTls | undefined
   /** Port 0 selects a free port. */
   readonly bind: { readonly host: string; readonly port: number }
   /** Where peers reach this broker, given the port that it listens on. Announced on each lane that it opens. */
@@ -80,6 +86,7 @@ export class HttpTransport implements Transport {
       self,
       bootId,
       keys: new KeyRing(secrets),
+      tls: options.dialTls,
       counters: this.#counters,
       clusterId: options.clusterId,
       ownAddress: () => options.ownAddress?.(this.port),
@@ -110,6 +117,7 @@ export class HttpTransport implements Transport {
     })
     this.#listener = new InternalListener({
       secrets,
+      tls: this.#options.listenTls,
       connectionsMax: Math.min(connectionsMax, CONNECTIONS_MAX),
       handlers,
       incoming: this.#incoming,

@@ -1,7 +1,9 @@
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http'
 import { SynodError } from '../errors.ts'
+import { Listener } from '../listener/listener.ts'
+import type { ListenerTls } from '../listener/tls-front.ts'
 import type { ClusterSecrets } from '../types/cluster-secrets.ts'
-import { invariant, InvariantError } from '../types/invariant.ts'
+import { InvariantError } from '../types/invariant.ts'
 import { FORM_PATH, HELLO_PATH, type BootstrapEndpoints } from './bootstrap-endpoints.ts'
 import type { TransportCounters } from './counters.ts'
 import { RequestProblem, sendJson, sendProblem } from './http-messages.ts'
@@ -15,6 +17,7 @@ import { handleTypedMessage, isTypedMessagePath } from './typed-messages.ts'
 
 export interface InternalListenerOptions {
   readonly secrets: ClusterSecrets
+  readonly tls: ListenerTls | undefined
   /** Connections above this limit are closed immediately. */
   readonly connectionsMax: number
   readonly handlers: TransportHandlers
@@ -28,12 +31,12 @@ export interface InternalListenerOptions {
 export class InternalListener {
   readonly #options: InternalListenerOptions
   readonly #server: Server
+  readonly #listener: Listener
 
   constructor(options: InternalListenerOptions) {
     this.#options = options
     const server = createServer(
       {
-        noDelay: true,
         // Lanes never end. Finite bodies have their own timeout in `readBody`.
         requestTimeout: 0,
         headersTimeout: HEADERS_TIMEOUT_MS,
@@ -44,47 +47,30 @@ export class InternalListener {
       },
     )
     server.maxHeadersCount = HEADERS_COUNT_MAX
-    server.maxConnections = options.connectionsMax
     server.maxRequestsPerSocket = 0
-    server.on('drop', () => {
-      const facts = { connectionsMax: options.connectionsMax }
-      options.log.warnOnce(
-        'connections',
-        'The internal listener has reached its connection limit and is closing new connections.',
-        facts,
-      )
-    })
     server.on('clientError', (_error, socket) => {
       if (socket.writable)
         socket.end('HTTP/1.1 400 Bad Request\r\nconnection: close\r\ncontent-length: 0\r\n\r\n')
       else socket.destroy()
     })
     this.#server = server
+    this.#listener = listenerOf(server, options)
   }
 
   get port(): number {
-    const address = this.#server.address()
-    invariant(typeof address === 'object' && address !== null, 'The listener has a port while it listens.')
-    return address.port
+    return this.#listener.port
   }
 
   /** Rejects when the address cannot be bound. */
   listen(bind: { readonly host: string; readonly port: number }): Promise<void> {
-    return new Promise((resolve, reject) => {
-      this.#server.once('error', reject)
-      this.#server.listen(bind.port, bind.host, () => {
-        this.#server.off('error', reject)
-        resolve()
-      })
-    })
+    return this.#listener.listen(bind)
   }
 
   /** Resolves when every connection is closed. */
-  async close(): Promise<void> {
-    if (!this.#server.listening) return
-    const closed = new Promise<void>((resolve) => this.#server.close(() => resolve()))
+  close(): Promise<void> {
+    const closed = this.#listener.close()
     this.#server.closeAllConnections()
-    await closed
+    return closed
   }
 
   async #handle(request: IncomingMessage, response: ServerResponse): Promise<void> {
@@ -135,4 +121,31 @@ export class InternalListener {
       facts,
     )
   }
+}
+
+function listenerOf(http: Server, { tls, connectionsMax, log }: InternalListenerOptions): Listener {
+  return new Listener({
+    http,
+    tls,
+    connectionsMax,
+    refusePlaintext(request, response) {
+      const detail =
+        'This internal port requires TLS: set internal.tls on the connecting broker, with the mode prefer or require.'
+      sendProblem(request, response, new RequestProblem(400, 'TLS required', detail))
+    },
+    onUntrustedClient: (reason) =>
+      log.warnOnce(
+        `untrusted ${reason}`,
+        'Rejected a certificate that internal.tls.clientCaFile does not trust.',
+        { reason },
+      ),
+    onDrop: () =>
+      log.warnOnce(
+        'connections',
+        'The internal listener has reached its connection limit and is closing new connections.',
+        { connectionsMax },
+      ),
+    onError: ({ message: reason }) =>
+      log.warnOnce(`accept ${reason}`, 'The internal listener failed.', { reason }),
+  })
 }

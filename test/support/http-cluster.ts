@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto'
 import type { TestContext } from 'node:test'
 import { fixedSecrets, type ClusterSecrets } from '../../src/types/cluster-secrets.ts'
-import { HttpTransport } from '../../src/transport/http-transport.ts'
+import { HttpTransport, type HttpTransportOptions } from '../../src/transport/http-transport.ts'
 import type {
   ClusterBootstrap,
   Hello,
@@ -98,6 +98,8 @@ export async function startBroker(
   id: number,
   options: {
     readonly secrets?: ClusterSecrets
+    readonly listenTls?: HttpTransportOptions['listenTls']
+    readonly dialTls?: HttpTransportOptions['dialTls']
     readonly port?: number
     readonly clusterId?: () => string
     readonly connectionsMax?: number
@@ -109,6 +111,8 @@ export async function startBroker(
     bootId: randomBytes(8).toString('hex'),
     clusterId: options.clusterId ?? (() => 'cluster-a'),
     secrets: options.secrets ?? fixedSecrets(TEST_SECRET),
+    listenTls: options.listenTls,
+    dialTls: options.dialTls,
     bind: { host: '127.0.0.1', port: options.port ?? 0 },
     ...(options.connectionsMax === undefined ? {} : { connectionsMax: options.connectionsMax }),
     log: {

@@ -195,8 +195,9 @@ export function testConfig(id: number, seeds: readonly number[]): BrokerConfig {
   return {
     brokerId: brokerId(id),
     dataFolder: '',
-    public: { host: '127.0.0.1', port: 0 },
-    internal: { host: '127.0.0.1', port: 0 },
+    public: { host: '127.0.0.1', port: 0, tls: {} },
+    internal: { host: '127.0.0.1', port: 0, tls: { mode: 'require' } },
+    management: { host: '127.0.0.1' },
     publicUrl: undefined,
     seeds: seeds.map((seed) => ({ id: brokerId(seed), host: 'memory', port: portOf(seed) })),
     clusterSecrets: [],
@@ -217,6 +218,7 @@ export function testConfig(id: number, seeds: readonly number[]): BrokerConfig {
     memory: memoryShares(64 * 1024 * 1024),
     logLevel: 'error',
     insecure: false,
+    insecurePlaintext: false,
     insecureInternal: false,
   }
 }

@@ -14,8 +14,9 @@ import type { LogStore, RecoveredGroup } from '../../storage/log-store.ts'
 import type { Hello, PeerAddress } from '../../transport/transport.ts'
 import { heldMetadata } from './held-metadata.ts'
 import { reachableVoters } from '../membership/reachable-voters.ts'
-import { fixedSecrets } from '../../types/cluster-secrets.ts'
+import { createLogger } from '../../observability/logger.ts'
 import { bootstrapCalls } from '../network.ts'
+import { BrokerSecrets } from '../secrets/broker-secrets.ts'
 import { shardRecoveries } from './shard-recovery.ts'
 import { lastHeld, writeRecovery, type RecoveryNote } from './write-recovery.ts'
 
@@ -97,7 +98,10 @@ export async function recoverStore(
     throw refusal('The disk has lost writes that it had confirmed: this folder cannot be trusted.')
   // All stored entries count as chosen from now on.
   const metadata = heldMetadata(await loadGroup(store, own))
-  const { askHello = bootstrapCalls(config, fixedSecrets(...config.clusterSecrets)).askHello } = options
+  const {
+    askHello = bootstrapCalls(config, new BrokerSecrets(config, createLogger({ level: config.logLevel })))
+      .askHello,
+  } = options
   const reachable = await reachableVoters(addressesOf(metadata, config), clusterId, askHello)
   const lost = found.filter((each) => isVoter(each, self) && !hasMajority(each, [self, ...reachable]))
   if (!lost.includes(own)) {

@@ -2,10 +2,13 @@ import { createHash } from 'node:crypto'
 import { EventEmitter } from 'node:events'
 import type { BrokerConfig } from '../../config.ts'
 import { readSecrets } from '../../config/values.ts'
+import { loadCertificates, type TlsFiles } from '../../listener/certificates.ts'
+import type { Port } from '../../listener/tls-options.ts'
 import type { LogFacts, Logger } from '../../observability/logger.ts'
 import { SYSTEM_CLOCK } from '../../time/clock.ts'
 import { Ticker } from '../../time/ticker.ts'
 import { fixedSecrets, type ClusterSecrets } from '../../types/cluster-secrets.ts'
+import { PortTls } from './port-tls.ts'
 import { WatchedFiles, type WatchedFilesOptions } from './watched-files.ts'
 
 const RELOAD_MS = 10_000
@@ -21,23 +24,35 @@ export interface SecretChange {
   readonly changes: LogFacts
 }
 
-/** The secrets that a broker reads from files. After `start` it follows changes to these files. */
+/** The secrets and certificates that a broker reads from files. After `start` it follows changes to these files. */
 export class BrokerSecrets extends EventEmitter<{ change: [SecretChange] }> {
   readonly cluster: ClusterSecrets
+  /** Undefined for a port without TLS. */
+  readonly tls: Readonly<Record<Port, PortTls | undefined>>
   readonly #logger: Logger
   readonly #watched: WatchedFiles<unknown>[] = []
   readonly #ticker: Ticker
 
+  /** Errors: 'invalid-config'. */
   constructor(config: BrokerConfig, logger: Logger) {
     super()
     this.#logger = logger
     this.#ticker = new Ticker(SYSTEM_CLOCK, config.overrides?.reloadMs ?? RELOAD_MS, () => this.#check())
     const file = config.clusterSecretFile
     this.cluster = file === undefined ? fixedSecrets(...config.clusterSecrets) : this.#watchSecrets(file)
+    this.tls = {
+      public: this.#watchTls('public', config, config.insecurePlaintext),
+      internal: this.#watchTls('internal', config, config.internal.tls.mode !== 'require'),
+    }
+  }
+
+  /** The ports that have TLS. */
+  get ports(): readonly PortTls[] {
+    return Object.values(this.tls).filter((tls) => tls !== undefined)
   }
 
   start(): void {
-    this.#ticker.start()
+    this.#ticker.runNow()
   }
 
   stop(): void {
@@ -46,6 +61,24 @@ export class BrokerSecrets extends EventEmitter<{ change: [SecretChange] }> {
 
   async #check(): Promise<void> {
     for (const watched of this.#watched) await watched.check()
+    for (const tls of this.ports) tls.warnOfExpiry(this.#logger, Date.now())
+  }
+
+  #watchTls(port: Port, config: BrokerConfig, allowsPlaintext: boolean): PortTls | undefined {
+    const { certFile, keyFile, caFile, clientCaFile }: TlsFiles = config[port].tls
+    if (certFile === undefined) return undefined
+    const watched = this.#watch({
+      event: 'certificates-changed',
+      target: `${port}.tls`,
+      noun: 'certificates',
+      files: [certFile, keyFile, caFile, clientCaFile].filter((file) => file !== undefined),
+      load: () => loadCertificates(port, config[port].tls),
+      describe: ({ own, expiresAtMs }) => ({
+        fingerprint: own.fingerprint256,
+        expiresAt: new Date(expiresAtMs).toISOString(),
+      }),
+    })
+    return new PortTls(port, watched, allowsPlaintext)
   }
 
   #watchSecrets(file: string): ClusterSecrets {

@@ -42,7 +42,11 @@ export function brokerSpecs(
       ...(memory === undefined ? {} : { '--memory': memory }),
       ...(isLoopback(host) ? {} : { '--public-url': localUrl({ host: publicName(host), port: publicPort }) }),
     }
-    const flags = ['--ready-json', '--auto-create-topics', ...(isLoopback(host) ? [] : ['--insecure'])]
+    const flags = [
+      '--ready-json',
+      '--auto-create-topics',
+      ...(isLoopback(host) ? [] : ['--insecure', '--insecure-plaintext']),
+    ]
     return {
       id: String(id),
       command: process.execPath,

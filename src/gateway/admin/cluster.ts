@@ -1,11 +1,11 @@
 import { permits } from '../../access/requirements.ts'
 import { SynodError } from '../../errors.ts'
-import type { Health } from '../../types/status.ts'
 import { brokerListSchema, brokerSchema, clusterSchema, healthSchema } from '../api/cluster-schemas.ts'
 import type { Endpoint, Route } from '../api/endpoint.ts'
 import { honoEndpoint } from '../api/hono-endpoint.ts'
 import { brokerParams } from '../api/parameters.ts'
 import { jsonResponse, problems, textResponse } from '../api/responses.ts'
+import { probeResponse, type ProbePath } from './probes.ts'
 import { brokerJson } from './to-json.ts'
 
 export const CLUSTER_ENDPOINTS: readonly Endpoint[] = [
@@ -91,7 +91,6 @@ export const CLUSTER_ENDPOINTS: readonly Endpoint[] = [
     operationId: 'getLive',
     summary: 'Check whether the broker is alive',
     description: 'The liveness probe. A slow or isolated broker still counts as alive.',
-    check: ({ live, reason }) => ({ isOk: live, reason }),
   }),
   probe({
     path: '/readyz',
@@ -100,10 +99,6 @@ export const CLUSTER_ENDPOINTS: readonly Endpoint[] = [
     description:
       'The readiness probe. It passes if the broker has recovered, has reached a controller, and is not ' +
       'shutting down. It still passes without a majority, because reads continue.',
-    check: ({ ready, reason, clockWarning }, isClosing) =>
-      isClosing
-        ? { isOk: false, reason: 'the broker is shutting down' }
-        : { isOk: ready, reason, clockWarning },
   }),
   probe({
     path: '/startupz',
@@ -111,7 +106,6 @@ export const CLUSTER_ENDPOINTS: readonly Endpoint[] = [
     summary: 'Check whether the broker has started',
     description:
       'The startup probe. It fails while the broker recovers its data from disk, which can take a while.',
-    check: ({ started, reason }) => ({ isOk: started, reason }),
   }),
   honoEndpoint({
     route: {
@@ -131,14 +125,11 @@ export const CLUSTER_ENDPOINTS: readonly Endpoint[] = [
   }),
 ]
 
-interface Probe extends Pick<Route, 'path' | 'operationId' | 'summary' | 'description'> {
-  check(
-    health: Health,
-    isClosing: boolean,
-  ): { isOk: boolean; reason: string | undefined; clockWarning?: string | undefined }
+interface Probe extends Pick<Route, 'operationId' | 'summary' | 'description'> {
+  readonly path: ProbePath
 }
 
-function probe({ check, ...route }: Probe): Endpoint {
+function probe(route: Probe): Endpoint {
   return honoEndpoint({
     route: {
       ...route,
@@ -152,11 +143,13 @@ function probe({ check, ...route }: Probe): Endpoint {
       },
     },
     handle: (c) => {
-      const { isOk, reason, clockWarning } = check(c.env.ports.cluster.health(), c.env.closing.aborted)
       // The texts name other brokers. A starting broker knows no keys, so it also shows them to its own machine.
       const isShown = c.env.isLocal || permits(c.env.principal.grants, 'observe')
-      if (isOk) return c.json({ status: 'ok' as const, ...(isShown && { clockWarning }) }, 200)
-      return c.json({ status: 'unavailable' as const, ...(isShown && { reason, clockWarning }) }, 503)
+      const { status, body } = probeResponse(route.path, c.env.ports.cluster.health(), {
+        isClosing: c.env.closing.aborted,
+        isShown,
+      })
+      return c.json(body, status)
     },
   })
 }

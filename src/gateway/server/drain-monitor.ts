@@ -1,5 +1,6 @@
 import type { Socket } from 'node:net'
 import type { Writable } from 'node:stream'
+import { rawSocketOf } from '../../listener/raw-socket.ts'
 
 /** A longer gap between two sweeps means that this process was paused. Readers then get their full timeout again. */
 export const SWEEP_GAP_MS_MAX = 10_000
@@ -26,7 +27,7 @@ export class DrainMonitor {
    * Whether any byte was sent since the last call. `ignoredBytes`: the total of bytes that do not count, such as pings.
    */
   moved(ignoredBytes = 0): boolean {
-    const queuedBytes = queueOf(this.#socket)
+    const queuedBytes = queueOf(rawSocketOf(this.#socket))
     const sentBytes = this.#socket.bytesWritten - this.#socket.writableLength - ignoredBytes
     const hasMoved = sentBytes > this.#sentBytesMax || queuedBytes < this.#queuedBytes
     this.#sentBytesMax = Math.max(this.#sentBytesMax, sentBytes)

@@ -1,5 +1,6 @@
 import type { IncomingMessage, OutgoingHttpHeaders, ServerResponse } from 'node:http'
 
+import { rawSocketOf } from '../../listener/raw-socket.ts'
 import { escapeLineSeparators, jsonLine } from '../../types/json-line.ts'
 import type { Topic } from '../../types/topic.ts'
 import type { GatewayOptions } from '../options.ts'
@@ -135,7 +136,8 @@ export function abortWithProblem(response: ServerResponse, problem: Problem, lim
   if (response.destroyed) return
   const { socket } = response.req
   // HTTP/1.0 has no last chunk to leave out. Only a reset differs from a complete response there.
-  const abort = (): void => void (response.chunkedEncoding ? socket.destroy() : socket.resetAndDestroy())
+  const abort = (): void =>
+    void (response.chunkedEncoding ? socket.destroy() : rawSocketOf(socket).resetAndDestroy())
   const written = new Promise((resolve) => response.write(jsonLine({ problem }), resolve))
   discardBody(response.req, limits, () => void written.then(() => setTimeout(abort, ABORT_DELAY_MS)))
 }

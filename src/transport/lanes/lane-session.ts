@@ -1,10 +1,10 @@
-import { request as httpRequest, type ClientRequest, type IncomingMessage } from 'node:http'
+import type { ClientRequest, IncomingMessage } from 'node:http'
 import { MalformedBytesError } from '../../codec/bytes.ts'
 import type { BrokerId } from '../../types/ids.ts'
+import { dial, tlsMismatch, type DialTls } from '../dial.ts'
 import { headerOf } from '../http-messages.ts'
 import type { KeyRing } from '../key-ring.ts'
 import { DIAL_TIMEOUT_MS, FLUSH_BYTES_MAX, type LaneName } from '../limits.ts'
-import { lookupBroker } from '../shared-lookup.ts'
 import type { PeerAddress } from '../transport.ts'
 import { FlushReader, ForgedFlushError } from './flush.ts'
 import {
@@ -28,7 +28,7 @@ import {
  * Why a session ended:
  * - `refused`: no process listens at the address.
  * - `unreachable`: timeout, network error, or the peer is not ready (503).
- * - `rejected`: the peer rejected the handshake.
+ * - `rejected`: the peer rejected the handshake, or the TLS settings of the two brokers do not match.
  * - `duplicate`: the peer reported that another process uses this broker's id.
  * - `forged`, `malformed`: received data failed authentication or decoding.
  * - `lost`: the connection broke.
@@ -52,6 +52,7 @@ export interface SessionOptions {
   readonly bootId: string
   readonly clusterId: string
   readonly keys: KeyRing
+  readonly tls?: DialTls | undefined
   /** Both sides have proven the key; frames may be written into `sink`. */
   onOpen(session: LaneSession, keys: SessionKeys): void
   /** Receives the verified frames of the response body. */
@@ -83,13 +84,9 @@ export class LaneSession {
     this.clusterId = options.clusterId
     const { lane, clusterId, self: from, peer: to, bootId } = options
     this.#opening = { lane, clusterId, from, to, bootId, nonce: freshNonce() }
-    this.sink = httpRequest({
-      host: options.address.host,
-      port: options.address.port,
-      lookup: lookupBroker,
-      method: 'POST',
+    this.sink = dial(options.address, {
+      tls: options.tls,
       path: `${LANE_PATH}?lane=${lane}`,
-      agent: false,
       headers: {
         'content-type': 'application/octet-stream',
         [HEADER.VERSION]: PROTOCOL_VERSION,
@@ -187,6 +184,8 @@ export class LaneSession {
   #onError(error: NodeJS.ErrnoException): void {
     if (error.code === 'ECONNREFUSED')
       return this.#end({ kind: 'refused', detail: 'The connection was refused.' })
+    const mismatch = tlsMismatch(this.sink, error)
+    if (mismatch !== undefined) return this.#end({ kind: 'rejected', detail: mismatch })
     this.#end({ kind: this.#reader === undefined ? 'unreachable' : 'lost', detail: error.message })
   }
 

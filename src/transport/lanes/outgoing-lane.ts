@@ -1,5 +1,6 @@
 import type { BrokerId } from '../../types/ids.ts'
 import type { LaneCounters, TransportCounters } from '../counters.ts'
+import type { DialTls } from '../dial.ts'
 import type { KeyRing } from '../key-ring.ts'
 import {
   QUIET_MS_MAX,
@@ -22,6 +23,7 @@ export interface LaneContext {
   readonly self: BrokerId
   readonly bootId: string
   readonly keys: KeyRing
+  readonly tls: DialTls | undefined
   readonly counters: TransportCounters
   clusterId(): string
   ownAddress(): PeerAddress | undefined
@@ -113,6 +115,7 @@ export class OutgoingLane {
       bootId: context.bootId,
       clusterId: context.clusterId(),
       keys: context.keys,
+      tls: context.tls,
       onOpen: (opened, keys) => this.#onOpen(opened, keys.forward),
       onFlush: (flush) => {
         this.#counters.bytesIn += flush.length

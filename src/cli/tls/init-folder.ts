@@ -1,0 +1,89 @@
+import { X509Certificate } from 'node:crypto'
+import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
+import { isIP } from 'node:net'
+import { join } from 'node:path'
+import { CommandError, EXIT, messageOf } from '../exit-codes.ts'
+import { Authority, type KeyPair } from './authority.ts'
+import { viewOf } from './describe.ts'
+
+/** File names are relative to `folder`. */
+export interface TlsFolder {
+  readonly folder: string
+  readonly isNewCa: boolean
+  readonly caFile: string
+  readonly caKeyFile: string
+  readonly hosts: readonly {
+    readonly names: readonly string[]
+    readonly certFile: string
+    readonly keyFile: string
+    readonly expiresAt: string
+  }[]
+}
+
+const CA = 'ca'
+/** Every certificate also has these names, for commands on the broker's own machine and for forwarded ports. */
+const LOCAL_NAMES = ['localhost', '127.0.0.1']
+const DNS_NAME = /^(?:\*\.)?(?:[a-z0-9_][a-z0-9_-]{0,62}\.)*(?!\d+$)[a-z0-9_][a-z0-9_-]{0,62}$/
+
+/** Issues a certificate for each host with the CA in the folder, which it creates if there is none. */
+export function initFolder(folder: string, hosts: readonly string[]): TlsFolder {
+  const brokers = hosts.map((host) => host.toLowerCase().split(',').map(checkedName))
+  const { certFile: caFile, keyFile: caKeyFile } = filesOf(CA)
+  const isNewCa = ![caFile, caKeyFile].some((file) => existsSync(join(folder, file)))
+  const authority = isNewCa ? Authority.create() : openAuthority(folder)
+  if (isNewCa) writePair(folder, CA, authority.pair)
+  const issued = brokers.map((names) => {
+    const [commonName = ''] = names
+    const all = [...new Set([...names, ...LOCAL_NAMES])]
+    const ip = all.filter((name) => isIP(name) !== 0)
+    const pair = authority.issue({ commonName, ip, dns: all.filter((name) => !ip.includes(name)) })
+    writePair(folder, commonName, pair)
+    return { names, ...filesOf(commonName), expiresAt: viewOf(new X509Certificate(pair.cert)).expiresAt }
+  })
+  return { folder, isNewCa, caFile, caKeyFile, hosts: issued }
+}
+
+function checkedName(name: string): string {
+  if (name === CA)
+    throw new CommandError(EXIT.usage, `A host named '${CA}' would overwrite the files of the CA.`)
+  const isAddress = isIP(name) !== 0 && !name.includes('%') && name !== '0.0.0.0' && name !== '::'
+  if (isAddress || DNS_NAME.test(name)) return name
+  throw new CommandError(EXIT.usage, `'${name}' is not the name or IP address of a host.`, {
+    hint: 'Give what clients and other brokers connect to, without a scheme or port: 10.0.0.1 or broker-1.example.com.',
+  })
+}
+
+function filesOf(name: string): { readonly certFile: string; readonly keyFile: string } {
+  const stem = name.replace('*', 'wildcard').replaceAll(':', '_')
+  return { certFile: `${stem}.pem`, keyFile: `${stem}.key` }
+}
+
+function openAuthority(folder: string): Authority {
+  const { certFile, keyFile } = filesOf(CA)
+  const read = (file: string) => readFileSync(join(folder, file), 'utf8')
+  try {
+    return new Authority({ cert: read(certFile), key: read(keyFile) })
+  } catch (error) {
+    throw new CommandError(EXIT.usage, `The CA in ${folder} cannot be used: ${messageOf(error)}.`, {
+      hint: `Restore its ${certFile} and ${keyFile}, or create a new CA in another --folder.`,
+    })
+  }
+}
+
+function writePair(folder: string, name: string, { cert, key }: KeyPair): void {
+  const { certFile, keyFile } = filesOf(name)
+  try {
+    mkdirSync(folder, { recursive: true })
+    replaceFile(join(folder, keyFile), key, 0o600)
+    replaceFile(join(folder, certFile), cert, 0o644)
+  } catch (error) {
+    throw new CommandError(EXIT.dataFolder, `Cannot write to ${folder}: ${messageOf(error)}.`)
+  }
+}
+
+/** Writes a new file, because an existing one would keep its mode. */
+function replaceFile(path: string, text: string, mode: number): void {
+  rmSync(`${path}.new`, { force: true })
+  writeFileSync(`${path}.new`, text, { mode, flag: 'wx' })
+  renameSync(`${path}.new`, path)
+}

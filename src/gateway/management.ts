@@ -1,0 +1,72 @@
+import { once } from 'node:events'
+import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http'
+import type { AddressInfo } from 'node:net'
+import type { Health } from '../types/status.ts'
+import { isProbePath, probeResponse } from './admin/probes.ts'
+import type { GatewayOptions } from './options.ts'
+
+export interface ManagementOptions extends Pick<GatewayOptions, 'metrics' | 'log'> {
+  health(): Health
+}
+
+/** Few, so that this port cannot use up the file descriptors of the store. */
+const CONNECTIONS_MAX = 64
+const TIMEOUT_MS = 5_000
+
+/** The probes and /metrics on a port of their own, in plain HTTP and without a key, for kubelet and Prometheus. */
+export class ManagementServer {
+  readonly #options: ManagementOptions
+  readonly #server: Server
+
+  constructor(options: ManagementOptions) {
+    this.#options = options
+    const timeouts = {
+      headersTimeout: TIMEOUT_MS,
+      requestTimeout: TIMEOUT_MS,
+      connectionsCheckingInterval: 1_000,
+    }
+    this.#server = createServer(timeouts, (request, response) => {
+      this.#respond(request, response).catch((error: unknown) => {
+        options.log.error({ error }, 'A request on the management port failed.')
+        response.destroy()
+      })
+    })
+    this.#server.maxConnections = CONNECTIONS_MAX
+  }
+
+  /** Returns the port. Rejects with socket errors such as EADDRINUSE. */
+  async listen(host: string, port: number): Promise<number> {
+    await once(this.#server.listen(port, host), 'listening')
+    this.#server.on('error', (error) => this.#options.log.error({ error }, 'The management listener failed.'))
+    return (this.#server.address() as AddressInfo).port
+  }
+
+  close(): Promise<void> {
+    const closed = new Promise<void>((resolve) => this.#server.close(() => resolve()))
+    this.#server.closeAllConnections()
+    return closed
+  }
+
+  async #respond({ method, url = '' }: IncomingMessage, response: ServerResponse): Promise<void> {
+    // One request per connection, so that idle clients cannot take the place of a probe.
+    const send = (status: number, type: string, body: string): void =>
+      void response
+        .writeHead(status, { 'Content-Type': type, 'Cache-Control': 'no-store', Connection: 'close' })
+        .end(body)
+    const [path = ''] = url.split('?', 1)
+    const isRead = method === 'GET' || method === 'HEAD'
+    if (isRead && path === '/metrics')
+      return send(200, 'text/plain; charset=UTF-8', await this.#options.metrics())
+    if (isRead && isProbePath(path)) {
+      // The broker reports that it is not ready before it closes any port.
+      const { status, body } = probeResponse(path, this.#options.health(), {
+        isClosing: false,
+        isShown: true,
+      })
+      return send(status, 'application/json', JSON.stringify(body))
+    }
+    const detail = 'The management port serves only GET /livez, /readyz, /startupz and /metrics.'
+    const problem = { status: 404, title: 'Not found', detail, hint: 'The API is on the public port.' }
+    send(404, 'application/problem+json', JSON.stringify(problem))
+  }
+}

@@ -1,0 +1,119 @@
+import { createServer as createHttpServer, type IncomingMessage, type ServerResponse } from 'node:http'
+import type { Server, Socket } from 'node:net'
+import { createServer as createTlsServer, type TLSSocket } from 'node:tls'
+import type { Certificates } from './certificates.ts'
+import { HANDSHAKE_LIMITS, HandshakeQueue, type HandshakeLimits } from './handshake-queue.ts'
+import { rawSocketOf } from './raw-socket.ts'
+
+/** 'failed': the client or OpenSSL ended it. 'dropped': it was too slow. 'plaintext': the client did not use TLS. */
+export type HandshakeOutcome = 'completed' | 'failed' | 'dropped' | 'plaintext'
+
+export interface ListenerTls {
+  /** Called before each handshake. Returns the same object until the files change. */
+  certificates(): Certificates
+  /** Whether the port also serves plain HTTP. */
+  readonly allowsPlaintext: boolean
+  onHandshake(outcome: HandshakeOutcome): void
+  readonly limits?: Partial<HandshakeLimits>
+}
+
+export interface TlsFrontOptions {
+  readonly tls: ListenerTls
+  /** Receives each connection that is ready for HTTP. */
+  serve(socket: Socket): void
+  /** Responds to a plain request on a port that requires TLS. The connection is then closed. */
+  refusePlaintext(request: IncomingMessage, response: ServerResponse): void
+  /** The port demands client certificates, and has rejected one. */
+  onUntrustedClient?(reason: string): void
+}
+
+/** The content type of the record with which every TLS connection begins. No HTTP request begins with this byte. */
+const HANDSHAKE_RECORD = 0x16
+
+/** Takes new TCP connections through the TLS handshake. */
+export class TlsFront {
+  readonly #options: TlsFrontOptions
+  readonly #limits: HandshakeLimits
+  readonly #queue: HandshakeQueue<Socket>
+  /** The connections that have not been passed to `serve`. */
+  readonly #held = new Set<Socket>()
+  /** A separate server, so that no refused request can reach a real handler. */
+  readonly #refusing: Server
+  #current: { readonly certificates: Certificates; readonly server: Server } | undefined
+
+  constructor(options: TlsFrontOptions) {
+    this.#options = options
+    this.#limits = { ...HANDSHAKE_LIMITS, ...options.tls.limits }
+    this.#queue = new HandshakeQueue({
+      limits: this.#limits,
+      start: (socket) => this.#tlsServer().emit('connection', socket),
+      drop: (socket) => {
+        options.tls.onHandshake('dropped')
+        socket.destroy()
+      },
+    })
+    this.#refusing = createHttpServer({ requireHostHeader: false }, (request, response) => {
+      response.shouldKeepAlive = false
+      options.refusePlaintext(request, response)
+    })
+  }
+
+  accept(socket: Socket): void {
+    const { tls } = this.#options
+    const deadline = setTimeout(() => socket.destroy(), this.#limits.timeoutMs)
+    this.#held.add(socket)
+    // A client that half-closes before its handshake is complete has left.
+    socket.allowHalfOpen = false
+    socket.on('error', () => socket.destroy())
+    socket.once('close', () => {
+      clearTimeout(deadline)
+      this.#held.delete(socket)
+      if (this.#queue.remove(socket)) tls.onHandshake('failed')
+    })
+    socket.once('data', (first: Buffer) => {
+      socket.pause().unshift(first)
+      if (first[0] === HANDSHAKE_RECORD) {
+        clearTimeout(deadline)
+        return this.#queue.add(socket)
+      }
+      tls.onHandshake('plaintext')
+      if (tls.allowsPlaintext) {
+        clearTimeout(deadline)
+        this.#release(socket)
+      } else this.#refusing.emit('connection', socket)
+      socket.resume()
+    })
+  }
+
+  /** Closes the connections that have not been passed to `serve`. */
+  close(): void {
+    for (const socket of this.#held) socket.destroy()
+  }
+
+  #release(socket: Socket): void {
+    this.#held.delete(rawSocketOf(socket))
+    socket.allowHalfOpen = true
+    this.#options.serve(socket)
+  }
+
+  #onSecure(socket: TLSSocket): void {
+    if (!this.#queue.remove(rawSocketOf(socket))) return void socket.destroy()
+    this.#options.tls.onHandshake('completed')
+    this.#release(socket)
+  }
+
+  /** This server never listens. A handshake that is running keeps the server and the certificates it began with. */
+  #tlsServer(): Server {
+    const certificates = this.#options.tls.certificates()
+    if (this.#current?.certificates !== certificates) {
+      const server = createTlsServer(certificates.listen, (socket) => this.#onSecure(socket))
+      server.on('tlsClientError', (_error, socket) => {
+        const reason: unknown = socket.authorizationError
+        if (typeof reason === 'string') this.#options.onUntrustedClient?.(reason)
+        socket.destroy()
+      })
+      this.#current = { certificates, server }
+    }
+    return this.#current.server
+  }
+}

@@ -1,0 +1,68 @@
+import { constants } from 'node:crypto'
+import { createSecureContext, type ConnectionOptions, type TlsOptions } from 'node:tls'
+
+export type Port = 'public' | 'internal'
+
+export interface Pems {
+  readonly cert: string
+  readonly key: string | Buffer
+  /** Signs the certificates of other brokers. Default: the CAs that Node trusts. */
+  readonly ca: string | undefined
+  readonly clientCa: string | undefined
+}
+
+/** Only suites with forward secrecy and authenticated encryption. The first three are those of TLS 1.3. */
+const CIPHERS = [
+  'TLS_AES_128_GCM_SHA256',
+  'TLS_AES_256_GCM_SHA384',
+  'TLS_CHACHA20_POLY1305_SHA256',
+  'ECDHE-ECDSA-AES128-GCM-SHA256',
+  'ECDHE-RSA-AES128-GCM-SHA256',
+  'ECDHE-ECDSA-AES256-GCM-SHA384',
+  'ECDHE-RSA-AES256-GCM-SHA384',
+  'ECDHE-ECDSA-CHACHA20-POLY1305',
+  'ECDHE-RSA-CHACHA20-POLY1305',
+].join(':')
+
+/** Node's default also has P-384, with which a client can make a handshake seven times as expensive. */
+const CLASSIC_CURVES = 'X25519:P-256'
+/** The post-quantum key exchange needs OpenSSL 3.5. */
+const ALL_CURVES = `X25519MLKEM768:${CLASSIC_CURVES}`
+
+/**
+ * Renegotiation would let a client start handshakes that bypass the queue. Session tickets save no time, and their key
+ * could decrypt every recorded TLS 1.2 connection of this process.
+ */
+const SECURE_OPTIONS = constants.SSL_OP_NO_RENEGOTIATION | constants.SSL_OP_NO_TICKET
+
+export function listenOptions(port: Port, { cert, key, clientCa }: Pems): TlsOptions {
+  return {
+    cert,
+    key,
+    ca: clientCa,
+    minVersion: port === 'public' ? 'TLSv1.2' : 'TLSv1.3',
+    ciphers: CIPHERS,
+    ecdhCurve: curves(),
+    secureOptions: SECURE_OPTIONS,
+    ALPNProtocols: ['http/1.1'],
+    requestCert: clientCa !== undefined,
+    // A client of the public port may use a key instead of a certificate. The gateway reads `socket.authorized`.
+    rejectUnauthorized: port === 'internal',
+  }
+}
+
+/** For connections to other brokers. They share one context, because building it costs more than a handshake. */
+export function dialOptions({ cert, key, ca }: Pems): ConnectionOptions {
+  const context = { cert, key, ca, minVersion: 'TLSv1.3', ciphers: CIPHERS, ecdhCurve: curves() } as const
+  // Explicit, so that NODE_TLS_REJECT_UNAUTHORIZED cannot turn the check off.
+  return { secureContext: createSecureContext(context), rejectUnauthorized: true }
+}
+
+function curves(): string {
+  try {
+    createSecureContext({ ecdhCurve: ALL_CURVES })
+    return ALL_CURVES
+  } catch {
+    return CLASSIC_CURVES
+  }
+}
