@@ -25,6 +25,10 @@ RIGHT_REJECTIONS = re.compile(
             # A schema cannot compare two fields.
             "is named twice",
             "name the same delivery",
+            # A pattern cannot limit a duration that has a unit.
+            "is not a valid value for 'delay'",
+            # This depends on the group's mode.
+            "An ordered group cannot replay",
             # These bodies need one of several fields. Generated clients cannot handle `oneOf` there.
             "needs either lists of records or 'all'",
             "does not say what happened to the delivery",
